@@ -1,13 +1,9 @@
-import {
-  compareThrough,
-  contractOf,
-  generated,
-  REFUSED,
-  recorded,
-  rig,
-  startBackend,
-  startLoad,
-} from '@idunn/drivers/testing';
+import { contractOf, startBackend } from '@idunn/router/testing';
+import { startLoad } from '../tests/router/lib/load.ts';
+import { rig } from '../tests/router/lib/rig.ts';
+import { generated } from '../tests/router/lib/wire/generated.ts';
+import { REFUSED } from '../tests/router/lib/wire/refused.ts';
+import { compareThrough, recorded } from '../tests/router/lib/wire/through-router.ts';
 import { claim, type Proof } from './lib/proof.ts';
 import { withScope } from './lib/stage.ts';
 

@@ -1,7 +1,6 @@
-import { readdirSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Digest, digestJson } from '@idunn/kernel';
+import type { Digest } from '@idunn/kernel';
+import { installedBuild } from '@idunn/kernel/helper';
 
 const fromSource = import.meta.url.endsWith('.ts');
 
@@ -18,18 +17,6 @@ function program(name: string): Argv {
   return fromSource ? [process.execPath, '--conditions=source', file] : [process.execPath, file];
 }
 
-/** Names the installed bytes: another name means that they were replaced. Read without reading them. */
-export function attendantBuild(): Digest {
-  const packages = ['@idunn/kernel', '@idunn/workload'].map((name) => fileURLToPath(import.meta.resolve(name)));
-  return digestJson([process.version, ...[import.meta.dirname, ...packages.map(dirname)].flatMap(filesOf)]);
-}
-
-const filesOf = (directory: string): readonly (string | number)[][] =>
-  readdirSync(directory, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && /\.[jt]s$/.test(entry.name))
-    .map((entry) => join(entry.parentPath, entry.name))
-    .sort()
-    .map((file) => {
-      const { size, mtimeMs } = statSync(file);
-      return [file, size, mtimeMs];
-    });
+/** Another name means that the installed bytes were replaced. */
+export const attendantBuild = (): Digest =>
+  installedBuild([import.meta.url, ...['@idunn/kernel', '@idunn/workload'].map((name) => import.meta.resolve(name))]);

@@ -20,8 +20,9 @@ export const ROOMS: Readonly<
   workload: { may: [] },
   observer: { may: ['kernel', 'readiness'] },
   attendant: { may: ['kernel', 'workload'] },
+  router: { may: ['kernel', 'release', 'authority'] },
   drivers: {
-    may: ['kernel', 'release', 'readiness', 'authority', 'ladder'],
+    may: ['kernel', 'release', 'readiness', 'authority', 'ladder', 'router'],
     inFolder: { client: 'ladder-idunn' },
   },
   client: { may: ['kernel'] },

@@ -1,7 +1,7 @@
 import type { PlanAnswer } from '@idunn/client';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { bytes, duration, short } from './words.ts';
+import { bytes, duration, plural, short } from './words.ts';
 
 /** The plan for a person: what would run, on which grants, and how it would be moved. */
 export function renderPlan(plan: PlanAnswer, style: Style): string[] {
@@ -26,12 +26,7 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
     ]),
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
-    [
-      'route',
-      route === null
-        ? 'none'
-        : `${route.name} on ${route.listen.host}:${route.listen.port}, holds at most ${duration(route.holdMs)}`,
-    ],
+    ['route', route === null ? 'none' : routeOf(route)],
     ['start', startOf(plan)],
     ['health', healthOf(plan)],
     ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal)] satisfies [string, string]]),
@@ -101,3 +96,14 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
 /** An artifact that is one file has no paths. */
 const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
+
+function routeOf({ name, listen, holdMs, serviceProtocol, limits = {} }: NonNullable<PlanAnswer['route']>): string {
+  return [
+    `${name} on ${listen.host}:${listen.port}`,
+    `holds at most ${duration(holdMs)}`,
+    ...(serviceProtocol === undefined ? [] : ['HTTP/2 to the service']),
+    ...(limits.bodyBytes === undefined ? [] : [`bodies up to ${bytes(limits.bodyBytes)}`]),
+    ...(limits.firstByteMs === undefined ? [] : [`first byte within ${duration(limits.firstByteMs)}`]),
+    ...(limits.connections === undefined ? [] : [`at most ${plural(limits.connections, 'connection')}`]),
+  ].join(', ');
+}

@@ -213,13 +213,23 @@ export const plan = z.object({
       listen: listenAddress,
       protocol: z.enum(['http', 'tcp']),
       names: z.array(z.string()),
-      tls: z.object({ certificates: z.array(z.object({ certificate: z.string(), key: z.string() })) }).nullable(),
+      tls: z
+        .object({
+          certificates: z.array(z.object({ certificate: z.string(), key: z.string() })),
+          http2: z.boolean().optional(),
+        })
+        .nullable(),
       redirect: listenAddress.nullable(),
       proxyProtocol: z.boolean(),
       idleMs: z.number(),
       holdMs: z.number(),
       holdRequests: z.number(),
       holdBytes: z.number(),
+      serviceProtocol: z.literal('h2c').optional(),
+      limits: z
+        .object({ bodyBytes: z.number(), firstByteMs: z.number(), connections: z.number() })
+        .partial()
+        .optional(),
     })
     .nullable(),
   capabilities: z.array(z.object({ name: z.string(), schema: z.string(), compatible: z.array(z.string()) })),

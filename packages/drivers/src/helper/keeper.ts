@@ -1,8 +1,8 @@
 import type { LinkPort, LinkStanding } from '@idunn/authority';
 import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type HelperLaunch, startHelper } from '@idunn/kernel/helper';
 import type { Hung } from './hung.ts';
 import type { ControlLink, HelperProtocol } from './link.ts';
-import { type HelperLaunch, startHelper } from './start.ts';
 
 /** What every helper says of itself. */
 export interface HelperHello {

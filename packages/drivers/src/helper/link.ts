@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { readLines, writeLine } from './lines.ts';
+import { readLines, writeLine } from '@idunn/kernel/helper';
 
 export type Answer<T> =
   | { readonly kind: 'value'; readonly value: T }

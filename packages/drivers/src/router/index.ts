@@ -1,4 +1,3 @@
-export { barTo } from './driver/bar.ts';
-export { createRouterDriver, type RouterDriver, type RouterDriverOptions, type RouterStatus } from './driver/driver.ts';
-export { routerProgram } from './driver/program.ts';
-export { type RouterMetrics } from './router.ts';
+export { type RouterMetrics, routerBuild, routerProgram } from '@idunn/router';
+export { barTo } from './bar.ts';
+export { createRouterDriver, type RouterDriver, type RouterDriverOptions, type RouterStatus } from './driver.ts';

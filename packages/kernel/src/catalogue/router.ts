@@ -117,6 +117,38 @@ export const routerErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'request-malformed': {
+    reason: 'The request is not well-formed HTTP, its method is unknown, or its body broke off.',
+    remedy:
+      'Percent-encode the target, end each line with CR LF, send all of the body, and use https:// only where the route has TLS.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'request-header-too-large': {
+    reason: 'The header of the request is larger than 16 KiB.',
+    remedy: 'Shorten the address, or send fewer or smaller cookies.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'request-body-too-large': {
+    reason: 'The body of the request is larger than its route allows.',
+    remedy: 'Send a smaller body, or raise route.limits.body_bytes in the binding.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'request-late': {
+    reason: 'The client took too long to send its request.',
+    remedy: 'Send the request again, without a pause.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'route-connections-exhausted': {
+    reason:
+      'The service has as many open connections as its route allows, and none became free in time; nothing was sent.',
+    remedy: 'Send the request again, or raise route.limits.connections in the binding.',
+    blame: 'system',
+    retry: 'retryable',
+  },
   'request-unforwardable': {
     reason: 'The request carries something that the router does not forward.',
     remedy: 'Correct the request line or the header.',
@@ -182,14 +214,16 @@ export const routerErrors = entries({
     retry: 'retryable',
   },
   'backend-answer-lost': {
-    reason: 'The member of the route ended the connection before it answered; the request may have been carried out.',
+    reason:
+      'The member of the route ended the connection before it answered, or its answer was malformed; the request may have been carried out.',
     remedy: 'Check whether the request took effect before you repeat it.',
     blame: 'system',
     retry: 'retryable',
   },
   'backend-answer-late': {
     reason: 'The member of the route did not answer in time; the request may have been carried out.',
-    remedy: 'Check whether the request took effect before you repeat it.',
+    remedy:
+      'Check whether the request took effect before you repeat it; route.limits.first_byte_ms in the binding sets the time.',
     blame: 'system',
     retry: 'retryable',
   },

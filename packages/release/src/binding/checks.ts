@@ -65,7 +65,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Faul
   const not = (field: string, message: string, related: string): Fault =>
     faultAt(
       document,
-      ['route', field],
+      ['route', ...field.split('.')],
       'invalid-value',
       `route.${field}: ${message}`,
       document.place(['route', related]),
@@ -77,6 +77,14 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Faul
   }
   if (streams && route.redirect !== undefined) {
     faults.push(not('redirect', 'only http is redirected', 'protocol'));
+  }
+  const forRequests = {
+    'limits.body_bytes': route.limits?.body_bytes,
+    'limits.first_byte_ms': route.limits?.first_byte_ms,
+    'tls.http2': route.tls?.http2,
+  };
+  for (const [field, value] of Object.entries(forRequests)) {
+    if (streams && value !== undefined) faults.push(not(field, 'it is for http; a stream has no requests', 'protocol'));
   }
   if (!streams && route.redirect !== undefined && route.tls === undefined) {
     faults.push(not('redirect', 'it leads to https, and there is no [route.tls]', 'listen'));

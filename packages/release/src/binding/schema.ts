@@ -146,7 +146,13 @@ const route = z.strictObject({
   listen,
   /** By which the route is told apart from others on its address. */
   names: list(routeName),
-  tls: z.strictObject({ ...keyPair, more: z.array(z.strictObject(keyPair)).max(63).default([]) }).optional(),
+  tls: z
+    .strictObject({
+      ...keyPair,
+      more: z.array(z.strictObject(keyPair)).max(63).default([]),
+      http2: z.boolean().optional(),
+    })
+    .optional(),
   redirect: listen.optional(),
   proxy_protocol: z.boolean().default(false),
   idle_ms: durationMs(DAY_MS).default(HOUR_MS),
@@ -155,6 +161,13 @@ const route = z.strictObject({
   hold_ms: durationMs(60_000).default(2_000),
   hold_requests: positive(100_000).default(1_024),
   hold_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),
+  limits: z
+    .strictObject({
+      body_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
+      first_byte_ms: durationMs(DAY_MS).optional(),
+      connections: positive(1_000_000).optional(),
+    })
+    .optional(),
 });
 
 const limits = z.strictObject({

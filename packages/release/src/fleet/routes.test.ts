@@ -77,6 +77,17 @@ test('a stream needs no health path, and says its protocol to whoever observes i
   assert.equal(plan.launch.endpoint?.protocol, 'tcp');
 });
 
+test('limits and HTTP/2 are in the contract where they are asked for, and only there', () => {
+  const limits = 'limits = { body_bytes = 10, first_byte_ms = 20, connections = 3 }';
+  const asked = change(docsExample('recipe'), 'protocol = "http"', 'protocol = "h2c"');
+  const { route, launch } = valueOf(compile(routed(`${limits}\n${LISTEN}${TLS}\nhttp2 = false`), asked));
+  assert.deepEqual(route?.limits, { bodyBytes: 10, firstByteMs: 20, connections: 3 });
+  assert.deepEqual([route?.tls?.http2, route?.serviceProtocol, launch.endpoint?.protocol], [false, 'h2c', 'http']);
+  assert.doesNotMatch(JSON.stringify(valueOf(compile(routed(`${LISTEN}${TLS}`))).route), /limits|http2|service/);
+  const faults = faultLines(parseBinding(routed(`protocol = "tcp"\n${limits}\n${LISTEN}`), 'b'));
+  assert.equal(faults.filter((line) => line.includes('a stream has no requests')).length, 2);
+});
+
 test('I11: a service and its route speak the same', () => {
   const lines = faultLines(compile(routed(`protocol = "tcp"\n${LISTEN}`)));
   assert.match(lines.join(), /not-admitted the service speaks http, the binding's route is for tcp/);

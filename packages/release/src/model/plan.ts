@@ -337,6 +337,17 @@ export interface RouteContract {
   readonly holdMs: number;
   readonly holdRequests: number;
   readonly holdBytes: number;
+  /** The router speaks HTTP/2 without TLS to the service; left out: HTTP/1.1. */
+  readonly serviceProtocol?: 'h2c';
+  readonly limits?: RouteLimits;
+}
+
+/** What is left out is not limited, but for the router's own time for a first byte. */
+export interface RouteLimits {
+  readonly bodyBytes?: number;
+  readonly firstByteMs?: number;
+  /** Requests, upgraded connections and streams that are open towards one member at once. */
+  readonly connections?: number;
 }
 
 export interface ListenAddress {
@@ -345,6 +356,8 @@ export interface ListenAddress {
 }
 
 export interface RouteTls {
+  /** Whether clients are offered HTTP/2; left out: they are. */
+  readonly http2?: boolean;
   /** Absolute paths of PEM files; the first pair serves a client that names no host. Never empty. */
   readonly certificates: readonly { readonly certificate: string; readonly key: string }[];
 }

@@ -171,7 +171,7 @@ function checkProtocol({ recipe }: RecipeDocument, { binding }: BindingDocument,
   const asked = recipe.service?.protocol;
   if (recipe.service?.routed !== true || asked === undefined || binding.route === undefined) return;
   const { protocol } = binding.route;
-  if (asked === protocol) return;
+  if (asked === protocol || (asked === 'h2c' && protocol === 'http')) return;
   not(
     ['service', 'protocol'],
     ['route', 'protocol'],

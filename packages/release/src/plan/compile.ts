@@ -2,14 +2,13 @@ import { type Digest, digestJson, type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type Fault, refusedFaults } from '../configuration/fault.ts';
-import { type Fleet, routeName } from '../fleet/fleet.ts';
+import type { Fleet } from '../fleet/fleet.ts';
 import {
   type ArtifactSpec,
   type PhaseDeadlines,
   type Plan,
   type RehearsalContract,
   type RolloutContract,
-  type RouteContract,
   type StateContract,
   type Step,
   type Steward,
@@ -25,6 +24,7 @@ import { checkRehearsal } from './check-rehearsal.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
+import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 
 export interface PlanInputs {
@@ -72,7 +72,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     steward: compileSteward(binding),
     state,
     rehearsal,
-    route: compileRoute(bound),
+    route: compileRoute(bound, recipe.service?.protocol),
     capabilities: recipe.capability,
     rollout,
     deadlines: compileDeadlines(binding),
@@ -146,26 +146,6 @@ function compileRollout({ rollout: { strategy, reason } }: Binding): RolloutCont
   if (strategy === 'candidate-then-promote') return { strategy };
   if (reason === undefined) throw new TypeError('an unchecked binding');
   return { strategy, reason };
-}
-
-function compileRoute(bound: BindingDocument): RouteContract | null {
-  const { route } = bound.binding;
-  const name = routeName(bound);
-  if (route === undefined || name === null) return null;
-  const { tls } = route;
-  return {
-    name,
-    listen: route.listen,
-    protocol: route.protocol,
-    names: route.names,
-    tls: tls === undefined ? null : { certificates: [{ certificate: tls.certificate, key: tls.key }, ...tls.more] },
-    redirect: route.redirect ?? null,
-    proxyProtocol: route.proxy_protocol,
-    idleMs: route.idle_ms,
-    holdMs: route.hold_ms,
-    holdRequests: route.hold_requests,
-    holdBytes: route.hold_bytes,
-  };
 }
 
 function compileDeadlines({ deadlines }: Binding): PhaseDeadlines {

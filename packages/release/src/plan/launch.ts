@@ -40,7 +40,9 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     ),
     secrets: service.secrets.map((name) => ({ name, file: granted(binding.secret, name).file })),
     endpoint:
-      service.protocol === undefined ? null : { protocol: service.protocol, host: '127.0.0.1', fromPort, toPort },
+      service.protocol === undefined
+        ? null
+        : { protocol: service.protocol === 'tcp' ? 'tcp' : 'http', host: '127.0.0.1', fromPort, toPort },
     limits: {
       memoryBytes: limits.memory_bytes ?? null,
       processes: limits.processes ?? null,

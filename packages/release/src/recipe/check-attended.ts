@@ -50,7 +50,10 @@ function checkRoute(
   health: AttendedHealth,
   service: NonNullable<Recipe['service']>,
 ): readonly Fault[] {
-  if (!service.routed || service.protocol !== 'http' || health.route_path !== undefined) return [];
+  const takesRequests = service.protocol === 'http' || service.protocol === 'h2c';
+  if (!service.routed || !takesRequests || health.route_path !== undefined) return [];
+  // A gRPC server has no page: any answer of its own shows that the route serves it.
+  if (service.protocol === 'h2c' && health.kind !== 'http') return [];
   const serves =
     health.kind === 'http' && health.method !== 'POST' && health.status.some((status) => status >= 200 && status < 300);
   if (serves) return [];

@@ -57,7 +57,7 @@ function checkProduct(document: Document, recipe: Sections<RecipeShape>): Fault[
   // F23: a check that is switched off must never mean healthy.
   if (!asked('health')) faults.push(faultAt(document, ['health'], 'no-health-contract', '[health] is missing'));
   const { health, service } = recipe;
-  const requests = service?.routed === true && service.protocol !== 'tcp';
+  const requests = service?.routed === true && service.protocol !== 'tcp' && service.protocol !== 'h2c';
   if (health?.kind === 'idunn' && requests && health.path === undefined) {
     const message = 'health.path is missing: a routed service needs a path by which its route is seen to serve';
     faults.push(faultAt(document, ['health'], 'missing-field', message, document.place(['service', 'routed'])));

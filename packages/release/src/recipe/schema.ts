@@ -68,7 +68,7 @@ const service = z.strictObject({
   args: z.array(launchWord).max(1_024).default([]),
   required_environment: list(environmentName),
   secrets: list(nameOf('a secret')),
-  protocol: z.enum(['http', 'tcp']).optional(),
+  protocol: z.enum(['http', 'h2c', 'tcp']).optional(),
   routed: z.boolean().default(false),
 });
 

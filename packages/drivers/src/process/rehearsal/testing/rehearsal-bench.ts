@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test';
 import type { RehearsalRequest } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { HealthContract, LaunchContract, Probe, StateContract } from '@idunn/release';
-import { freePort } from '../../../router/testing/rig.ts';
+import { freePort } from '@idunn/router/testing';
 import type { ProcessDriverOptions } from '../../options.ts';
 import { processIds, readEnvironment } from '../../proc.ts';
 import { Bench, RELEASE } from '../../testing/bench.ts';

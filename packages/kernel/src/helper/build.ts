@@ -1,0 +1,21 @@
+import { readdirSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { type Digest, digestJson } from '../digest.ts';
+
+/**
+ * Names the installed bytes of the packages whose front doors have these URLs, without reading them: another name means
+ * that they were replaced.
+ */
+export const installedBuild = (doors: readonly string[]): Digest =>
+  digestJson([process.version, ...doors.flatMap((door) => filesOf(dirname(fileURLToPath(door))))]);
+
+const filesOf = (directory: string): readonly (string | number)[][] =>
+  readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && /\.[jt]s$/.test(entry.name))
+    .map((entry) => join(entry.parentPath, entry.name))
+    .sort()
+    .map((file) => {
+      const { size, mtimeMs } = statSync(file);
+      return [file, size, mtimeMs];
+    });

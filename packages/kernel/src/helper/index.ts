@@ -1,0 +1,3 @@
+export { installedBuild } from './build.ts';
+export { readLines, writeLine } from './lines.ts';
+export { type HelperLaunch, startHelper } from './start.ts';

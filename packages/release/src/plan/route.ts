@@ -1,0 +1,39 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { routeName } from '../fleet/fleet.ts';
+import type { RouteContract, RouteLimits, RouteTls } from '../model/plan.ts';
+
+type BoundRoute = NonNullable<Binding['route']>;
+
+/** An optional field that is not asked for stays out of the contract, so that the plan keeps its digest. */
+export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 'tcp' | undefined): RouteContract | null {
+  const { route } = bound.binding;
+  const name = routeName(bound);
+  if (route === undefined || name === null) return null;
+  return {
+    name,
+    listen: route.listen,
+    protocol: route.protocol,
+    names: route.names,
+    tls: route.tls === undefined ? null : compileTls(route.tls),
+    redirect: route.redirect ?? null,
+    proxyProtocol: route.proxy_protocol,
+    idleMs: route.idle_ms,
+    holdMs: route.hold_ms,
+    holdRequests: route.hold_requests,
+    holdBytes: route.hold_bytes,
+    ...(speaks === 'h2c' ? { serviceProtocol: speaks } : {}),
+    ...(route.limits === undefined ? {} : { limits: compileLimits(route.limits) }),
+  };
+}
+
+const compileTls = ({ certificate, key, more, http2 }: NonNullable<BoundRoute['tls']>): RouteTls => ({
+  certificates: [{ certificate, key }, ...more],
+  ...(http2 === undefined ? {} : { http2 }),
+});
+
+const compileLimits = (limits: NonNullable<BoundRoute['limits']>): RouteLimits => ({
+  ...(limits.body_bytes === undefined ? {} : { bodyBytes: limits.body_bytes }),
+  ...(limits.first_byte_ms === undefined ? {} : { firstByteMs: limits.first_byte_ms }),
+  ...(limits.connections === undefined ? {} : { connections: limits.connections }),
+});

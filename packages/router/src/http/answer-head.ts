@@ -1,0 +1,65 @@
+import { Fields } from './fields.ts';
+import { ANSWER_HEAD, type Framing, lengthOf, listOf } from './grammar.ts';
+
+export interface AnswerHead {
+  readonly status: number;
+  /** The status line for the client, in the router's own version (RFC 9110, 2.5). */
+  readonly statusLine: string;
+  /** The fields for the client, without framing and connection. */
+  readonly lines: string;
+  /** `null`: the body ends with the connection (RFC 9112, 6.3). */
+  readonly framing: Framing;
+  /** Whether the service's connection can carry another request. */
+  readonly persistent: boolean;
+  readonly upgrade: string | null;
+  readonly dated: boolean;
+  readonly type: string | null;
+  /** The service says that it did nothing, so the request may go to another member. */
+  readonly rejectedBeforeEffect: boolean;
+}
+
+const OK = 'HTTP/1.1 200 OK\r\n';
+
+/** Reads a whole head, given as Latin-1; `null` when it is malformed or its body could end in two places. */
+export function readAnswerHead(text: string): AnswerHead | null {
+  if (!ANSWER_HEAD.test(text)) return null;
+  const isOk = text.startsWith(OK);
+  const status = isOk ? 200 : Number(text.slice(9, 12));
+  const lineEnd = text.indexOf('\r');
+  const minor = text[7] === '1' ? 1 : 0;
+  const fields = new Fields(text, lineEnd + 2, 'answer');
+  const framing = framingOf(fields);
+  if (framing === 'ambiguous') return null;
+  // A service that frames a body where there can be none may send it; HTTP/1.0 has no codings (RFC 9112, 6.1).
+  const isOdd = (status === 204 && framing !== null && framing !== 0) || (minor === 0 && fields.coding !== null);
+  return {
+    status,
+    statusLine: isOk ? OK : `HTTP/1.1 ${status} ${text.slice(13, lineEnd).replace(/[^\t -~\x80-\xff]/g, '')}\r\n`,
+    lines: fields.lines,
+    // A client might wait for the body that a 204 announces (RFC 9110, 8.6).
+    framing: isOdd && status === 204 ? null : framing,
+    persistent: !isOdd && fields.persists(minor),
+    upgrade: fields.upgrade,
+    dated: fields.dated,
+    type: fields.type,
+    rejectedBeforeEffect: status === 503 && fields.rejected?.toLowerCase() === 'before-effect',
+  };
+}
+
+/** Whatever their framing fields say, these answers end with their head (RFC 9112, 6.3). */
+export const isBodiless = (method: string, status: number): boolean =>
+  method === 'HEAD' || status === 204 || status === 304;
+
+/** Server-sent events without a length: the router can end them whole at any time. */
+export const isEventStream = ({ type, framing }: AnswerHead): boolean =>
+  typeof framing !== 'number' && /^text\/event-stream/i.test(type ?? '');
+
+/** Two lengths, or a length beside a coding, are an error (RFC 9112, 6.3). */
+function framingOf({ length, coding }: Fields): Framing | 'ambiguous' {
+  if (coding === null) return length === null ? null : (lengthOf(length) ?? 'ambiguous');
+  if (length !== null) return 'ambiguous';
+  // A service that copies the head of another's answer says `chunked` twice and means it once.
+  if (coding === 'chunked' || listOf(coding).every((one) => one === 'chunked')) return 'chunked';
+  // Any real coding would be lost when the body is framed anew.
+  return coding.toLowerCase() === 'identity' ? null : 'ambiguous';
+}

@@ -1,0 +1,50 @@
+/** RFC 9110, 5.6.2. */
+const TOKEN = "[!#$%&'*+.^_`|~\\w-]+";
+/** No control character but the tab (RFC 9110, 5.5). */
+const VALUE = '[\\t\\x20-\\x7e\\x80-\\xff]*';
+/** RFC 9110, 5.6.4. */
+const QUOTED = '"(?:[\\t !#-[\\]-~\\x80-\\xff]|\\\\[\\t -~\\x80-\\xff])*"';
+/** No space before the colon (RFC 9112, 5.1), no folded line (5.2), no line end but CR LF (2.2). */
+const FIELDS = `(?:${TOKEN}:${VALUE}\\r\\n)*\\r\\n`;
+
+/** One space between the parts, and a target in ASCII (RFC 9112, 3). */
+export const REQUEST_HEAD = new RegExp(`^${TOKEN} [!-~]+ HTTP/1\\.[01]\\r\\n${FIELDS}$`);
+/** The reason may be anything or missing: a client ignores it (RFC 9112, 4). */
+export const ANSWER_HEAD = new RegExp(`^HTTP/1\\.[01] [1-9]\\d\\d(?: [^\\r\\n]*)?\\r\\n${FIELDS}$`);
+/** RFC 9112, 7.1.2. */
+export const TRAILERS = new RegExp(`^${FIELDS}$`);
+/** Thirteen digits cannot overflow a number (RFC 9112, 7.1); extensions as in 7.1.1, without white space. */
+export const CHUNK_LINE = new RegExp(`^0*[\\da-fA-F]{1,13}(?:;${TOKEN}(?:=(?:${TOKEN}|${QUOTED}))?)*\\r\\n$`);
+
+/** How a body ends: after so many bytes, or with its last chunk. `null`: the head does not say. */
+export type Framing = number | 'chunked' | null;
+
+/** One length in plain digits, too few to overflow (RFC 9110, 8.6); `null` for anything else, such as a list. */
+export const lengthOf = (value: string): number | null => (/^0*\d{1,15}$/.test(value) ? Number(value) : null);
+
+/** The only framing field that the router sends: it never passes on the sender's own (RFC 9112, 11.2). */
+export function framingLine(framing: Framing): string {
+  if (framing === null) return '';
+  return framing === 'chunked' ? 'Transfer-Encoding: chunked\r\n' : `Content-Length: ${framing}\r\n`;
+}
+
+/** The members of a list field, in lower case (RFC 9110, 5.6.1). */
+export const listOf = (value: string): readonly string[] =>
+  value
+    .toLowerCase()
+    .split(',')
+    .map((member) => trimmed(member, 0, member.length));
+
+/** A part of a text without spaces and tabs around it (RFC 9110, 5.6.3). `trim` would take a no-break space too. */
+export function trimmed(text: string, begin: number, end: number): string {
+  let from = begin;
+  let to = end;
+  while (from < to && isSpace(text.charCodeAt(from))) from++;
+  while (to > from && isSpace(text.charCodeAt(to - 1))) to--;
+  return text.slice(from, to);
+}
+
+const isSpace = (code: number): boolean => code === 0x20 || code === 0x09;
+
+/** For what outlives its request: a slice of a head keeps the whole head in memory. */
+export const copyOf = (slice: string): string => Buffer.from(slice, 'latin1').toString('latin1');

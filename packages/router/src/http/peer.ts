@@ -1,0 +1,48 @@
+import { copyOf } from './grammar.ts';
+
+/** The client's end of a connection, and what the router tells a service about it. */
+export class Peer {
+  readonly #address: string;
+  readonly #proto: 'http' | 'https';
+  readonly #localPort: number;
+  readonly #version: '1.1' | '2';
+  /** A front on this machine, such as a TLS terminator: what it says about its own client is believed. */
+  readonly #trusted: boolean;
+  #host: string | null = null;
+  #lines = '';
+
+  constructor(address: string, proto: 'http' | 'https', localPort: number, version: '1.1' | '2' = '1.1') {
+    this.#address = address;
+    this.#proto = proto;
+    this.#localPort = localPort;
+    this.#version = version;
+    this.#trusted = address === '::1' || address.startsWith('127.') || address.startsWith('::ffff:127.');
+  }
+
+  /** `Forwarded` (RFC 7239), its `X-` forms and `Via` (RFC 9110, 7.6.3). `claimed`: those that the peer sent. */
+  forwardedLines(host: string, claimed: ReadonlyMap<string, string> | null): string {
+    if (claimed !== null && this.#trusted) return this.#build(host, claimed);
+    // A connection almost always asks for one host.
+    if (host !== this.#host) {
+      this.#host = copyOf(host);
+      this.#lines = copyOf(this.#build(host, null));
+    }
+    return this.#lines;
+  }
+
+  #build(host: string, claimed: ReadonlyMap<string, string> | null): string {
+    const appended = (name: string, own: string): string =>
+      claimed?.has(name) === true ? `${claimed.get(name)}, ${own}` : own;
+    const node = this.#address.includes(':') ? `"[${this.#address}]"` : this.#address;
+    const quotedHost = /^[\w.:[\]-]+$/.test(host) ? `;host="${host}"` : '';
+    const forwardedHost = claimed?.get('x-forwarded-host') ?? host;
+    return (
+      (forwardedHost === '' ? '' : `X-Forwarded-Host: ${forwardedHost}\r\n`) +
+      `X-Forwarded-For: ${appended('x-forwarded-for', this.#address)}\r\n` +
+      `X-Forwarded-Port: ${claimed?.get('x-forwarded-port') ?? this.#localPort}\r\n` +
+      `X-Forwarded-Proto: ${claimed?.get('x-forwarded-proto') ?? this.#proto}\r\n` +
+      `Forwarded: ${appended('forwarded', `for=${node}${quotedHost};proto=${this.#proto}`)}\r\n` +
+      `Via: ${this.#version} idunn\r\n`
+    );
+  }
+}

@@ -1,0 +1,96 @@
+import { Fields } from './fields.ts';
+import { type Framing, framingLine, lengthOf, listOf, REQUEST_HEAD } from './grammar.ts';
+import type { Peer } from './peer.ts';
+import { BODILESS, METHODS } from './registry.ts';
+
+export interface RequestHead {
+  readonly method: string;
+  /** Path and query, or `*`. */
+  readonly target: string;
+  /** Of HTTP/1.0 or 1.1. */
+  readonly minor: 0 | 1;
+  readonly host: string;
+  /** The fields for the service, who the client is included, without framing and connection. */
+  readonly lines: string;
+  readonly framing: Framing;
+  readonly hasBody: boolean;
+  /** Whether another request may follow on the client's connection. */
+  readonly persistent: boolean;
+  /** The protocol that the client asks to go on with. */
+  readonly upgrade: string | null;
+  /** The client may wait for `100 Continue` before it sends its body. */
+  readonly expectsContinue: boolean;
+  readonly nonce: string | null;
+}
+
+export type RequestFault =
+  | 'request-malformed'
+  | 'request-ambiguous'
+  | 'request-unforwardable'
+  | 'request-upgrade-unsupported';
+
+/** Reads a whole head, given as Latin-1. What a service could read in another way than the router is a fault. */
+export function readRequestHead(text: string, peer: Peer): RequestHead | RequestFault {
+  if (!REQUEST_HEAD.test(text)) return 'request-malformed';
+  const space = text.indexOf(' ');
+  const lineEnd = text.indexOf('\r', space);
+  const method = METHODS.get(text.slice(0, space));
+  if (method === undefined) return 'request-malformed';
+  if (method === 'CONNECT') return 'request-upgrade-unsupported';
+  const minor = text[lineEnd - 1] === '1' ? 1 : 0;
+  const fields = new Fields(text, lineEnd + 2, 'request');
+  // Exactly one Host; HTTP/1.0 may have none (RFC 9112, 3.2).
+  if (fields.hosts > 1 || fields.hosts < minor) return 'request-ambiguous';
+  const host = fields.host ?? '';
+  const target = targetOf(text.slice(space + 1, lineEnd - ' HTTP/1.1'.length), host);
+  if (target === null) return 'request-ambiguous';
+  const framing = framingOf(fields, minor);
+  if (typeof framing === 'string' && framing !== 'chunked') return framing;
+  const hasBody = framing !== null && framing !== 0;
+  const upgrade = hasBody ? null : upgradeOf(fields);
+  return {
+    method,
+    target,
+    minor,
+    host,
+    lines: fields.lines + (fields.hosts === 0 ? 'Host: \r\n' : '') + peer.forwardedLines(host, fields.forwarded),
+    // A request without a body says so where its method could have one (RFC 9110, 8.6).
+    framing: framing ?? (BODILESS.has(method) ? null : 0),
+    hasBody,
+    // What follows an offer may be in the offered protocol already, so it is never read as a request.
+    persistent: upgrade === null && fields.persists(minor),
+    upgrade,
+    expectsContinue: fields.expect?.toLowerCase() === '100-continue',
+    nonce: fields.nonce,
+  };
+}
+
+/** The head as it goes to a service, in the router's own version (RFC 9110, 2.5). */
+export function requestText(head: RequestHead, persistent: boolean): string {
+  const own = persistent ? 'Connection: keep-alive\r\n\r\n' : 'Connection: close\r\n\r\n';
+  const last = head.upgrade === null ? own : `Connection: Upgrade\r\nUpgrade: ${head.upgrade}\r\n\r\n`;
+  return `${head.method} ${head.target} HTTP/1.1\r\n${head.lines}${framingLine(head.framing)}${last}`;
+}
+
+/** A whole URL counts when its authority is the one that Host names, and goes on as a path (RFC 9112, 3.2.2). */
+function targetOf(url: string, host: string): string | null {
+  if (url[0] === '/' || url === '*') return url;
+  const [, authority, rest = ''] = /^https?:\/\/([\w.:[\]%~-]+)([/?].*)?$/i.exec(url) ?? [];
+  if (authority?.toLowerCase() !== host.toLowerCase()) return null;
+  return rest.startsWith('/') ? rest : `/${rest}`;
+}
+
+function framingOf({ length, coding }: Fields, minor: 0 | 1): Framing | RequestFault {
+  if (coding === null) return length === null ? null : (lengthOf(length) ?? 'request-ambiguous');
+  // No coding beside a length, none in HTTP/1.0, and nothing after `chunked` (RFC 9112, 6.1 and 6.3).
+  const codings = listOf(coding);
+  if (length !== null || minor === 0 || codings.slice(0, -1).includes('chunked')) return 'request-ambiguous';
+  // Any other coding would be lost when the body is framed anew.
+  return codings.length === 1 && codings[0] === 'chunked' ? 'chunked' : 'request-unforwardable';
+}
+
+/** An offer may be ignored (RFC 9110, 7.8). That of HTTP/2 is: its tunnel would carry requests past the router. */
+function upgradeOf({ upgrade, options }: Fields): string | null {
+  if (upgrade === null || upgrade === '' || !options.includes('upgrade')) return null;
+  return /\bh2c?\b/i.test(upgrade) ? null : upgrade;
+}

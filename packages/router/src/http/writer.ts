@@ -1,0 +1,43 @@
+import type { Writable } from 'node:stream';
+
+/** Below this a copy is cheaper than a second buffer for the kernel. */
+const SMALL_BYTES = 4_096;
+
+/** Writes messages of HTTP/1.1. A head and the first piece of its body go out in one system call. */
+export class Writer {
+  readonly #socket: Writable;
+  #head = '';
+  #chunked = false;
+
+  constructor(socket: Writable) {
+    this.#socket = socket;
+  }
+
+  /** The head goes out with the next `write`. */
+  begin(head: string, chunked: boolean): void {
+    this.#head = head;
+    this.#chunked = chunked;
+  }
+
+  /** `trailers` end the body. False when the source is to wait for `drain`. */
+  write(piece: Buffer, trailers: string | null): boolean {
+    let before = this.#head;
+    let after = '';
+    this.#head = '';
+    // An empty chunk would be the last one (RFC 9112, 7.1).
+    if (this.#chunked && piece.length > 0) {
+      before += `${piece.length.toString(16)}\r\n`;
+      after = '\r\n';
+    }
+    if (this.#chunked && trailers !== null) after += `0\r\n${trailers}\r\n`;
+    const socket = this.#socket;
+    if (before === '' && after === '') return piece.length === 0 || socket.write(piece);
+    if (piece.length <= SMALL_BYTES) return socket.write(before + piece.toString('latin1') + after, 'latin1');
+    socket.cork();
+    socket.write(before, 'latin1');
+    socket.write(piece);
+    if (after !== '') socket.write(after, 'latin1');
+    socket.uncork();
+    return socket.writableLength < socket.writableHighWaterMark;
+  }
+}

@@ -1,0 +1,178 @@
+import type { Socket } from 'node:net';
+import { type AnswerHead, isBodiless, readAnswerHead } from '../http/answer-head.ts';
+import { BodyReader } from '../http/body-reader.ts';
+import { Input, NO_BYTES } from '../http/input.ts';
+import { BODILESS } from '../http/registry.ts';
+import { type RequestHead, requestText } from '../http/request-head.ts';
+import { Writer } from '../http/writer.ts';
+import { LIMITS } from '../limits.ts';
+import type { Guard } from '../proxy/guard.ts';
+import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
+import { listenTo } from '../proxy/socket.ts';
+
+/** What a connection tells its pool. */
+export interface ConnectionOwner {
+  /** It can carry the next request. */
+  freed(connection: BackendConnection): void;
+  /** It will carry no more. */
+  removed(connection: BackendConnection): void;
+  faulted(error: unknown): void;
+}
+
+/** A connection to a member in HTTP/1.1: one request after the other, never one ahead. */
+export class BackendConnection implements Backend {
+  readonly #socket: Socket;
+  readonly #owner: ConnectionOwner;
+  readonly #input = new Input();
+  readonly #writer: Writer;
+  readonly #stopListening: () => void;
+  #events: BackendEvents | null = null;
+  #method = '';
+  #offersUpgrade = false;
+  #body: BodyReader | null = null;
+  #endsWithConnection = false;
+  #sentWhole = false;
+  #mayBeStale = false;
+  /** False once the connection is to end with the answer that it carries. */
+  reusable = true;
+  /** Sweeps of the pool that found it idle. */
+  idleSweeps = 0;
+
+  constructor(socket: Socket, owner: ConnectionOwner) {
+    this.#socket = socket;
+    this.#owner = owner;
+    this.#writer = new Writer(socket);
+    this.#stopListening = listenTo(socket, this.#guard, {
+      data: (bytes) => this.#received(bytes),
+      drain: () => this.#events?.backendDrained(),
+      end: () => this.#ended(),
+      close: () => this.#lost(),
+    });
+  }
+
+  /** A fault is that exchange's which had the connection when the event came, even if it has let go since. */
+  readonly #guard: Guard =
+    (act) =>
+    (...args) => {
+      const events = this.#events;
+      try {
+        act(...args);
+      } catch (error) {
+        this.#socket.destroy();
+        (events ?? this.#owner).faulted(error);
+      }
+    };
+
+  /** A reset destroys the socket a turn before `close` says so. */
+  get isOpen(): boolean {
+    return !this.#socket.destroyed;
+  }
+
+  send(head: RequestHead, events: BackendEvents): void {
+    this.#events = events;
+    this.#method = head.method;
+    this.#offersUpgrade = head.upgrade !== null;
+    this.#sentWhole = false;
+    // A service that expects no body may read it as the next request (RFC 9110, 9.3.1).
+    if (this.#offersUpgrade || (head.hasBody && BODILESS.has(head.method))) this.reusable = false;
+    this.#writer.begin(requestText(head, this.reusable), head.framing === 'chunked');
+  }
+
+  write(piece: Buffer, trailers: string | null): boolean {
+    this.#sentWhole = trailers !== null;
+    return this.#writer.write(piece, trailers);
+  }
+
+  halfClose(): void {
+    this.reusable = false;
+    this.#socket.end();
+  }
+
+  pause(): void {
+    this.#socket.pause();
+  }
+
+  resume(): void {
+    this.#socket.resume();
+  }
+
+  abort(): void {
+    this.#events = null;
+    this.#socket.destroy();
+    this.#owner.removed(this);
+  }
+
+  #received(bytes: Buffer): void {
+    const events = this.#events;
+    // Bytes that nobody asked for must never become the next answer (RFC 9112, 6.3).
+    if (events === null) return this.abort();
+    this.#mayBeStale = false;
+    this.#input.add(bytes);
+    while (this.#events === events) {
+      if (this.#body !== null) return this.#readBody(this.#body, events);
+      const text = this.#input.takeHead(LIMITS.backendHeaderBytes);
+      if (text === 'incomplete') return;
+      const head = readAnswerHead(text);
+      if (head === null) return this.#fail('malformed', text === 'too-long' ? 'header too large' : 'malformed header');
+      if (head.status >= 200) this.#begin(head, events);
+      else if (head.status === 101) this.#upgrade(head, events);
+      else if (head.persistent) events.informed(head);
+      // Nothing counts after a message that ends its connection (RFC 9112, 9.6).
+      else this.#fail('malformed', 'interim answer closes');
+    }
+  }
+
+  #begin(head: AnswerHead, events: BackendEvents): void {
+    const framing = isBodiless(this.#method, head.status) ? 0 : head.framing;
+    this.#body = new BodyReader(framing);
+    this.#endsWithConnection = framing === null;
+    if (!head.persistent) this.reusable = false;
+    events.answered(head);
+  }
+
+  #readBody(body: BodyReader, events: BackendEvents): void {
+    const piece = body.read(this.#input);
+    if (piece === null) return this.#fail('malformed', 'malformed chunk');
+    if (body.trailers !== null) this.#release();
+    events.answerBody(piece, body.trailers);
+  }
+
+  /** Only a connection on which both messages are whole, with nothing behind them, is used again (RFC 9112, 9.3). */
+  #release(): void {
+    const isClean = this.#sentWhole && this.#input.length === 0 && this.#socket.writableLength === 0;
+    if (!this.reusable || !isClean) return this.abort();
+    this.#events = null;
+    this.#body = null;
+    this.#mayBeStale = true;
+    this.#owner.freed(this);
+  }
+
+  /** A service switches only when it was asked to, and names the protocol (RFC 9110, 7.8). */
+  #upgrade(head: AnswerHead, events: BackendEvents): void {
+    if (!this.#offersUpgrade || head.upgrade === null) return this.#fail('malformed', 'unexpected 101');
+    this.#events = null;
+    this.#stopListening();
+    this.#owner.removed(this);
+    events.upgraded(head, { socket: this.#socket, early: this.#input.take() });
+  }
+
+  #ended(): void {
+    const events = this.#events;
+    if (events === null || !this.#endsWithConnection) return this.#lost();
+    this.abort();
+    events.answerBody(NO_BYTES, '');
+  }
+
+  #lost(): void {
+    const error: NodeJS.ErrnoException | null = this.#socket.errored;
+    const because = error?.code ?? 'closed by the service';
+    if (error?.syscall === 'connect') this.#fail('unreachable', because);
+    else this.#fail(this.#mayBeStale ? 'stale' : 'lost', because);
+  }
+
+  #fail(failure: BackendFailure, because: string): void {
+    const events = this.#events;
+    this.abort();
+    events?.backendFailed(failure, because);
+  }
+}

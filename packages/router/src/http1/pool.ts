@@ -1,0 +1,77 @@
+import type { Timers } from '@idunn/kernel';
+import type { ListenAddress } from '@idunn/release';
+import type { RequestHead } from '../http/request-head.ts';
+import { LIMITS } from '../limits.ts';
+import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
+import { connectTo } from '../proxy/socket.ts';
+import { BackendConnection, type ConnectionOwner } from './backend-connection.ts';
+
+/** An idle connection ends at this sweep; one more would fit into `backendIdleMs`. */
+const IDLE_SWEEPS = 4;
+
+/** The HTTP/1.1 connections to one member. None is made before its request; the last one freed is used first. */
+export class Http1Pool implements Pool, ConnectionOwner {
+  readonly faulted: (error: unknown) => void;
+  readonly #address: ListenAddress;
+  readonly #timers: Timers;
+  readonly #all = new Set<BackendConnection>();
+  readonly #idle: BackendConnection[] = [];
+  #sweeping = false;
+
+  constructor(address: ListenAddress, timers: Timers, faulted: (error: unknown) => void) {
+    this.#address = address;
+    this.#timers = timers;
+    this.faulted = faulted;
+  }
+
+  send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend {
+    const idle = this.#idle.pop();
+    const connection = idle?.isOpen === true && !fresh ? idle : this.#connect();
+    // A new connection takes the place of an idle one, so there are never more than requests were open at once.
+    if (idle !== connection) idle?.abort();
+    connection.send(head, events);
+    return connection;
+  }
+
+  retire(): void {
+    for (const connection of this.#all) connection.reusable = false;
+    this.#all.clear();
+    for (const connection of this.#idle.splice(0)) connection.abort();
+  }
+
+  freed(connection: BackendConnection): void {
+    if (this.#idle.length >= LIMITS.backendIdleConnections) return connection.abort();
+    connection.idleSweeps = 0;
+    this.#idle.push(connection);
+    if (!this.#sweeping) this.#sweepLater();
+  }
+
+  removed(connection: BackendConnection): void {
+    const at = this.#all.delete(connection) ? this.#idle.indexOf(connection) : -1;
+    if (at !== -1) this.#idle.splice(at, 1);
+  }
+
+  #connect(): BackendConnection {
+    const socket = connectTo(this.#address, this.#timers);
+    const connection = new BackendConnection(socket, this);
+    this.#all.add(connection);
+    // A service that serves one connection at a time would keep this one waiting for as long as another is in use.
+    const withdraw = this.#timers.after(LIMITS.backendMuteMs, () => {
+      if (socket.bytesRead > 0) return;
+      const wasReusable = this.#all.delete(connection);
+      this.retire();
+      if (wasReusable) this.#all.add(connection);
+    });
+    socket.once('close', withdraw);
+    return connection;
+  }
+
+  #sweepLater(): void {
+    this.#sweeping = true;
+    this.#timers.after(LIMITS.backendIdleMs / (IDLE_SWEEPS + 1), () => {
+      this.#sweeping = false;
+      for (const connection of this.#idle.filter((one) => ++one.idleSweeps >= IDLE_SWEEPS)) connection.abort();
+      if (this.#idle.length > 0) this.#sweepLater();
+    });
+  }
+}

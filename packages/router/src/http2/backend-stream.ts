@@ -1,0 +1,101 @@
+import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpStatusHeader } from 'node:http2';
+import { type AnswerHead, isBodiless, readAnswerHead } from '../http/answer-head.ts';
+import { NO_BYTES } from '../http/input.ts';
+import { statusLine } from '../http/registry.ts';
+import type { RequestHead } from '../http/request-head.ts';
+import { type Guard, guardedBy } from '../proxy/guard.ts';
+import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
+import { ignore } from '../proxy/socket.ts';
+import { headersOf, linesOf } from './headers.ts';
+import { readBody, resetStream, writeBody } from './stream-body.ts';
+
+/** RFC 9113, 6.2 and 7. */
+const END_STREAM = 0x1;
+const REFUSED_STREAM = 0x7;
+
+/** One request to a member that speaks HTTP/2 without TLS, as a gRPC server does. */
+export class BackendStream implements Backend {
+  readonly stream: ClientHttp2Stream;
+  readonly #guard: Guard;
+  readonly #method: string;
+  #events: BackendEvents | null;
+
+  constructor(session: ClientHttp2Session, head: RequestHead, events: BackendEvents) {
+    this.#events = events;
+    this.#method = head.method;
+    const guard = guardedBy((error) => events.faulted(error));
+    this.#guard = guard;
+    const { host: _, ...fields } = headersOf(head.lines);
+    const headers = {
+      ...fields,
+      ':method': head.method,
+      ':path': head.target,
+      ...(head.host === '' ? {} : { ':authority': head.host }),
+      ...(typeof head.framing === 'number' ? { 'content-length': head.framing } : {}),
+      // gRPC servers insist on it (RFC 9113, 8.2.2).
+      te: 'trailers',
+    };
+    this.stream = session.request(headers, { endStream: !head.hasBody, waitForTrailers: head.framing === 'chunked' });
+    const received = guard((pseudo: IncomingHttpStatusHeader, flags: number, raw: readonly string[] = []) => {
+      const answer = readAnswerHead(`${statusLine(pseudo[':status'] ?? 0)}${linesOf(raw)}\r\n`);
+      if (answer === null) this.#fail('malformed', 'malformed header');
+      else if (answer.status < 200) this.#events?.informed(answer);
+      else this.#answered(answer, (flags & END_STREAM) !== 0);
+    });
+    const drained = guard(() => this.#events?.backendDrained());
+    const lost = guard(() => this.#lost());
+    this.stream.on('headers', received).on('response', received);
+    this.stream.on('drain', drained).on('error', ignore).on('close', lost);
+  }
+
+  write(piece: Buffer, trailers: string | null): boolean {
+    return writeBody(this.stream, piece, trailers, this.#guard);
+  }
+
+  pause(): void {
+    this.stream.pause();
+  }
+
+  resume(): void {
+    this.stream.resume();
+  }
+
+  abort(): void {
+    this.#events = null;
+    resetStream(this.stream);
+  }
+
+  #answered(head: AnswerHead, isWhole: boolean): void {
+    // The status of a call is in its trailers, and only a body without a length carries trailers on.
+    const isCall = head.type?.startsWith('application/grpc') === true;
+    this.#events?.answered(isCall ? { ...head, framing: null } : head);
+    const framing = isBodiless(this.#method, head.status) ? 0 : head.framing;
+    readBody(this.stream, framing, this.#guard, {
+      piece: (piece, trailers) => this.#deliver(piece, trailers),
+      broken: () => this.#lost(),
+    });
+    this.#deliver(NO_BYTES, isWhole && (framing ?? 0) === 0 ? '' : null);
+  }
+
+  #deliver(piece: Buffer, trailers: string | null): void {
+    const events = this.#events;
+    if (trailers !== null) {
+      this.#events = null;
+      if (!this.stream.writableEnded) resetStream(this.stream);
+    }
+    events?.answerBody(piece, trailers);
+  }
+
+  #lost(): void {
+    // A stream gets its number once there is a connection.
+    if (this.stream.pending) this.#fail('unreachable', 'no connection');
+    else this.#fail(this.stream.rstCode === REFUSED_STREAM ? 'unprocessed' : 'lost', `reset ${this.stream.rstCode}`);
+  }
+
+  #fail(failure: BackendFailure, because: string): void {
+    const events = this.#events;
+    if (events === null) return;
+    this.abort();
+    events.backendFailed(failure, because);
+  }
+}

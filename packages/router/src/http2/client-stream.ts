@@ -1,0 +1,123 @@
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { AnswerHead } from '../http/answer-head.ts';
+import { NO_BYTES } from '../http/input.ts';
+import type { Peer } from '../http/peer.ts';
+import { readRequestHead } from '../http/request-head.ts';
+import { LIMITS } from '../limits.ts';
+import { type Guard, guardedBy } from '../proxy/guard.ts';
+import { refuse } from '../proxy/own-answer.ts';
+import type { Client, ClientEvents, ConnectionHost } from '../proxy/sides.ts';
+import { ignore } from '../proxy/socket.ts';
+import { headersOf, requestTextOf } from './headers.ts';
+import { readBody, resetStream, writeBody } from './stream-body.ts';
+
+/** One request of a client in HTTP/2. */
+export class ClientStream implements Client {
+  readonly halfClosed = false;
+  readonly #stream: ServerHttp2Stream;
+  readonly #host: ConnectionHost;
+  readonly #guard: Guard = guardedBy((error) => this.#faulted(error));
+  #events: ClientEvents | null = null;
+  #bodyPending = false;
+  #unsent: AnswerHead | null = null;
+
+  constructor(stream: ServerHttp2Stream, host: ConnectionHost) {
+    this.#stream = stream;
+    this.#host = host;
+    const gone = this.#guard(() => this.#gone());
+    const drained = this.#guard(() => this.#events?.clientDrained());
+    stream.on('error', ignore).on('aborted', gone).on('close', gone).on('drain', drained);
+  }
+
+  begin(headers: IncomingHttpHeaders, raw: readonly string[], peer: Peer): void {
+    this.#guard(() => {
+      const stream = this.#stream;
+      if (!this.#isOpen) return this.abort();
+      const text = requestTextOf(headers, raw, !stream.endAfterHeaders && headers['content-length'] === undefined);
+      const head = text.length > LIMITS.clientHeaderBytes ? 'request-header-too-large' : readRequestHead(text, peer);
+      if (typeof head === 'string') return refuse(this, head);
+      this.#bodyPending = head.hasBody;
+      if (head.hasBody) {
+        readBody(stream.pause(), head.framing, this.#guard, {
+          piece: (piece, trailers) => {
+            this.#bodyPending = trailers === null;
+            this.#events?.requestBody(piece, trailers);
+          },
+          broken: () => this.#events?.requestMalformed(),
+        });
+      }
+      this.#host.dispatch(this, head);
+    })();
+  }
+
+  listen(events: ClientEvents): void {
+    this.#events = events;
+  }
+
+  resume(): void {
+    if (!this.#bodyPending) return;
+    this.#stream.resume();
+    this.#events?.requestBody(NO_BYTES, null);
+  }
+
+  pause(): void {
+    this.#stream.pause();
+  }
+
+  inform({ status, lines }: AnswerHead): void {
+    // Headers know no flow control, so their number is limited.
+    if (!this.#isOpen || (this.#stream.sentInfoHeaders?.length ?? 0) >= LIMITS.http2InterimAnswers) return;
+    this.#stream.additionalHeaders({ ...headersOf(lines), ':status': status });
+  }
+
+  answer(head: AnswerHead): void {
+    this.#unsent = head;
+  }
+
+  write(piece: Buffer, trailers: string | null): boolean {
+    if (trailers !== null) this.#answered();
+    if (!this.#isOpen) return true;
+    if (this.#unsent !== null) this.#respond(this.#unsent, piece.length === 0 && trailers === '');
+    return writeBody(this.#stream, piece, trailers, this.#guard);
+  }
+
+  abort(): void {
+    this.#events = null;
+    resetStream(this.#stream);
+  }
+
+  get #isOpen(): boolean {
+    return !this.#stream.closed && !this.#stream.destroyed;
+  }
+
+  /** An answer without a body is one frame: gRPC reads the status of a failed call only from there. */
+  #respond({ status, lines, framing }: AnswerHead, endStream: boolean): void {
+    this.#unsent = null;
+    const headers = headersOf(lines);
+    // Node sends no status beyond 599, which a client would take for a server's error (RFC 9110, 15).
+    headers[':status'] = status > 599 ? 502 : status;
+    if (typeof framing === 'number') headers['content-length'] = framing;
+    this.#stream.respond(headers, { endStream, waitForTrailers: !endStream && typeof framing !== 'number' });
+  }
+
+  /** The rest of the body is read and dropped. */
+  #answered(): void {
+    this.#events = null;
+    if (this.#stream.endAfterHeaders) return;
+    this.#stream.resume();
+    if (this.#bodyPending) this.#stream.setTimeout(LIMITS.clientIdleMs, () => this.abort());
+  }
+
+  #gone(): void {
+    this.#events?.clientGone();
+    this.#events = null;
+    // Node keeps a closed stream until all of it was read.
+    this.#stream.resume();
+  }
+
+  #faulted(error: unknown): void {
+    if (this.#events !== null) return this.#events.faulted(error);
+    this.abort();
+    this.#host.faulted(error);
+  }
+}

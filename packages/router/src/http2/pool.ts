@@ -1,0 +1,75 @@
+import type { ClientHttp2Session } from 'node:http2';
+import type { Timers } from '@idunn/kernel';
+import type { ListenAddress } from '@idunn/release';
+import type { RequestHead } from '../http/request-head.ts';
+import { LIMITS } from '../limits.ts';
+import { addressText } from '../model/place.ts';
+import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
+import { connectTo, ignore } from '../proxy/socket.ts';
+import { BackendStream } from './backend-stream.ts';
+import { http2, SESSION_OPTIONS } from './session-options.ts';
+
+interface Pooled {
+  readonly session: ClientHttp2Session;
+  open: number;
+  sent: number;
+}
+
+/** The HTTP/2 connections to one member, without TLS and by prior knowledge (RFC 9113, 3.3). */
+export class Http2Pool implements Pool {
+  readonly #address: ListenAddress;
+  readonly #timers: Timers;
+  readonly #sessions = new Set<Pooled>();
+  /** What the service last said that one connection may carry at once. */
+  #mostStreams: number = LIMITS.http2Streams;
+
+  constructor(address: ListenAddress, timers: Timers) {
+    this.#address = address;
+    this.#timers = timers;
+  }
+
+  send(head: RequestHead, events: BackendEvents): Backend {
+    const pooled = this.#withRoom() ?? this.#connect();
+    const backend = new BackendStream(pooled.session, head, events);
+    pooled.open++;
+    if (++pooled.sent === LIMITS.http2RequestsPerSession) this.#sessions.delete(pooled);
+    backend.stream.on('close', () => {
+      pooled.open--;
+      if (pooled.open === 0 && !this.#sessions.has(pooled)) pooled.session.destroy();
+    });
+    return backend;
+  }
+
+  /** A busy session ends with its last stream: `close` would refuse those that are not yet on the wire. */
+  retire(): void {
+    for (const { session, open } of this.#sessions) if (open === 0) session.destroy();
+    this.#sessions.clear();
+  }
+
+  /** Long calls must not keep new ones waiting (RFC 9113, 5.1.2). */
+  #withRoom(): Pooled | null {
+    for (const pooled of this.#sessions) {
+      if (pooled.open < this.#mostStreams && !pooled.session.closed && !pooled.session.destroyed) return pooled;
+    }
+    return null;
+  }
+
+  #connect(): Pooled {
+    const socket = connectTo(this.#address, this.#timers);
+    socket.allowHalfOpen = false;
+    const options = { ...SESSION_OPTIONS, createConnection: () => socket };
+    const session = http2().connect(`http://${addressText(this.#address)}`, options);
+    const pooled: Pooled = { session, open: 0, sent: 0 };
+    session.on('error', ignore).on('close', () => this.#sessions.delete(pooled));
+    session.on('remoteSettings', ({ maxConcurrentStreams = LIMITS.http2Streams }) => {
+      this.#mostStreams = Math.max(1, Math.min(maxConcurrentStreams, LIMITS.http2Streams));
+      if (!session.destroyed) session.setLocalWindowSize(LIMITS.http2SessionWindowBytes);
+    });
+    session.setTimeout(LIMITS.clientIdleMs);
+    session.on('timeout', () => {
+      if (pooled.open === 0) session.destroy();
+    });
+    this.#sessions.add(pooled);
+    return pooled;
+  }
+}

@@ -1,0 +1,48 @@
+import type { Http2Stream } from 'node:http2';
+import type { Framing } from '../http/grammar.ts';
+import { NO_BYTES } from '../http/input.ts';
+import type { Guard } from '../proxy/guard.ts';
+import { headersOf, trailersOf } from './headers.ts';
+
+interface BodySink {
+  readonly piece: (piece: Buffer, trailers: string | null) => void;
+  readonly broken: () => void;
+}
+
+/**
+ * Delivers what comes on a stream, unless the stream is paused. A body of another length than it said is malformed
+ * (RFC 9113, 8.1.1): passed on in HTTP/1.1, it would run into the next message.
+ */
+export function readBody(stream: Http2Stream, framing: Framing, guard: Guard, sink: BodySink): void {
+  let leftBytes = typeof framing === 'number' ? framing : null;
+  let trailers: string | null = '';
+  const data = (piece: Buffer): void => {
+    if (leftBytes !== null) leftBytes -= piece.length;
+    if (leftBytes !== null && leftBytes < 0) sink.broken();
+    else sink.piece(piece, null);
+  };
+  const trailed = (_headers: unknown, _flags: number, raw: readonly string[] = []): void => {
+    trailers = trailersOf(raw);
+  };
+  const end = (): void => {
+    // Node also says `end` of a stream that was reset, and of one whose connection is lost.
+    const isCut = stream.destroyed || (stream.closed && stream.rstCode !== 0);
+    if (isCut || trailers === null || (leftBytes ?? 0) !== 0) sink.broken();
+    else sink.piece(NO_BYTES, trailers);
+  };
+  stream.on('data', guard(data)).on('trailers', guard(trailed)).on('end', guard(end));
+}
+
+/** False when the source is to wait for `drain`. Trailers go out where the stream was opened with `waitForTrailers`. */
+export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string | null, guard: Guard): boolean {
+  if (!stream.writable) return true;
+  if (trailers === null) return piece.length === 0 || stream.write(piece);
+  const send = (): void => stream.sendTrailers(headersOf(trailers));
+  stream.once('wantTrailers', guard(send));
+  if (piece.length === 0) stream.end();
+  else stream.end(piece);
+  return true;
+}
+
+/** `close` would end the body first, and the peer could take it for whole. */
+export const resetStream = (stream: Http2Stream): void => void stream.destroy(new Error('given up'));

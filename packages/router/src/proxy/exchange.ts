@@ -1,0 +1,312 @@
+import { type AnswerHead, isEventStream } from '../http/answer-head.ts';
+import { NO_BYTES } from '../http/input.ts';
+import { IDEMPOTENT } from '../http/registry.ts';
+import type { RequestHead } from '../http/request-head.ts';
+import { LIMITS } from '../limits.ts';
+import { type Guard, guardedBy } from './guard.ts';
+import { KeptBody } from './kept-body.ts';
+import type { Member, Open } from './member.ts';
+import { isFailure, type RefusalCode, refuse } from './own-answer.ts';
+import type { ServingRoute } from './serving-route.ts';
+import type { Backend, BackendEvents, BackendFailure, Client, ClientEvents, Detached } from './sides.ts';
+import { Tunnel } from './tunnel.ts';
+import { Waiter } from './waiter.ts';
+
+/**
+ * One request and its answer, streamed both ways. It is tied to no member before it is sent, and to one while it is.
+ * Each side guards the events that it delivers; timers, the waiting line and drains come through the guard here.
+ */
+export class Exchange implements Open, ClientEvents, BackendEvents {
+  readonly #route: ServingRoute;
+  readonly #client: Client;
+  readonly #head: RequestHead;
+  readonly #body: KeptBody;
+  readonly #nonce: string | null;
+  #member: Member | null = null;
+  #backend: Backend | null = null;
+  /** Once the client has the head. */
+  #answer: AnswerHead | null = null;
+  /** The body of a rejection before effect, kept for the case that no new member comes. */
+  #rejection: KeptBody | null = null;
+  #tunnel: Tunnel | null = null;
+  #waiter: Waiter | null = null;
+  #withdrawTimer: (() => void) | null = null;
+  #triedFresh = false;
+  #sentAgain = false;
+  #over = false;
+
+  constructor(route: ServingRoute, client: Client, head: RequestHead) {
+    this.#route = route;
+    this.#client = client;
+    this.#head = head;
+    this.#body = new KeptBody(route.budget);
+    if (!head.hasBody) this.#body.trailers = '';
+    this.#nonce = head.nonce !== null && route.observations.begin(route.name, head.nonce) ? head.nonce : null;
+  }
+
+  begin(): void {
+    this.#client.listen(this);
+    const { framing } = this.#head;
+    if (typeof framing === 'number' && this.#isTooLarge(framing)) this.#refuse('request-body-too-large');
+    else this.#dispatch();
+  }
+
+  requestBody(piece: Buffer, trailers: string | null): void {
+    this.#body.add(piece, trailers);
+    if (this.#isTooLarge(this.#body.bytes)) this.#refuse('request-body-too-large');
+    else this.#send(piece, trailers);
+  }
+
+  requestMalformed(): void {
+    this.#refuse('request-malformed');
+  }
+
+  clientDrained(): void {
+    this.#backend?.resume();
+  }
+
+  /** The service is told, as it would be directly, and decides. Who does so while it waits is taken for gone. */
+  clientHalfClosed(): void {
+    if (this.#isWaiting) this.#abort();
+    else if (this.#body.trailers !== null) this.#backend?.halfClose?.();
+  }
+
+  clientGone(): void {
+    this.#close();
+  }
+
+  informed(head: AnswerHead): void {
+    this.#client.inform(head);
+  }
+
+  answered(head: AnswerHead): void {
+    this.#stopTimer();
+    if (head.rejectedBeforeEffect && !this.#sentAgain && this.#body.replayable) this.#rejected(head);
+    else this.#relay(head, this.#member);
+  }
+
+  answerBody(piece: Buffer, trailers: string | null): void {
+    if (trailers !== null) this.#backend = null;
+    if (this.#rejection !== null) {
+      this.#rejection.add(piece, trailers);
+      if (trailers !== null || !this.#rejection.replayable) this.#leaveMember();
+    } else if (trailers !== null) this.#finish(piece, trailers);
+    else if (!this.#client.write(piece, null)) this.#backend?.pause();
+  }
+
+  /** From here on bytes pass, and stay with this member. */
+  upgraded(head: AnswerHead, backend: Detached): void {
+    this.#stopTimer();
+    this.#backend = null;
+    this.#answer = head;
+    const client = this.#client.upgrade?.(head);
+    if (client === undefined) throw new Error('a client that cannot upgrade has offered to');
+    this.#tunnel = new Tunnel({
+      client: client.socket,
+      backend: backend.socket,
+      early: { fromClient: client.early, fromBackend: backend.early },
+      speaks: head.upgrade?.toLowerCase() === 'websocket' ? 'websocket' : 'anything',
+      idleMs: this.#route.idleMs,
+      ended: () => this.#close(),
+      faulted: (error) => this.#route.faulted(error),
+    });
+  }
+
+  backendDrained(): void {
+    if (this.#rejection === null) this.#client.resume();
+  }
+
+  backendFailed(failure: BackendFailure, because: string): void {
+    this.#backend = null;
+    this.#leaveMember();
+    // A rejection whose body is lost is still a rejection: the request waits on.
+    if (this.#isWaiting) return;
+    // A service that was told that its client has closed its side may take it for gone.
+    const hasLeft = this.#client.halfClosed && (failure === 'lost' || failure === 'stale');
+    if (this.#answer !== null || hasLeft) return this.#abort();
+    // The service may have closed an idle connection just as the request was put on it (RFC 9112, 9.3.1).
+    const isSafe = failure === 'unprocessed' || (failure === 'stale' && IDEMPOTENT.has(this.#head.method));
+    if (isSafe && !this.#triedFresh && this.#body.replayable) {
+      this.#triedFresh = true;
+      return this.#forward(true);
+    }
+    const code = failure === 'unreachable' ? 'backend-unreachable' : 'backend-answer-lost';
+    this.#route.log.write(code, { route: this.#route.name, error: because });
+    const mayWait = failure === 'unreachable' && !this.#sentAgain && this.#body.replayable && this.#route.switchPending;
+    if (!mayWait || this.#awaitSwitch(() => this.#refuse(code)) === 'full') this.#refuse(code);
+  }
+
+  /** An event stream ends whole, so that its client comes again at once; any other answer may end by itself. */
+  notice(): void {
+    this.#guard(() => {
+      if (this.#tunnel !== null) this.#tunnel.notice();
+      else if (!this.#over && this.#answer !== null && isEventStream(this.#answer)) this.#finish(NO_BYTES, '');
+    })();
+  }
+
+  cut(): void {
+    this.#guard(() => {
+      if (this.#tunnel !== null) this.#tunnel.cut();
+      // Rejected before effect: it waits on for the new member.
+      else if (this.#isWaiting) this.#leaveMember();
+      else if (!this.#over) this.#refuse('request-cut-at-drain');
+    })();
+  }
+
+  /** Ends this exchange, whatever state it is in. */
+  faulted(error: unknown): void {
+    this.#route.faulted(error);
+    try {
+      this.#refuse('exchange-fault');
+    } catch {
+      this.#client.abort();
+    }
+  }
+
+  /** Made on demand: most exchanges never need it. */
+  get #guard(): Guard {
+    return guardedBy((error) => this.faulted(error));
+  }
+
+  get #isWaiting(): boolean {
+    return this.#waiter !== null && this.#waiter.awaits !== null;
+  }
+
+  #isTooLarge(bytes: number): boolean {
+    const { bodyBytes } = this.#route.limits;
+    return bodyBytes !== undefined && bytes > bodyBytes;
+  }
+
+  /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
+  #dispatch(): void {
+    const route = this.#route;
+    if (!route.holding && (!route.saturated || this.#nonce !== null)) return this.#forward(this.#head.upgrade !== null);
+    if (this.#client.halfClosed) return this.#abort();
+    const { framing } = this.#head;
+    const unread = Math.min(
+      framing === 'chunked' ? Number.POSITIVE_INFINITY : (framing ?? 0),
+      LIMITS.bufferedBodyBytes,
+    );
+    this.#beginWait().queue(
+      this.#headBytes + unread,
+      () => this.#dispatch(),
+      (code) => this.#refuse(code),
+    );
+  }
+
+  get #headBytes(): number {
+    return this.#head.target.length + this.#head.lines.length;
+  }
+
+  #beginWait(): Waiter {
+    if (this.#body.trailers === null) this.#client.pause();
+    this.#waiter ??= new Waiter(this.#route, this.#guard);
+    return this.#waiter;
+  }
+
+  #forward(fresh: boolean): void {
+    const member = this.#route.pick();
+    if (member === null) return this.#refuse('route-without-member');
+    this.#member = member;
+    member.begin(this);
+    this.#backend = member.send(this.#head, this, fresh);
+    const { content, trailers } = this.#body;
+    if (trailers !== null || content.length > 0) this.#send(content, trailers);
+    if (trailers === null) this.#client.resume();
+    else if (this.#client.halfClosed) this.clientHalfClosed();
+  }
+
+  /** The service's time runs while it has the whole request or takes no more of it, never while a client is slow. */
+  #send(piece: Buffer, trailers: string | null): void {
+    const isBlocked = this.#backend?.write(piece, trailers) === false;
+    if (isBlocked && trailers === null) this.#client.pause();
+    if (this.#answer !== null) return;
+    const { firstByteMs = LIMITS.answerMs } = this.#route.limits;
+    if (isBlocked || trailers !== null) this.#startTimer(firstByteMs, 'backend-answer-late');
+    else this.#startTimer(Math.max(firstByteMs, LIMITS.clientBodyMs), 'request-late');
+  }
+
+  #startTimer(withinMs: number, code: RefusalCode): void {
+    this.#stopTimer();
+    this.#withdrawTimer = this.#route.timers.after(withinMs, () => this.#guard(() => this.#refuse(code))());
+  }
+
+  #stopTimer(): void {
+    this.#withdrawTimer?.();
+    this.#withdrawTimer = null;
+  }
+
+  /** The member did nothing: the request goes once more, to the new member. If none comes, the rejection passes. */
+  #rejected(head: AnswerHead): void {
+    const member = this.#member;
+    if (member !== null && !this.#route.holding && !this.#route.has(member)) return this.#sendAgain();
+    const rejection = new KeptBody(this.#route.budget);
+    const pass = (): void => {
+      if (rejection.trailers === null || !rejection.replayable) return this.#refuse('request-hold-expired');
+      this.#relay(head, member);
+      this.#finish(rejection.content, rejection.trailers);
+    };
+    if (this.#awaitSwitch(pass) === 'full') this.#relay(head, member);
+    else this.#rejection = rejection;
+  }
+
+  /** There is no place in the line for a client that may have gone. */
+  #awaitSwitch(expired: () => void): 'waiting' | 'full' {
+    if (this.#client.halfClosed) return 'full';
+    const withinMs = this.#route.switchPending ? this.#route.holdMs : LIMITS.rejectedWaitMs;
+    const go = (): void => this.#sendAgain();
+    return this.#beginWait().enter({ awaits: 'switch', bytes: this.#headBytes, withinMs, go, expired });
+  }
+
+  #sendAgain(): void {
+    this.#sentAgain = true;
+    this.#rejection?.forget();
+    this.#rejection = null;
+    this.#leaveMember();
+    this.#dispatch();
+  }
+
+  #relay(head: AnswerHead, member: Member | null): void {
+    this.#body.forget();
+    if (head.rejectedBeforeEffect) this.#route.failed();
+    if (this.#nonce !== null && member !== null) {
+      this.#route.observations.note(this.#nonce, { member: member.identity, status: head.status });
+    }
+    this.#client.answer(head);
+    this.#answer = head;
+  }
+
+  /** The last piece comes last: with it the client goes on to its next request. */
+  #finish(piece: Buffer, trailers: string): void {
+    this.#close();
+    this.#client.write(piece, trailers);
+  }
+
+  #refuse(code: RefusalCode): void {
+    if (this.#answer !== null || this.#over) return this.#abort();
+    if (isFailure(code)) this.#route.failed();
+    this.#close();
+    refuse(this.#client, code);
+  }
+
+  #abort(): void {
+    this.#client.abort();
+    this.#close();
+  }
+
+  #leaveMember(): void {
+    this.#stopTimer();
+    this.#backend?.abort();
+    this.#backend = null;
+    this.#member?.end(this);
+    this.#member = null;
+  }
+
+  #close(): void {
+    this.#over = true;
+    this.#waiter?.leave();
+    this.#leaveMember();
+    this.#body.forget();
+    this.#rejection?.forget();
+  }
+}

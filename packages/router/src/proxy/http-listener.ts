@@ -1,0 +1,144 @@
+import { createServer, type Server, type Socket } from 'node:net';
+import type { TLSSocket, TlsOptions } from 'node:tls';
+import type { Clock, Timers } from '@idunn/kernel';
+import { copyOf } from '../http/grammar.ts';
+import type { RequestHead } from '../http/request-head.ts';
+import { ClientConnection } from '../http1/client-connection.ts';
+import { ClientSession } from '../http2/client-session.ts';
+import { LIMITS } from '../limits.ts';
+import type { PlaceKind } from '../model/place.ts';
+import { Connections } from './connections.ts';
+import { type Names, nameOf } from './names.ts';
+import { redirect, refuse } from './own-answer.ts';
+import type { Client, Connection, ConnectionHost } from './sides.ts';
+import { ACCEPTED } from './socket.ts';
+
+export interface ListenerSurroundings {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Told of a fault of our own in a connection, outside any exchange; that connection is ended. */
+  readonly faulted: (error: unknown) => void;
+}
+
+/** A server of requests, over TLS when it is given `tls`. It gives each request to the route of its host. */
+export class HttpListener {
+  readonly server: Server;
+  readonly #names: Names;
+  readonly #kind: PlaceKind;
+  readonly #surroundings: ListenerSurroundings;
+  readonly #connections = new Map<Socket, Connection>();
+  readonly #handshakes: Connections;
+  #date = { second: -1, line: '' };
+  #sweeping = false;
+  #closing = false;
+
+  constructor(kind: PlaceKind, names: Names, tls: TlsOptions | null, surroundings: ListenerSurroundings) {
+    this.#kind = kind;
+    this.#names = names;
+    this.#surroundings = surroundings;
+    const accept = (socket: Socket): void => this.#guarded(socket, () => this.#accept(socket));
+    this.server =
+      tls === null
+        ? createServer(ACCEPTED, accept)
+        : process.getBuiltinModule('node:tls').createServer({ ...ACCEPTED, ...tls }, accept);
+    this.server.maxConnections = LIMITS.clientConnectionsPerListener;
+    this.#handshakes = new Connections(this.server, tls !== null);
+  }
+
+  /** Stops listening. Idle connections end now, busy ones with the answer that they wait for. */
+  close(ended?: () => void): void {
+    this.#closeConnections('now');
+    this.server.close(ended);
+  }
+
+  /**
+   * Stops listening; every connection ends with an answer. What seems idle may be about to ask, on a connection that it
+   * was just given: whoever closes that fails a request.
+   */
+  closeAfterAnswers(ended: () => void): void {
+    this.#closeConnections('after-answer');
+    this.server.close(ended);
+  }
+
+  /** Another listener has its socket. */
+  leave(): void {
+    this.#closeConnections('now');
+  }
+
+  /** Ends every connection, those in the middle of a TLS handshake too. */
+  cut(): void {
+    for (const socket of this.#connections.keys()) socket.destroy();
+    this.#handshakes.cut();
+  }
+
+  #closeConnections(idle: 'now' | 'after-answer'): void {
+    this.#closing = true;
+    for (const [socket, connection] of this.#connections) this.#guarded(socket, () => connection.close(idle));
+  }
+
+  #accept(socket: Socket): void {
+    const { servername, alpnProtocol } = socket as Partial<TLSSocket>;
+    const host = this.#hostFor(typeof servername === 'string' ? nameOf(servername) : null);
+    const connection = alpnProtocol === 'h2' ? new ClientSession(socket, host) : new ClientConnection(socket, host);
+    this.#connections.set(socket, connection);
+    socket.on('close', () => this.#connections.delete(socket));
+    if (this.#closing) connection.close('after-answer');
+    if (!this.#sweeping) this.#sweepLater();
+  }
+
+  #hostFor(tlsName: string | null): ConnectionHost {
+    // A connection almost always asks for one host.
+    let host = '';
+    let name = '';
+    return {
+      dispatch: (client, head) => {
+        if (head.host !== host) {
+          host = copyOf(head.host);
+          name = nameOf(host);
+        }
+        this.#dispatch(client, head, name, tlsName);
+      },
+      dateLine: () => this.#dateLine(),
+      faulted: this.#surroundings.faulted,
+    };
+  }
+
+  #dispatch(client: Client, head: RequestHead, name: string, tlsName: string | null): void {
+    const route = this.#names.find(name);
+    if (route === undefined && this.#names.first === undefined) return refuse(client, 'route-without-member');
+    // A connection that was made for one route's name carries no requests of another's (RFC 9110, 7.4).
+    if (route === undefined || (tlsName !== null && this.#names.find(tlsName) !== route)) {
+      return refuse(client, 'request-misdirected');
+    }
+    if (this.#kind === 'redirect') redirect(client, head, route.served?.contract.listen.port ?? 443);
+    else route.accept(client, head);
+  }
+
+  #dateLine(): string {
+    const second = Math.floor(this.#surroundings.clock.wallMs() / 1_000);
+    if (second !== this.#date.second) {
+      this.#date = { second, line: `Date: ${new Date(second * 1_000).toUTCString()}\r\n` };
+    }
+    return this.#date.line;
+  }
+
+  /** A listener without connections sets no timer. */
+  #sweepLater(): void {
+    this.#sweeping = true;
+    this.#surroundings.timers.after(LIMITS.sweepMs, () => {
+      const nowMs = this.#surroundings.clock.monotonicMs();
+      for (const [socket, connection] of this.#connections) this.#guarded(socket, () => connection.sweep(nowMs));
+      if (this.#connections.size > 0) this.#sweepLater();
+      else this.#sweeping = false;
+    });
+  }
+
+  #guarded(socket: Socket, act: () => void): void {
+    try {
+      act();
+    } catch (error) {
+      socket.destroy();
+      this.#surroundings.faulted(error);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+import { NO_BYTES } from '../http/input.ts';
+import { LIMITS } from '../limits.ts';
+import type { Budget } from './budget.ts';
+
+/** So many pieces are joined to one: each holds the whole buffer that it was read in. */
+const MOST_PIECES = 32;
+
+/** What has come of a body, kept within the limits so that it can be sent later, or once more. */
+export class KeptBody {
+  readonly #budget: Budget;
+  #pieces: Buffer[] | null = [];
+  /** All that has come, kept or not. */
+  bytes = 0;
+  /** `null` until the body has ended. */
+  trailers: string | null = null;
+
+  constructor(budget: Budget) {
+    this.#budget = budget;
+  }
+
+  /** Whether everything that has come is still here. */
+  get replayable(): boolean {
+    return this.#pieces !== null;
+  }
+
+  get content(): Buffer {
+    return this.#pieces === null || this.bytes === 0 ? NO_BYTES : Buffer.concat(this.#pieces);
+  }
+
+  add(piece: Buffer, trailers: string | null): void {
+    if (this.#pieces !== null && piece.length > 0) {
+      if (this.bytes + piece.length > LIMITS.keptBodyBytes || !this.#budget.take(piece.length)) this.forget();
+      else if (this.#pieces.push(piece) === MOST_PIECES) this.#pieces = [Buffer.concat(this.#pieces)];
+    }
+    this.bytes += piece.length;
+    this.trailers = trailers;
+  }
+
+  forget(): void {
+    if (this.#pieces !== null) this.#budget.give(this.bytes);
+    this.#pieces = null;
+  }
+}

@@ -1,0 +1,334 @@
+import type { Socket } from 'node:net';
+import type { RouteMember } from '@idunn/authority';
+import type { Clock, Timers } from '@idunn/kernel';
+import type { RouteLimits } from '@idunn/release';
+import type { RequestHead } from '../http/request-head.ts';
+import { LIMITS } from '../limits.ts';
+import { type Log, whereOf } from '../log.ts';
+import type { RouteRecord, Snapshot } from '../model/snapshot.ts';
+import { Budget } from './budget.ts';
+import { Exchange } from './exchange.ts';
+import { Faults } from './faults.ts';
+import { Member, type MemberRoute, sameMember } from './member.ts';
+import type { Observations } from './observations.ts';
+import { refuse } from './own-answer.ts';
+import type { ServingRoute } from './serving-route.ts';
+import type { Client } from './sides.ts';
+import { reset } from './socket.ts';
+import { Stream, Streams } from './stream.ts';
+import { WaitingLine } from './waiting-line.ts';
+
+/** What every route of the router shares. */
+export interface RouteSurroundings {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly observations: Observations;
+  readonly drained: (route: string, member: RouteMember) => void;
+  /** Faults of our own have begun to repeat on a route, or are over. */
+  readonly faults: () => void;
+}
+
+export interface SwitchReport {
+  readonly held: number;
+  readonly failed: number;
+  readonly longestHoldMs: number;
+}
+
+export interface RouteMetrics {
+  readonly route: string;
+  readonly target: string;
+  readonly generation: number;
+  readonly requests: number;
+  readonly failed: number;
+  /** Exchanges and streams that a fault of the router's own ended; routers of an earlier build do not count them. */
+  readonly faulted?: number;
+  readonly held: number;
+  readonly heldNow: number;
+  readonly keptBytes: number;
+  readonly members: readonly { readonly incarnation: string; readonly open: number }[];
+  readonly leaving: readonly { readonly incarnation: string; readonly open: number }[];
+}
+
+/** One route as it serves: its members, those that left and still work, and the requests that wait for a switch. */
+export class LiveRoute implements ServingRoute, MemberRoute {
+  readonly name: string;
+  readonly target: string;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly observations: Observations;
+  readonly budget = new Budget(0);
+  readonly line: WaitingLine;
+  readonly streams = new Streams();
+  readonly faults: Faults;
+  readonly #drained: RouteSurroundings['drained'];
+  readonly #departed = new Set<Member>();
+  readonly #drains = new Map<Member, { readonly endsAtMs: number; readonly withdraw: () => void }>();
+  readonly #clock: Clock;
+  #served: Snapshot | null = null;
+  staged: Snapshot | null = null;
+  #members: readonly Member[] = [];
+  #turn = 0;
+  /** A connection has become free, and is kept for who has waited longest. */
+  #reserved = false;
+  limits: RouteLimits = {};
+  #endHold: (() => void) | null = null;
+  #totals = { requests: 0, failed: 0, held: 0 };
+  #switch = { held: 0, failed: 0, longestHoldMs: 0 };
+  #switchIsOver = true;
+
+  constructor(name: string, target: string, surroundings: RouteSurroundings) {
+    this.name = name;
+    this.target = target;
+    this.#clock = surroundings.clock;
+    this.timers = surroundings.timers;
+    this.log = surroundings.log;
+    this.observations = surroundings.observations;
+    this.faults = new Faults(surroundings.timers, surroundings.faults);
+    this.line = new WaitingLine(surroundings.clock, surroundings.timers, this.budget, 0);
+    this.#drained = surroundings.drained;
+  }
+
+  get record(): RouteRecord {
+    return { route: this.name, target: this.target, served: this.#served, staged: this.staged };
+  }
+
+  get served(): Snapshot | null {
+    return this.#served;
+  }
+
+  get holding(): boolean {
+    return this.#endHold !== null;
+  }
+
+  /** A new member may be expected. */
+  get switchPending(): boolean {
+    return this.holding || this.staged !== null;
+  }
+
+  get holdMs(): number {
+    return this.#served?.contract.holdMs ?? 0;
+  }
+
+  get idleMs(): number {
+    return this.#served?.contract.idleMs ?? LIMITS.contractIdleMs;
+  }
+
+  get speaksHttp2(): boolean {
+    return this.#served?.contract.serviceProtocol === 'h2c';
+  }
+
+  get saturated(): boolean {
+    if (this.limits.connections === undefined || this.#members.length === 0) return false;
+    return this.#reserved || !this.#members.some((member) => this.#hasRoom(member));
+  }
+
+  #hasRoom({ open }: Member): boolean {
+    return this.limits.connections === undefined || open < this.limits.connections;
+  }
+
+  /** In a tick of its own: the exchange that ends is still at work. */
+  freed(): void {
+    if (this.limits.connections === undefined || this.#reserved || !this.line.awaitsConnection) return;
+    this.#reserved = true;
+    process.nextTick(() => {
+      this.#reserved = false;
+      while (!this.holding && !this.saturated && this.line.awaitsConnection) this.line.admitOne();
+    });
+  }
+
+  drained(member: Member): void {
+    this.#departed.delete(member);
+    this.#drains.get(member)?.withdraw();
+    this.#drains.delete(member);
+    this.#drained(this.name, member.identity);
+  }
+
+  /** Nothing is open towards any member that left. */
+  get atRest(): boolean {
+    return this.#departed.size === 0;
+  }
+
+  /** A request of a client, from the listener of the served snapshot. */
+  accept(client: Client, head: RequestHead): void {
+    this.#totals.requests++;
+    if (this.#served === null) {
+      this.failed();
+      return refuse(client, 'route-without-member');
+    }
+    new Exchange(this, client, head).begin();
+  }
+
+  /** A connection of a client, from the listener of the served snapshot; nothing of it was read. */
+  acceptStream(client: Socket): void {
+    this.#totals.requests++;
+    if (this.#served === null) {
+      this.failed();
+      return reset(client);
+    }
+    const stream = new Stream(this, client, this.#served.contract.proxyProtocol);
+    this.streams.enter(stream);
+    stream.begin();
+  }
+
+  /** Serves this snapshot from now on, and lets those who wait go there, in order. `null` serves nothing any more. */
+  switchTo(snapshot: Snapshot | null): void {
+    const before = this.#members;
+    this.#served = snapshot;
+    this.#members = this.#membersOf(snapshot);
+    if (snapshot !== null) {
+      this.limits = snapshot.contract.limits ?? {};
+      this.budget.limit = snapshot.contract.holdBytes;
+      this.line.countLimit = snapshot.contract.holdRequests;
+    }
+    this.#endHold?.();
+    this.#endHold = null;
+    if (this.#members.length === 0) this.#switchIsOver = true;
+    this.line.letGo('switched');
+    for (const member of before) if (!this.#members.includes(member)) this.#leave(member);
+  }
+
+  #membersOf(snapshot: Snapshot | null): readonly Member[] {
+    return (snapshot?.members ?? []).map(
+      (identity) => this.#members.find((member) => sameMember(member.identity, identity)) ?? new Member(identity, this),
+    );
+  }
+
+  #leave(member: Member): void {
+    this.#departed.add(member);
+    member.leave();
+  }
+
+  /**
+   * Holds new requests for `termMs` from now; the hold ends by itself towards what is served then. A repeat begins
+   * anew.
+   */
+  hold(termMs: number): void {
+    // One that failed, the holds after it and the way back are one switch to its clients.
+    if (this.#switchIsOver) this.#switch = { held: 0, failed: 0, longestHoldMs: 0 };
+    this.#switchIsOver = false;
+    this.#endHold?.();
+    this.#endHold = this.timers.after(termMs, () => {
+      this.log.write('hold-ended-by-term', { route: this.name, termMs, waiting: this.line.length });
+      this.#letGo();
+    });
+  }
+
+  /** Nothing is switched after all. */
+  release(): void {
+    this.#switchIsOver = true;
+    this.#letGo();
+  }
+
+  #letGo(): void {
+    if (this.#endHold === null) return;
+    this.#endHold();
+    this.#endHold = null;
+    this.line.letGo('released');
+  }
+
+  /** The next member in turn, one with room where there is one; `null` without any. */
+  pick(): Member | null {
+    let member: Member | null = null;
+    for (let left = this.#members.length; left > 0 && (member === null || !this.#hasRoom(member)); left--) {
+      this.#turn = (this.#turn + 1) % this.#members.length;
+      member = this.#members[this.#turn] ?? null;
+    }
+    return member;
+  }
+
+  has(member: Member): boolean {
+    return this.#members.includes(member);
+  }
+
+  /** Requests open towards the incarnation, wherever it stands. */
+  open(incarnation: string): number {
+    return [...this.#members, ...this.#departed]
+      .filter((member) => member.identity.incarnation === incarnation)
+      .reduce((sum, member) => sum + member.open, 0);
+  }
+
+  /**
+   * Closes what is still open towards the departed incarnation after `withinMs`; of repeats the earliest end holds.
+   * Blocks nobody (F10).
+   */
+  drain(incarnation: string, withinMs: number): number {
+    let open = 0;
+    for (const member of this.#departed) {
+      if (member.identity.incarnation !== incarnation) continue;
+      open += member.open;
+      const endsAtMs = this.#clock.monotonicMs() + withinMs;
+      const before = this.#drains.get(member);
+      // A repeat asks how many are open; it never puts the end off.
+      if (before !== undefined && before.endsAtMs <= endsAtMs) continue;
+      before?.withdraw();
+      this.#drains.set(member, { endsAtMs, withdraw: this.#endDrain(member, withinMs) });
+    }
+    return open;
+  }
+
+  /** Streams are told a while before the end, so that their clients come again by themselves; then they are cut. */
+  #endDrain(member: Member, withinMs: number): () => void {
+    const { incarnation } = member.identity;
+    const noticeMs = Math.min(LIMITS.noticeMs, withinMs / 2);
+    const withdrawNotice = this.timers.after(withinMs - noticeMs, () => member.notice());
+    const withdrawCut = this.timers.after(withinMs, () => {
+      this.log.write('drain-cut', { route: this.name, incarnation, open: member.open });
+      member.cut();
+    });
+    return () => {
+      withdrawNotice();
+      withdrawCut();
+    };
+  }
+
+  /** The router is about to end: everything that is open is told, towards whichever member. */
+  notice(): void {
+    for (const member of [...this.#members, ...this.#departed]) member.notice();
+  }
+
+  /** Closes everything that is open. */
+  cut(): void {
+    for (const member of [...this.#members, ...this.#departed]) member.cut();
+  }
+
+  failed(): void {
+    this.#totals.failed++;
+    this.#switch.failed++;
+  }
+
+  faulted(error: unknown): void {
+    this.faults.add();
+    this.log.write('exchange-fault', { route: this.name, error: whereOf(error) });
+  }
+
+  held(): void {
+    this.#totals.held++;
+    this.#switch.held++;
+  }
+
+  departed(waitedMs: number): void {
+    this.#switch.longestHoldMs = Math.max(this.#switch.longestHoldMs, waitedMs);
+  }
+
+  /** Since the first hold of this switch; whoever asks has seen the end of it. */
+  report(): SwitchReport {
+    this.#switchIsOver = true;
+    return { ...this.#switch };
+  }
+
+  metrics(): RouteMetrics {
+    const openOf = (member: Member) => ({ incarnation: member.identity.incarnation, open: member.open });
+    return {
+      route: this.name,
+      target: this.target,
+      generation: this.#served?.generation ?? 0,
+      ...this.#totals,
+      faulted: this.faults.total,
+      heldNow: this.line.length,
+      keptBytes: this.budget.used,
+      members: this.#members.map(openOf),
+      leaving: [...this.#departed].map(openOf),
+    };
+  }
+}

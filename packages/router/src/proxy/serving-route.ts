@@ -1,0 +1,31 @@
+import type { Timers } from '@idunn/kernel';
+import type { RouteLimits } from '@idunn/release';
+import type { Log } from '../log.ts';
+import type { Budget } from './budget.ts';
+import type { Member } from './member.ts';
+import type { Observations } from './observations.ts';
+import type { WaitingLine } from './waiting-line.ts';
+
+/** What an exchange or a stream needs of its route. */
+export interface ServingRoute {
+  readonly name: string;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly observations: Observations;
+  readonly budget: Budget;
+  readonly line: WaitingLine;
+  readonly holding: boolean;
+  readonly switchPending: boolean;
+  /** Every member has as many connections as it may, or others wait for the next free one. */
+  readonly saturated: boolean;
+  readonly holdMs: number;
+  readonly idleMs: number;
+  readonly limits: RouteLimits;
+  pick(): Member | null;
+  has(member: Member): boolean;
+  failed(): void;
+  /** A fault of our own ended an exchange or a stream. */
+  faulted(error: unknown): void;
+  held(): void;
+  departed(waitedMs: number): void;
+}

@@ -1,0 +1,196 @@
+import type { Socket } from 'node:net';
+import type { RouteMember } from '@idunn/authority';
+import type { Code } from '@idunn/kernel';
+import { LIMITS } from '../limits.ts';
+import { type Guard, guardedBy } from './guard.ts';
+import type { Member, Open } from './member.ts';
+import { proxyHeader } from './proxy-protocol.ts';
+import type { ServingRoute } from './serving-route.ts';
+import { reset } from './socket.ts';
+import { Tunnel } from './tunnel.ts';
+import { Waiter } from './waiter.ts';
+
+/** One connection of a route of streams. It belongs to no member before it is connected, and to one from then on. */
+export class Stream implements Open {
+  readonly #route: ServingRoute;
+  readonly #client: Socket;
+  readonly #says: Buffer | null;
+  readonly #guard: Guard = guardedBy((error) => this.#faulted(error));
+  readonly #reached = new Set<(member: RouteMember | null) => void>();
+  #member: Member | null = null;
+  #backend: Socket | null = null;
+  #tunnel: Tunnel | null = null;
+  readonly #waiter: Waiter;
+  #over = false;
+
+  constructor(route: ServingRoute, client: Socket, proxyProtocol: boolean) {
+    this.#route = route;
+    this.#client = client;
+    this.#waiter = new Waiter(route, this.#guard);
+    const { remoteAddress, remotePort, localAddress, localPort } = client;
+    this.#says = proxyProtocol
+      ? proxyHeader(
+          { address: remoteAddress ?? '0.0.0.0', port: remotePort ?? 0 },
+          { address: localAddress ?? '0.0.0.0', port: localPort ?? 0 },
+        )
+      : null;
+    client.on('error', () => undefined); // `close` follows.
+    client.once(
+      'close',
+      this.#guard(() => this.#end()),
+    );
+  }
+
+  /** The client's own end of the connection. */
+  get peer(): string {
+    return peerText(this.#client.remoteAddress, this.#client.remotePort);
+  }
+
+  /** Calls once with the member that the stream reached; `null` when it ended before. */
+  onReached(tell: (member: RouteMember | null) => void): void {
+    if (this.#tunnel !== null || this.#over) tell(this.#member?.identity ?? null);
+    else this.#reached.add(tell);
+    if (this.#waiter.awaits !== 'connection') return;
+    this.#waiter.leave();
+    this.begin();
+  }
+
+  begin(): void {
+    this.#guard(() => this.#dispatch())();
+  }
+
+  /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
+  #dispatch(): void {
+    if (!this.#route.holding && (!this.#route.saturated || this.#reached.size > 0)) return this.#forward();
+    this.#waiter.queue(
+      LIMITS.heldStreamBytes,
+      () => this.#dispatch(),
+      (code) => this.#refuse(code),
+    );
+  }
+
+  /** Connects to the member whose turn it is. */
+  #forward(): void {
+    const member = this.#route.pick();
+    if (member === null) return this.#refuse('route-without-member');
+    const backend = member.connect();
+    this.#member = member;
+    this.#backend = backend;
+    member.begin(this);
+    const unreachable = this.#guard(() => this.#unreachable(member));
+    const join = (): void => {
+      backend.off('error', unreachable);
+      this.#join(backend);
+    };
+    backend.once('error', unreachable).once('connect', this.#guard(join));
+  }
+
+  notice(): void {
+    this.#guard(() => this.#tunnel?.notice())();
+  }
+
+  cut(): void {
+    this.#guard(() => (this.#tunnel === null ? this.#refuse('request-cut-at-drain') : this.#tunnel.cut()))();
+  }
+
+  #join(backend: Socket): void {
+    if (this.#says !== null) backend.write(this.#says);
+    backend.setKeepAlive(true, LIMITS.keepAliveProbeMs);
+    const { idleMs } = this.#route;
+    this.#tunnel = new Tunnel({
+      client: this.#client,
+      backend,
+      speaks: 'anything',
+      idleMs,
+      ended: this.#guard(() => this.#end()),
+      faulted: (error) => this.#route.faulted(error),
+    });
+    this.#tell(this.#member?.identity ?? null);
+  }
+
+  /** Nothing was sent, so the stream may go to the member that is to come. */
+  #unreachable(member: Member): void {
+    member.end(this);
+    this.#member = null;
+    this.#backend = null;
+    if (this.#over) return;
+    this.#route.log.write('backend-unreachable', { route: this.#route.name });
+    if (!this.#route.switchPending || this.#waiter.leftMs === 0) return this.#refuse('backend-unreachable');
+    const entered = this.#waiter.enter({
+      awaits: 'switch',
+      bytes: LIMITS.heldStreamBytes,
+      go: () => this.#dispatch(),
+      expired: () => this.#refuse('request-hold-expired'),
+    });
+    if (entered === 'full') this.#refuse('request-hold-full');
+  }
+
+  /** A stream has no words for a refusal: its connection is reset, and the reason is in the log. */
+  #refuse(code: Code): void {
+    this.#route.failed();
+    this.#route.log.write('stream-refused', { route: this.#route.name, code });
+    reset(this.#client);
+    this.#end();
+  }
+
+  /** A fault of our own. It is told, and ends this stream, whatever state it is in. */
+  #faulted(error: unknown): void {
+    this.#route.faulted(error);
+    this.#backend?.destroy();
+    this.#client.destroy();
+  }
+
+  /** Both ends have gone, or the client before it was connected. */
+  #end(): void {
+    if (this.#tunnel !== null && !(this.#client.destroyed && this.#backend?.destroyed === true)) return;
+    this.#over = true;
+    this.#waiter.leave();
+    this.#tell(null);
+    this.#backend?.destroy();
+    this.#member?.end(this);
+    this.#member = null;
+  }
+
+  #tell(member: RouteMember | null): void {
+    for (const tell of this.#reached) tell(member);
+    this.#reached.clear();
+  }
+}
+
+/** An address and port in one spelling, whichever family the socket is of. */
+export const peerText = (address: string | undefined, port: number | undefined): string =>
+  `${(address ?? '').replace(/^::ffff:/i, '')} ${port ?? 0}`;
+
+/** Who came, so that the router can find a connection of its own among those that its listener accepted. */
+export class Streams {
+  readonly #awaited = new Map<string, (stream: Stream) => void>();
+  /** Accepted while somebody looks for one that may have come already. */
+  #recent: Map<string, Stream> | null = null;
+  #lookers = 0;
+
+  enter(stream: Stream): void {
+    if (this.#lookers === 0) return;
+    this.#recent?.set(stream.peer, stream);
+    this.#awaited.get(stream.peer)?.(stream);
+  }
+
+  /** From now on connections are remembered; answers the way to end that. */
+  look(): { await(peer: string, found: (stream: Stream) => void): void; end(): void } {
+    this.#lookers++;
+    this.#recent ??= new Map();
+    let awaited = '';
+    return {
+      await: (peer, found) => {
+        awaited = peer;
+        const known = this.#recent?.get(peer);
+        if (known === undefined) this.#awaited.set(peer, found);
+        else found(known);
+      },
+      end: () => {
+        this.#awaited.delete(awaited);
+        this.#lookers--;
+        if (this.#lookers === 0) this.#recent = null;
+      },
+    };
+  }
+}

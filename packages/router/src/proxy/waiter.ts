@@ -1,0 +1,72 @@
+import type { Guard } from './guard.ts';
+import type { ServingRoute } from './serving-route.ts';
+import type { Waiting } from './waiting-line.ts';
+
+export interface Wait {
+  readonly awaits: Waiting['awaits'];
+  readonly bytes: number;
+  /** At most so long, where that is less than what is left of `holdMs`. */
+  readonly withinMs?: number;
+  readonly go: () => void;
+  readonly expired: () => void;
+}
+
+/** The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. */
+export class Waiter {
+  readonly #route: ServingRoute;
+  readonly #guard: Guard;
+  #waiting: Waiting | null = null;
+  #waitedMs = 0;
+
+  constructor(route: ServingRoute, guard: Guard) {
+    this.#route = route;
+    this.#guard = guard;
+  }
+
+  /** `null` while it is not in the line. */
+  get awaits(): Waiting['awaits'] | null {
+    return this.#waiting?.awaits ?? null;
+  }
+
+  get leftMs(): number {
+    return Math.max(0, this.#route.holdMs - this.#waitedMs);
+  }
+
+  enter({ awaits, bytes, withinMs = this.leftMs, go, expired }: Wait): 'waiting' | 'full' {
+    const waiting: Waiting = {
+      awaits,
+      bytes,
+      withinMs: Math.min(withinMs, this.leftMs),
+      depart: this.#guard((departure, waitedMs) => {
+        this.#waiting = null;
+        this.#waitedMs += waitedMs;
+        if (awaits === 'switch') this.#route.departed(this.#waitedMs);
+        if (departure === 'expired') expired();
+        else go();
+      }),
+    };
+    if (this.#route.line.enter(waiting) === 'full') return 'full';
+    this.#waiting = waiting;
+    if (awaits === 'switch') this.#route.held();
+    return 'waiting';
+  }
+
+  /** Waits for the switch that is under way, else for a free connection. */
+  queue(bytes: number, go: () => void, refuse: (code: QueueRefusal) => void): void {
+    const awaits = this.#route.holding ? 'switch' : 'connection';
+    const { expired, full } = REFUSALS[awaits];
+    if (this.enter({ awaits, bytes, go, expired: () => refuse(expired) }) === 'full') refuse(full);
+  }
+
+  leave(): void {
+    if (this.#waiting !== null) this.#route.line.leave(this.#waiting);
+    this.#waiting = null;
+  }
+}
+
+const REFUSALS = {
+  switch: { expired: 'request-hold-expired', full: 'request-hold-full' },
+  connection: { expired: 'route-connections-exhausted', full: 'route-connections-exhausted' },
+} as const;
+
+type QueueRefusal = (typeof REFUSALS)[Waiting['awaits']]['expired' | 'full'];
