@@ -20,7 +20,7 @@ const PEERS: Readonly<Record<string, Starter>> = {
 const PARTS = [...Object.keys(LOADS), 'switch'];
 const USAGE = `Measures the router beside its peers. Needs root and two cores.
 usage: npm run bench:router -- [--loads ${PARTS.join()}]
-         [--peers ${Object.keys(PEERS).join()}] [--rounds 5] [--json]`;
+         [--peers ${Object.keys(PEERS).join()}] [--rounds 5] [--unpinned] [--json]`;
 
 function stop(message: string, code: number = 2): never {
   console.error(message);
@@ -34,6 +34,7 @@ function readOptions(): { loads: string[]; peers: string[]; rounds: number; json
         loads: { type: 'string', default: PARTS.join() },
         peers: { type: 'string', default: Object.keys(PEERS).join() },
         rounds: { type: 'string', default: '5' },
+        unpinned: { type: 'boolean', default: false },
         json: { type: 'boolean', default: false },
         help: { type: 'boolean', default: false },
       },

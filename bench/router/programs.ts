@@ -5,9 +5,12 @@ import { connect } from 'node:net';
 import { promisify } from 'node:util';
 import { eventually } from '../../tests/router/lib/rig.ts';
 
+const onCore = (core: string): readonly [string, ...string[]] =>
+  process.argv.includes('--unpinned') ? ['env'] : ['taskset', '-c', core];
+
 /** The proxy under test has the first core to itself; load and services share the second. */
-export const ON_PROXY_CORE = ['taskset', '-c', '0'] as const;
-export const ON_LOAD_CORE = ['taskset', '-c', '1'] as const;
+export const ON_PROXY_CORE = onCore('0');
+export const ON_LOAD_CORE = onCore('1');
 
 export const isInstalled = (program: string): boolean => spawnSync(program, ['-h']).error === undefined;
 

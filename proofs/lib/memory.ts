@@ -21,7 +21,7 @@ export function footprint(fleet: Fleet): Footprint {
   return found;
 }
 
-function rssMb(pid: number): number {
+export function rssMb(pid: number): number {
   const line = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
   return round(Number(line?.[1] ?? 0) / 1024);
 }

@@ -136,3 +136,12 @@ test('a route can keep to HTTP/1.1', async (t) => {
   assert.equal(socket.alpnProtocol, 'http/1.1');
   socket.destroy();
 });
+
+test('a client that has to greet twice to agree on a key still gets HTTP/2', async (t) => {
+  const { contract } = await served(t, () => undefined);
+  const greeting = { servername: 'a.example.org', ecdhCurve: 'ffdhe8192:P-256', ALPNProtocols: ['h2'] };
+  const socket = connect({ ...contract.listen, ...greeting, rejectUnauthorized: false });
+  await once(socket, 'secureConnect');
+  assert.equal(socket.alpnProtocol, 'h2');
+  socket.destroy();
+});

@@ -164,7 +164,11 @@ test('an answer other than 101 is passed on, and CONNECT is refused', async (t) 
   await serve(contract, [backend.member]);
   const plain = await wire(contract.listen.port);
   plain.write('GET / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n');
-  assert.match(await plain.ended(), /^HTTP\/1\.1 426 Upgrade Required\r\n[^]*no/);
+  assert.match(await plain.until('no\r\n'), /^HTTP\/1\.1 426 Upgrade Required\r\n[^]*keep-alive[^]*no/);
+  plain.write(
+    'GET / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: a\r\n\r\nGET / HTTP/1.1\r\nHost: x\r\n\r\n',
+  );
+  assert.equal((await plain.ended()).match(/ 426 /g)?.length, 2, 'what came behind an offer is no request');
   const tunnel = await wire(contract.listen.port);
   tunnel.write('CONNECT example.com:443 HTTP/1.1\r\nHost: example.com:443\r\n\r\n');
   assert.match(await tunnel.ended(), /^HTTP\/1\.1 501 [^]*request-upgrade-unsupported/);

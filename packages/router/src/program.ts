@@ -9,5 +9,6 @@ export const routerBuild = (): Digest => installedBuild([import.meta.url, import
 export function routerProgram(): readonly [string, ...string[]] {
   const fromSource = import.meta.url.endsWith('.ts');
   const main = fileURLToPath(new URL(fromSource ? './main.ts' : './main.js', import.meta.url));
-  return fromSource ? [process.execPath, '--conditions=source', main] : [process.execPath, main];
+  // A small young generation frees the buffers of large bodies before they bring about a full collection.
+  return [process.execPath, '--max-semi-space-size=1', ...(fromSource ? ['--conditions=source'] : []), main];
 }

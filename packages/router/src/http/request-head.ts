@@ -47,7 +47,6 @@ export function readRequestHead(text: string, peer: Peer): RequestHead | Request
   const framing = framingOf(fields, minor);
   if (typeof framing === 'string' && framing !== 'chunked') return framing;
   const hasBody = framing !== null && framing !== 0;
-  const upgrade = hasBody ? null : upgradeOf(fields);
   return {
     method,
     target,
@@ -57,9 +56,8 @@ export function readRequestHead(text: string, peer: Peer): RequestHead | Request
     // A request without a body says so where its method could have one (RFC 9110, 8.6).
     framing: framing ?? (BODILESS.has(method) ? null : 0),
     hasBody,
-    // What follows an offer may be in the offered protocol already, so it is never read as a request.
-    persistent: upgrade === null && fields.persists(minor),
-    upgrade,
+    persistent: fields.persists(minor),
+    upgrade: hasBody ? null : upgradeOf(fields),
     expectsContinue: fields.expect?.toLowerCase() === '100-continue',
     nonce: fields.nonce,
   };

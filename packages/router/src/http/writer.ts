@@ -1,7 +1,14 @@
 import type { Writable } from 'node:stream';
 
 /** Below this a copy is cheaper than a second buffer for the kernel. */
-const SMALL_BYTES = 4_096;
+export const SMALL_BYTES = 4_096;
+
+/** A small piece that has to queue is copied: it is a slice, and would keep a large buffer in memory. */
+export function writePiece(to: Writable, piece: Buffer): boolean {
+  if (piece.length === 0) return true;
+  if (to.writableLength === 0 || piece.length > SMALL_BYTES) return to.write(piece);
+  return to.write(piece.toString('latin1'), 'latin1');
+}
 
 /** Writes messages of HTTP/1.1. A head and the first piece of its body go out in one system call. */
 export class Writer {
@@ -31,7 +38,7 @@ export class Writer {
     }
     if (this.#chunked && trailers !== null) after += `0\r\n${trailers}\r\n`;
     const socket = this.#socket;
-    if (before === '' && after === '') return piece.length === 0 || socket.write(piece);
+    if (before === '' && after === '') return writePiece(socket, piece);
     if (piece.length <= SMALL_BYTES) return socket.write(before + piece.toString('latin1') + after, 'latin1');
     socket.cork();
     socket.write(before, 'latin1');

@@ -99,10 +99,7 @@ export class ClientConnection implements Client, Connection {
     // HTTP/1.0 knows no chunks (RFC 9112, 6.1). Any other client sees by them whether the body is whole.
     else this.#answerBody = length === null && request?.minor === 0 ? 'until-close' : 'framed';
     const framing = length ?? (this.#answerBody === 'framed' ? 'chunked' : null);
-    // The rest of the body may never come, or is not wanted (RFC 9110, 10.1.1, 15.5.9 and 15.5.14).
-    const dropsBody = this.#body !== null && (this.#awaitsContinue || rest === 'unwanted');
-    this.#saidClose =
-      this.#state !== 'open' || request?.persistent !== true || this.#answerBody === 'until-close' || dropsBody;
+    this.#saidClose = !this.#carriesAnother(rest === 'unwanted');
     const own = (head.dated ? '' : this.#host.dateLine()) + framingLine(framing);
     const text = head.statusLine + head.lines + own + (this.#saidClose ? CLOSE : KEEP_ALIVE);
     this.#writer.begin(text, framing === 'chunked');
@@ -140,6 +137,16 @@ export class ClientConnection implements Client, Connection {
     if (this.#phaseClock.elapsedMs(phase, nowMs) <= PHASE_MS[phase]) return;
     if (phase === 'head') refuse(this, 'request-late');
     else this.#socket.destroy();
+  }
+
+  /** Whether another request may follow the answer that begins now. */
+  #carriesAnother(restUnwanted: boolean): boolean {
+    const request = this.#request;
+    if (this.#state !== 'open' || request?.persistent !== true || this.#answerBody === 'until-close') return false;
+    // What came behind an offer that is declined may be in the offered protocol (RFC 9110, 7.8).
+    if (request.upgrade !== null && this.#input.length > 0) return false;
+    // The rest of the body may never come, or is not wanted (RFC 9110, 10.1.1, 15.5.9 and 15.5.14).
+    return this.#body === null || !(this.#awaitsContinue || restUnwanted);
   }
 
   #phase(): keyof typeof PHASE_MS {

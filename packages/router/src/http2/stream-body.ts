@@ -1,6 +1,7 @@
 import type { Http2Stream } from 'node:http2';
 import type { Framing } from '../http/grammar.ts';
 import { NO_BYTES } from '../http/input.ts';
+import { writePiece } from '../http/writer.ts';
 import type { Guard } from '../proxy/guard.ts';
 import { headersOf, trailersOf } from './headers.ts';
 
@@ -36,7 +37,7 @@ export function readBody(stream: Http2Stream, framing: Framing, guard: Guard, si
 /** False when the source is to wait for `drain`. Trailers go out where the stream was opened with `waitForTrailers`. */
 export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string | null, guard: Guard): boolean {
   if (!stream.writable) return true;
-  if (trailers === null) return piece.length === 0 || stream.write(piece);
+  if (trailers === null) return writePiece(stream, piece);
   const send = (): void => stream.sendTrailers(headersOf(trailers));
   stream.once('wantTrailers', guard(send));
   if (piece.length === 0) stream.end();

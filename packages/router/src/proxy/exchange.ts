@@ -34,6 +34,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   #triedFresh = false;
   #sentAgain = false;
   #over = false;
+  index = 0;
 
   constructor(route: ServingRoute, client: Client, head: RequestHead) {
     this.#route = route;

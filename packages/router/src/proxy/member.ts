@@ -9,6 +9,8 @@ import { connectTo } from './socket.ts';
 
 /** What is open towards a member and can be closed at the end of its drain. */
 export interface Open {
+  /** Its place in its member's list, which only the member writes. */
+  index: number;
   /** The drain is about to end: what lives on beyond one answer is told. */
   notice(): void;
   cut(): void;
@@ -31,7 +33,8 @@ export class Member {
   readonly #route: MemberRoute;
   readonly #http1: Pool;
   readonly #http2: Pool;
-  readonly #open = new Set<Open>();
+  /** No `Set`: its outgrown tables keep every ended exchange alive until a full collection. */
+  readonly #open: Open[] = [];
   #member = true;
 
   constructor(identity: RouteMember, route: MemberRoute) {
@@ -42,7 +45,7 @@ export class Member {
   }
 
   get open(): number {
-    return this.#open.size;
+    return this.#open.length;
   }
 
   /** A connection for a stream, under way. */
@@ -57,13 +60,16 @@ export class Member {
   }
 
   begin(open: Open): void {
-    this.#open.add(open);
+    open.index = this.#open.push(open) - 1;
   }
 
   end(open: Open): void {
-    if (!this.#open.delete(open)) return;
+    if (this.#open[open.index] !== open) return;
+    const last = this.#open.pop() ?? open;
+    last.index = open.index;
+    if (last !== open) this.#open[last.index] = last;
     if (this.#member) this.#route.freed();
-    else if (this.#open.size === 0) this.#route.drained(this);
+    else if (this.#open.length === 0) this.#route.drained(this);
   }
 
   /** No longer a member: idle connections end now, busy ones with what they carry. */
@@ -71,7 +77,7 @@ export class Member {
     this.#member = false;
     this.#http1.retire();
     this.#http2.retire();
-    if (this.#open.size === 0) this.#route.drained(this);
+    if (this.#open.length === 0) this.#route.drained(this);
   }
 
   /** Tells what is still open that the end is near. */

@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
+import { SMALL_BYTES } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
 import type { Guard } from './guard.ts';
 
@@ -12,9 +13,18 @@ export const ACCEPTED = {
   allowHalfOpen: true,
 } as const;
 
+/** Every read from a member lands here first. Node's own buffer for each read is a sixth of a request's cost. */
+const SCRATCH = Buffer.allocUnsafeSlow(131_072);
+
 /** A connection to a member, under way. It fails by itself when it takes too long. */
 export function connectTo({ host, port }: ListenAddress, timers: Timers): Socket {
-  const socket = connect({ host, port, noDelay: true, allowHalfOpen: true });
+  const callback = (length: number): boolean => {
+    const bytes = length <= SMALL_BYTES ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length);
+    SCRATCH.copy(bytes, 0, 0, length);
+    socket.emit('data', bytes);
+    return true;
+  };
+  const socket = connect({ host, port, noDelay: true, allowHalfOpen: true, onread: { buffer: SCRATCH, callback } });
   const withdraw = timers.after(LIMITS.connectMs, () =>
     socket.destroy(Object.assign(new Error('no connection in time'), { code: 'ETIMEDOUT', syscall: 'connect' })),
   );

@@ -22,6 +22,7 @@ export class Stream implements Open {
   #tunnel: Tunnel | null = null;
   readonly #waiter: Waiter;
   #over = false;
+  index = 0;
 
   constructor(route: ServingRoute, client: Socket, proxyProtocol: boolean) {
     this.#route = route;

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { writePiece } from '../http/writer.ts';
 import { Frames, GOING_AWAY } from './frames.ts';
 import { guardedBy } from './guard.ts';
 
@@ -113,6 +114,6 @@ export class Tunnel {
   }
 
   #send(chunk: Buffer): void {
-    if (this.#client.writable && !this.#client.write(chunk)) this.#backend.pause();
+    if (this.#client.writable && !writePiece(this.#client, chunk)) this.#backend.pause();
   }
 }

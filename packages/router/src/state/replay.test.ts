@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { value } from '../../../../tests/router/lib/rig.ts';
+import type { Outcome } from '@idunn/kernel';
 import { replay } from './replay.ts';
 
+const value = <T>(outcome: Outcome<T>): T => (outcome.ok ? outcome.value : assert.fail(outcome.refusal.reason));
 const golden = (name: string): string => readFileSync(new URL(`../golden/${name}`, import.meta.url), 'utf8');
 const state = golden('router-state-v1.json');
 const journal = golden('router-journal-v1.jsonl');

@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
+import { Socket } from 'node:net';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RouteTls } from '@idunn/release';
@@ -41,11 +42,10 @@ export async function readPair(files: PairFiles): Promise<Outcome<Pair>> {
   try {
     const x509 = new X509Certificate(cert);
     if (!x509.checkPrivateKey(createPrivateKey(key))) return unusable(`${files.key} is not its private key`);
-    const { createSecureContext } = process.getBuiltinModule('node:tls');
     const credentials = { cert, key, minVersion: 'TLSv1.2' } as const;
     return ok({
       credentials,
-      context: createSecureContext(credentials),
+      context: contextOf(credentials),
       fits: (name) => x509.checkHost(name) !== undefined,
       names: namesOf(x509),
       fromMs: Date.parse(x509.validFrom),
@@ -54,6 +54,17 @@ export async function readPair(files: PairFiles): Promise<Outcome<Pair>> {
   } catch (error) {
     return unusable(`it is no PEM certificate with its key (${(error as NodeJS.ErrnoException).code ?? 'unreadable'})`);
   }
+}
+
+/**
+ * A client's second greeting (RFC 8446, 4.1.4) is read under the context that its name chose. Node lets a context
+ * choose a protocol only once a socket with ALPN was made of it; without one such a client would get no HTTP/2.
+ */
+function contextOf(credentials: Pair['credentials']): Pair['context'] {
+  const { createSecureContext, TLSSocket } = process.getBuiltinModule('node:tls');
+  const secureContext = createSecureContext(credentials);
+  new TLSSocket(new Socket(), { isServer: true, secureContext, ALPNProtocols: ['h2'] }).destroy();
+  return secureContext;
 }
 
 /** PEM is text; what is not goes as it is, because notes around a certificate may be in any encoding. */
