@@ -1,9 +1,15 @@
 // Runs all that CI runs: `npm run verify`, or `npm run verify -- SUITE…` for some of it. Plain JavaScript, so that the
 // machine's own Node (20 or newer) can bring everything else. The last line is `N passed, N failed, N skipped`.
+
+import { availableParallelism } from 'node:os';
 import { installDebianPackages, installDependencies, requireTools } from './lib/preparation.mjs';
+import { runJobs } from './lib/run-jobs.mjs';
 import { endAll } from './lib/run-program.mjs';
-import { runSuite } from './lib/run-suite.mjs';
+import { jobsOf } from './lib/run-suite.mjs';
 import { SUITES, WHOLE_BUDGET_S } from './lib/suites.mjs';
+
+/** Most jobs wait for processes and disks half of their time. */
+const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
 
 const begun = performance.now();
 const elapsedS = () => (performance.now() - begun) / 1000;
@@ -20,6 +26,7 @@ const total = { passed: 0, failed: 0, skipped: 0, ran: 0 };
 try {
   await verify(chosenSuites());
 } catch (error) {
+  endAll();
   total.failed += 1;
   console.error(error.message);
 }
@@ -27,7 +34,7 @@ try {
 const shown = names.length === 0 ? total.ran : total.passed;
 if (shown === 0) console.log('Nothing was shown, and that is a failure.');
 process.exitCode = total.failed === 0 && shown > 0 ? 0 : 1;
-console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
+console.log(countsOf(total));
 
 function chosenSuites() {
   const unknown = names.find((name) => !SUITES.some((suite) => suite.name === name));
@@ -41,23 +48,35 @@ async function verify(suites) {
   requireTools();
   installDependencies();
   installDebianPackages();
-  for (const suite of suites) {
-    const started = elapsedS();
-    const tally = await runSuite(suite);
-    console.log(lineOf(suite, tally, elapsedS() - started));
-    for (const name of Object.keys(total)) total[name] += tally?.[name] ?? 0;
-  }
+  await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
   console.log(tookOf('all', elapsedS(), WHOLE_BUDGET_S));
 }
 
-function lineOf({ name, budgetS }, tally, tookS) {
-  const took = tookOf(name, tookS, budgetS);
-  if (tally === null) return `${took}   nothing to run`;
-  return `${took}   ${tally.passed} passed, ${tally.failed} failed, ${tally.skipped} skipped`;
+/** The jobs of a suite; the last one to end prints its line. */
+function reportingJobs(suite) {
+  const tally = { passed: 0, failed: 0, skipped: 0, ran: 0 };
+  const jobs = jobsOf(suite, tally);
+  let left = jobs.length;
+  let tookS = 0;
+  return jobs.map((job) => ({
+    ...job,
+    async run() {
+      const startedS = elapsedS();
+      await job.run();
+      tookS += elapsedS() - startedS;
+      if (--left > 0) return;
+      console.log(`${tookOf(suite.name, tookS, suite.budgetS)}   ${countsOf(tally)}`);
+      for (const name of Object.keys(total)) total[name] += tally[name];
+    },
+  }));
+}
+
+function countsOf({ passed, failed, skipped }) {
+  return `${passed} passed, ${failed} failed, ${skipped} skipped`;
 }
 
 /** A machine may be slow or busy, so that a budget that is passed is told and fails nothing. */
 function tookOf(name, tookS, budgetS) {
-  const took = `${name.padEnd(24)} ${tookS.toFixed(1).padStart(7)} s of ${String(budgetS).padStart(3)} s`;
+  const took = `${name.padEnd(24)} ${tookS.toFixed(1).padStart(7)} s of ${String(budgetS).padStart(4)} s`;
   return tookS > budgetS ? `${took}   slower than it should be` : took;
 }

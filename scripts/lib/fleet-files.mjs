@@ -14,12 +14,20 @@ const isFree = (port) =>
     server.listen({ host: '127.0.0.1', port, exclusive: true }, () => server.close(() => resolve(true)));
   });
 
-/** A block of free ports, looked for from a place that the seed gives, so that two fleets rarely meet. */
+/** True when no other process has the block; it is then this one's until it ends. The kernel keeps the name. */
+const reserve = (from) =>
+  new Promise((resolve) => {
+    const server = createServer().unref();
+    server.once('error', () => resolve(false)).listen(`\0idunn-ports-${from}`, () => resolve(true));
+  });
+
+/** A block of free ports that no other test has, looked for from a place that the seed gives. */
 export async function freePorts(seed) {
   const blocks = (PORTS.to - PORTS.from) / PORTS.block;
   for (let step = 0; step < blocks; step++) {
     const from = PORTS.from + ((seed + step) % blocks) * PORTS.block;
     const ports = Array.from({ length: PORTS.block }, (_, index) => from + index);
+    if (!(await reserve(from))) continue;
     if ((await Promise.all(ports.map(isFree))).every(Boolean)) return { from, to: from + PORTS.block - 1 };
   }
   throw new Error(`No block of ${PORTS.block} free ports lies between ${PORTS.from} and ${PORTS.to}.`);

@@ -1,43 +1,55 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { PROOF_RUNNER, proofNames } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { runProgram } from './run-program.mjs';
+import { EXCLUSIVE } from './suites.mjs';
 
 /**
- * What became of a suite.
+ * What became of a suite. `ran` counts real tests, without builds and checks of form.
  *
  * @typedef {{ passed: number, failed: number, skipped: number, ran: number }} Tally
  */
 
 const REPORTER = join(ROOT, 'scripts/lib/counting-reporter.mjs');
-/** A test that waits for what never comes fails with its name, long before its suite overruns. */
-const TEST_TIMEOUT_MS = 240_000;
+/** A test that waits for what never comes fails with its name, before its job is taken for stuck. */
+const TEST_TIMEOUT_MS = 540_000;
 /** The compiled source, kept from one test process to the next; the sticky bit lets every user keep theirs. */
 const COMPILED = join(ROOT, 'node_modules/.cache/compiled');
 
 /**
- * Runs one suite to its end. Whatever fails is told at once; `ran` counts real tests, without builds
- * and checks of form.
+ * Cuts a suite into jobs, which count into the tally. Whatever fails is told at once.
  *
  * @param {import('./suites.mjs').Suite} suite
- * @returns {Promise<Tally | null>} `null` when there is nothing to run yet.
+ * @param {Tally} tally
+ * @returns {import('./run-jobs.mjs').Job[]}
  */
-export async function runSuite(suite) {
-  if (suite.when !== undefined && !existsSync(join(ROOT, suite.when))) return null;
-  const tally = { passed: 0, failed: 0, skipped: 0, ran: 0 };
-
+export function jobsOf(suite, tally) {
+  const { name, programs = [], tests = [], proofs, alone = false } = suite;
   const manner = mannerOf(suite);
+  const job = (run, files = []) => ({
+    run,
+    alone,
+    uses: Object.keys(EXCLUSIVE).filter((what) => files.some((file) => EXCLUSIVE[what].test(file))),
+  });
   if (manner === null) {
-    tally.skipped = (suite.tests ?? []).flatMap(filesOf).length;
-    console.log(`${suite.name}: ${tally.skipped} files skipped, since only root can run them so`);
-    return tally;
+    tally.skipped = tests.flatMap(filesOf).length;
+    return [job(async () => console.log(`${name}: ${tally.skipped} files skipped, since only root can run them so`))];
   }
-  for (const argv of suite.programs ?? []) await runCheck(tally, argv.join(' '), argv);
-  for (const tests of suite.tests ?? []) await runTests(tally, tests, manner);
-  if (suite.proofs !== undefined) await runProofs(tally, suite.proofs.startWithinS * 1000);
-  return tally.passed + tally.failed + tally.skipped === 0 ? null : tally;
+  return [
+    ...programs.map((argv) => job(() => runCheck(tally, argv.join(' '), argv))),
+    ...tests.flatMap((some) => groupsOf(some).map((files) => job(() => runTests(tally, some, files, manner), files))),
+    ...(proofs === undefined ? [] : [job(() => runProofs(tally, proofs.startWithinS * 1000))]),
+  ];
+}
+
+/** The files of each job. */
+function groupsOf(tests) {
+  const files = filesOf(tests);
+  if (files.length === 0) throw new Error(`There are no tests in ${tests.folder}.`);
+  const keyOf = { file: (file) => file, directory: dirname, 'one-process': () => '' }[tests.job];
+  return [...new Set(files.map(keyOf))].map((key) => files.filter((file) => keyOf(file) === key));
 }
 
 /** One program that passes or fails as a whole. */
@@ -72,14 +84,16 @@ const filesOf = ({ folder, only, except = [] }) =>
     .filter((file) => only === undefined || only.some((name) => file === `${folder}/${name}.test.ts`))
     .filter((file) => !except.some((name) => file.startsWith(`${name}/`)));
 
-async function runTests(tally, tests, manner) {
-  const { folder, atOnce, oneProcess, preload } = tests;
-  const files = filesOf(tests);
-  if (files.length === 0) return;
-  const limits = [`--test-concurrency=${atOnce}`, `--test-timeout=${TEST_TIMEOUT_MS}`];
-  if (preload !== undefined) limits.push(`--import=${preload}`);
-  if (oneProcess === true) limits.push('--test-isolation=none');
-  const options = ['--conditions=source', '--test', ...limits, `--test-reporter=${REPORTER}`];
+async function runTests(tally, { job, built }, files, manner) {
+  const options = [
+    '--test',
+    '--test-concurrency=1',
+    `--test-timeout=${TEST_TIMEOUT_MS}`,
+    `--test-reporter=${REPORTER}`,
+  ];
+  if (built !== true) options.push('--conditions=source');
+  options.push('--import=./scripts/lib/untracked-promises.mjs');
+  if (job === 'one-process') options.push('--test-isolation=none');
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
   const result = await runProgram([...manner, 'env', `NODE_COMPILE_CACHE=${COMPILED}`, 'node', ...options, ...files]);
@@ -92,7 +106,7 @@ async function runTests(tally, tests, manner) {
   if (result.ok && counts.failed === 0) return;
   // A runner that ended badly without saying which test failed is a failure all the same.
   if (counts.failed === 0) tally.failed += 1;
-  tell(`tests in ${folder}`, result);
+  tell(`tests in ${files.length === 1 ? files[0] : dirname(files[0])}`, result);
 }
 
 /** Starts no further proof after a while, and names those that are left. */

@@ -1,95 +1,100 @@
 /**
- * What `npm run verify` runs, in order. A suite is one or more programs by argv, run by the repository's own Node;
- * `tests` are patterns for Node's test runner. `when` names a file without which the suite has nothing to do yet.
+ * What `npm run verify` runs. A suite is programs by argv, tests for Node's test runner, or the proofs; all run by the
+ * repository's own Node. Suites are cut into jobs, which begin in this order, the long ones first, and run side by side.
  *
  * @typedef {object} Suite
  * @property {string} name
- * @property {number} budgetS Seconds that the whole suite should take; a longer run is told, never ended.
+ * @property {number} budgetS Seconds that its jobs should take together; a longer run is told, never ended.
  * @property {readonly (readonly string[])[]} [programs] Each ends with 0 or fails the suite; counts as one test.
  * @property {readonly Tests[]} [tests]
  * @property {'nobody' | 'own-users'} [as] Needs root: run as an ordinary user, or with a user for each workload.
  * @property {{ startWithinS: number }} [proofs] Runs the proofs in their order, each as one test.
- * @property {string} [when]
+ * @property {boolean} [alone] It changes the checkout, so nothing runs beside it.
  */
 
 /**
- * The `*.test.ts` files of a folder, `only` some by name, or all `except` those of some folders. `oneProcess` saves a
- * process for each file: for tests that share nothing and change nothing of their process. `preload` is a module.
+ * The `*.test.ts` files of a folder, `only` some by name, or all `except` some paths.
  *
  * @typedef {object} Tests
  * @property {string} folder
- * @property {number} atOnce
+ * @property {'file' | 'directory' | 'one-process'} job What one job runs. `one-process`: all, without a process for
+ *   each file; for tests that share nothing and change nothing of their process.
  * @property {readonly string[]} [only]
  * @property {readonly string[]} [except]
- * @property {boolean} [oneProcess]
- * @property {string} [preload]
+ * @property {boolean} [built] Packages are imported as they are built, and so are the programs that they start.
  */
 
 /** Packages whose tests run in one process. */
 const DECIDING = ['packages/authority', 'packages/client', 'packages/readiness', 'packages/release'];
+const END_TO_END = { folder: 'tests/e2e', job: 'file' };
 
 /** @type {readonly Suite[]} */
 export const SUITES = [
+  { name: 'build', budgetS: 30, alone: true, programs: [['tsc', '-b']] },
   {
-    name: 'build',
-    budgetS: 180,
-    programs: [
-      ['tsc', '-b'],
-      ['tsc', '-p', 'tsconfig.tests.json'],
-    ],
+    name: 'libraries',
+    budgetS: 30,
+    alone: true,
+    tests: [{ folder: 'tests/package', job: 'file', only: ['libraries'] }],
   },
+  { name: 'types', budgetS: 60, programs: [['tsc', '-p', 'tsconfig.tests.json']] },
   {
     name: 'lint',
-    budgetS: 120,
+    budgetS: 60,
     programs: [
       ['oxlint', '--deny-warnings'],
       ['biome', 'check', '.'],
     ],
   },
-  { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', atOnce: 2 }] },
-  {
-    name: 'unit',
-    budgetS: 480,
-    tests: [
-      ...DECIDING.map((folder) => ({ folder, atOnce: 1, oneProcess: true })),
-      { folder: 'packages/simulator', atOnce: 2, preload: './scripts/lib/untracked-promises.mjs' },
-      { folder: 'packages', atOnce: 2, except: [...DECIDING, 'packages/simulator'] },
-      { folder: 'examples', atOnce: 2 },
-      { folder: 'proofs', atOnce: 2 },
-    ],
-  },
-  {
-    name: 'simulate',
-    budgetS: 120,
-    when: 'packages/simulator/src/main.ts',
-    programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']],
-  },
-  { name: 'end-to-end', budgetS: 900, tests: [{ folder: 'tests/e2e', atOnce: 1 }] },
-  // The half of the folder that starts and stops most.
-  {
-    name: 'end-to-end-unprivileged',
-    budgetS: 150,
-    as: 'nobody',
-    tests: [{ folder: 'tests/e2e', atOnce: 1, only: ['deploy', 'crash', 'failures', 'gated', 'stop-then-start'] }],
-  },
-  {
-    name: 'end-to-end-own-users',
-    budgetS: 150,
-    as: 'own-users',
-    tests: [{ folder: 'tests/e2e', atOnce: 1, only: ['deploy', 'crash', 'gated', 'stop-then-start'] }],
-  },
+  { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', job: 'directory' }] },
   // Packs and installs Idunn as its users do, and runs the quickstart as on other machines.
-  { name: 'package', budgetS: 180, tests: [{ folder: 'tests/package', atOnce: 1 }] },
-  // Release operations over a real Kubernetes control plane, from packages that are pinned by digest.
-  { name: 'cluster', budgetS: 90, tests: [{ folder: 'tests/cluster', atOnce: 1 }] },
+  { name: 'package', budgetS: 360, tests: [{ folder: 'tests/package', job: 'file', only: ['everywhere', 'install'] }] },
   {
     name: 'chaos',
     budgetS: 240,
-    when: 'proofs/chaos.ts',
     programs: [['node', '--conditions=source', 'proofs/chaos.ts', '--minutes', '2', '--seed', '1']],
   },
-  { name: 'proofs', budgetS: 540, when: 'proofs/run.ts', proofs: { startWithinS: 480 } },
+  { name: 'proofs', budgetS: 600, proofs: { startWithinS: 480 } },
+  {
+    name: 'end-to-end-own-users',
+    budgetS: 240,
+    as: 'own-users',
+    tests: [{ ...END_TO_END, only: ['deploy', 'crash', 'gated', 'stop-then-start'] }],
+  },
+  { name: 'end-to-end', budgetS: 1_200, tests: [END_TO_END] },
+  // The part of the folder that starts and stops most.
+  {
+    name: 'end-to-end-unprivileged',
+    budgetS: 240,
+    as: 'nobody',
+    tests: [{ ...END_TO_END, only: ['deploy', 'crash', 'failures', 'gated', 'stop-then-start'] }],
+  },
+  // Release operations over a real Kubernetes control plane, from packages that are pinned by digest.
+  { name: 'cluster', budgetS: 120, tests: [{ folder: 'tests/cluster', job: 'file' }] },
+  {
+    name: 'simulate',
+    budgetS: 60,
+    programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']],
+  },
+  {
+    name: 'unit',
+    budgetS: 1_200,
+    tests: [
+      { folder: 'packages', job: 'directory', except: [...DECIDING, 'packages/simulator'] },
+      { folder: 'packages/simulator', job: 'file' },
+      ...DECIDING.map((folder) => ({ folder, job: 'one-process' })),
+      { folder: 'examples', job: 'directory' },
+      { folder: 'proofs', job: 'directory' },
+    ],
+  },
+  { name: 'router', budgetS: 180, tests: [{ folder: 'tests/router', job: 'file', built: true }] },
 ];
+
+/** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */
+export const EXCLUSIVE = {
+  'the ports that init picks': /^tests\/(?:package\/install|e2e\/(?:init|your-service))|^packages\/cli\/src\/init\//,
+  'the bundled command': /^tests\/package\//,
+};
 
 /** Seconds that everything together should take. */
 export const WHOLE_BUDGET_S = 15 * 60;

@@ -10,7 +10,7 @@ test('F17: a daemon that is killed in any phase finishes the very transaction wh
   await fleet.bind((text) => text.replace('[route]\n', '[route]\nhold_ms = 20000\n'));
   let pid = await fleet.daemon();
   assert.equal((await fleet.up('ghostlight')).code, 0);
-  const load = writers(fleet.url, 2);
+  const load = writers(fleet.url, 2, 20);
   const phases = ['materialized', 'sealed', 'candidate-started', 'warming', 'write-lease-granted', 'fence-cleared'];
   for (const [index, phase] of phases.entries()) {
     await t.test(phase, async () => {

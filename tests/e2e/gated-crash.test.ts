@@ -3,6 +3,7 @@ import { realpathSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { killIn } from './lib/kill-in.ts';
@@ -41,6 +42,8 @@ function writer(url: string): { stop(): Promise<readonly string[]> } {
     for (let n = 0; !enough.signal.aborted; n++) {
       const answer = await ask(url, '/', { id: `note-${n}` }).catch(() => null);
       if (answer?.status === 200) acked.push(`note-${n}`);
+      // Leaves the machine to the daemons that start meanwhile.
+      await pause(10);
     }
   })();
   return {

@@ -48,7 +48,7 @@ test('the signer of a running service is replaced, whenever the daemon dies in b
   });
 
   await t.test('the deployment of the same commit brings it into service; nobody notices', async () => {
-    const load = writers(fleet.url, 2);
+    const load = writers(fleet.url, 2, 20);
     const killed = killIn(fleet, daemon, 'warming').then(async () => void (daemon = await fleet.daemon()));
     const ran = await fleet.idunn('key', 'rotate', 'ghostlight', '--json');
     await killed;

@@ -40,7 +40,7 @@ test('the router of a fleet', async (t) => {
       target: 'calls',
       files: { 'server.cjs': SERVER },
       service: `interpreter = "node"
-executable = "server.cjs"
+path = "server.cjs"
 args = [{ slot = "endpoint-port" }]
 protocol = "h2c"
 routed = true`,

@@ -1,4 +1,5 @@
 import { request } from 'node:http';
+import { setTimeout as pause } from 'node:timers/promises';
 
 export interface Event {
   readonly seq: number;
@@ -53,13 +54,21 @@ export async function json<T>(url: string, path: string, body?: unknown): Promis
   return JSON.parse(answer.body) as T;
 }
 
-/** Writers in closed loops that remember what was acknowledged; any answer but 2xx on the first try is a failure. */
-export function writers(url: string, count: number): { stop(): Promise<{ acked: Event[]; failed: string[] }> } {
+/**
+ * Writers in closed loops that remember what was acknowledged; any answer but 2xx on the first try is a failure.
+ * `restMs` between two writes leaves the machine to the daemons that a long test starts.
+ */
+export function writers(
+  url: string,
+  count: number,
+  restMs = 0,
+): { stop(): Promise<{ acked: Event[]; failed: string[] }> } {
   const acked: Event[] = [];
   const failed: string[] = [];
   const enough = new AbortController();
   const loops = Array.from({ length: count }, async (_, writer) => {
     for (let n = 0; !enough.signal.aborted; n++) {
+      if (restMs > 0) await pause(restMs);
       const id = `w${writer}-${n}`;
       try {
         const answer = await ask(url, '/events', { id, text: `event ${id}` });

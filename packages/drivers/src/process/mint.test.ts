@@ -38,7 +38,7 @@ test('I6: a repeated mint returns the first answer, also from a later daemon; an
   const bench = new Bench(t);
   const later = new Bench(t, { ...bench.options });
   const launch = bench.launch('polite', {
-    endpoint: { protocol: 'http', host: '127.0.0.1', fromPort: 21_310, toPort: 21_319 },
+    endpoint: { protocol: 'http', host: '127.0.0.1', fromPort: 29_310, toPort: 29_319 },
   });
   const request = bench.mintRequest(launch);
   const first = must(await bench.driver.mint(request));
@@ -60,19 +60,19 @@ test('a mint that died before its launch document is made whole, with one key', 
 
 test('ports: taken, promised and bound ones are passed over; a full range is refused', async (t) => {
   const bench = new Bench(t);
-  const range = { protocol: 'http', host: '127.0.0.1', fromPort: 21_320, toPort: 21_323 } as const;
+  const range = { protocol: 'http', host: '127.0.0.1', fromPort: 29_320, toPort: 29_323 } as const;
   const server = createServer();
-  await new Promise<void>((resolve) => server.listen(21_321, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => server.listen(29_321, '127.0.0.1', resolve));
   const launch = bench.launch('polite', { endpoint: range });
-  const mint = () => bench.driver.mint(bench.mintRequest(launch, { takenPorts: [21_320] }));
+  const mint = () => bench.driver.mint(bench.mintRequest(launch, { takenPorts: [29_320] }));
   const both = await Promise.all([mint(), mint()]);
-  assert.deepEqual(new Set(both.map((outcome) => must(outcome).endpoint?.port)), new Set([21_322, 21_323]));
+  assert.deepEqual(new Set(both.map((outcome) => must(outcome).endpoint?.port)), new Set([29_322, 29_323]));
   assert.equal(codeOf(await mint()), 'ports-exhausted');
   server.close();
 });
 
 test('F14, I7: a port that an earlier daemon promised is passed over before anybody listens there', async (t) => {
-  const endpoint = { protocol: 'http', host: '127.0.0.1', fromPort: 21_330, toPort: 21_332 } as const;
+  const endpoint = { protocol: 'http', host: '127.0.0.1', fromPort: 29_330, toPort: 29_332 } as const;
   const bench = new Bench(t);
   const launch = bench.launch('polite', { endpoint });
   const [spare, lives, ended] = [await bench.mint(launch), await bench.mint(launch), await bench.mint(launch)];

@@ -1,4 +1,4 @@
-import { createServer } from 'node:net';
+import { createServer, type ListenOptions, type Server } from 'node:net';
 import type { RouteContract } from '@idunn/release';
 
 /**
@@ -8,21 +8,24 @@ import type { RouteContract } from '@idunn/release';
 const PORTS = { from: 10_000, to: 20_000, each: 50 };
 let nextPort = PORTS.from + ((process.pid * PORTS.each) % (PORTS.to - PORTS.from));
 
-/** A port that was free a moment ago, and that no other test of this process was given. */
+/** A port that was free a moment ago, and that no test of this process or of another that runs was given. */
 export async function freePort(): Promise<number> {
-  const server = createServer();
   for (let tried = PORTS.from; tried < PORTS.to; tried++) {
     const port = nextPort;
     nextPort = port + 1 < PORTS.to ? port + 1 : PORTS.from;
-    const free = await new Promise<boolean>((resolve) => {
-      server.once('error', () => resolve(false));
-      server.listen({ host: '127.0.0.1', port, exclusive: true }, () => server.close(() => resolve(true)));
-    });
-    server.removeAllListeners('error');
-    if (free) return port;
+    // The kernel keeps the name until this process ends.
+    if ((await listenOn({ path: `\0idunn-port-${port}` }))?.unref() === undefined) continue;
+    const server = await listenOn({ host: '127.0.0.1', port });
+    if (server !== null) return new Promise((resolve) => server.close(() => resolve(port)));
   }
   throw new Error(`No port between ${PORTS.from} and ${PORTS.to} is free.`);
 }
+
+const listenOn = (place: ListenOptions): Promise<Server | null> =>
+  new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', () => resolve(null)).listen(place, () => resolve(server));
+  });
 
 export async function contractOf(more: Partial<RouteContract> = {}): Promise<RouteContract> {
   return {
