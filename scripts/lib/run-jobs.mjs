@@ -20,15 +20,15 @@ export async function runJobs(jobs, atOnce) {
       (other) => !job.alone && !other.alone && !other.uses.some((one) => job.uses.includes(one)),
     );
   while (waiting.length + running.size > 0) {
-    const next = waiting.find((job) => job.alone || fits(job));
-    if (next === undefined || !fits(next) || running.size >= atOnce) {
+    const chosen = waiting.find((job) => job.alone || fits(job));
+    if (chosen === undefined || !fits(chosen) || running.size >= atOnce) {
       await Promise.race(running.values());
       continue;
     }
-    waiting.splice(waiting.indexOf(next), 1);
+    waiting.splice(waiting.indexOf(chosen), 1);
     running.set(
-      next,
-      next.run().then(() => running.delete(next)),
+      chosen,
+      chosen.run().then(() => running.delete(chosen)),
     );
   }
 }

@@ -1,6 +1,6 @@
 /**
  * What `npm run verify` runs. A suite is programs by argv, tests for Node's test runner, or the proofs; all run by the
- * repository's own Node. Suites are cut into jobs, which begin in this order, the long ones first, and run side by side.
+ * repository's own Node. Suites are cut into jobs, which begin in this order, long ones first, and run side by side.
  *
  * @typedef {object} Suite
  * @property {string} name

@@ -26,8 +26,8 @@ async function service(t: TestContext, name: string) {
 }
 
 let routes = 0;
-async function served(t: TestContext) {
-  const contract = await contractOf({ name: `route-${++routes}`, tls, serviceProtocol: 'h2c' });
+async function served(t: TestContext, limits = {}) {
+  const contract = await contractOf({ name: `route-${++routes}`, tls, limits, serviceProtocol: 'h2c' });
   const one = await service(t, 'one');
   await router.serve(contract, [one.member]);
   const trust = grpc.credentials.createSsl(encode(FOR_A.certificate));
@@ -80,9 +80,20 @@ test('gRPC: a cancelled call frees its member, and a service that dies fails its
   await eventually('nothing is open', async () => (await router.counted(contract.name)).members[0]?.open === 0);
   const call = await chat();
   one.server.forceShutdown();
-  await once(call, 'error');
+  assert.equal((await once(call, 'error'))[0].code, grpc.status.UNAVAILABLE);
   await assert.rejects(say('!'), { code: grpc.status.UNAVAILABLE });
   assert.equal((await router.counted(contract.name)).faulted, 0);
+});
+
+test('gRPC: the router says why it ends a call, by a status that clients know', async (t) => {
+  const { say, chat, contract, one } = await served(t, { bodyBytes: 100 });
+  for (const bytes of [200, 2_000_000]) {
+    await assert.rejects(say('a'.repeat(bytes)), { code: grpc.status.RESOURCE_EXHAUSTED, details: /body_bytes/ });
+  }
+  const failed = once(await chat(), 'error');
+  await router.serve(contract, [(await service(t, 'two')).member]);
+  await router.driver.drain(contract.name, one.member.incarnation, 0);
+  assert.match(String(await failed), /UNAVAILABLE: request-cut-at-drain/);
 });
 
 test('a service that is not there, or speaks no HTTP/2, is told as that', async (t) => {

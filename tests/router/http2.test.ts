@@ -129,6 +129,14 @@ test('a listener that goes away says so, and finishes the streams that it has', 
   assert.equal((await reply).body, 'late');
 });
 
+test('a client whose body is too large is told to stop sending it', async (t) => {
+  const { session } = await served(t, () => undefined, { limits: { bodyBytes: 10 } });
+  const stream = session.request({ ':method': 'POST' }).resume();
+  stream.write('more than ten bytes, and no end');
+  const [[headers]] = await Promise.all([once(stream, 'response'), once(stream, 'close')]);
+  assert.deepEqual([headers[':status'], stream.rstCode], [413, constants.NGHTTP2_NO_ERROR]);
+});
+
 test('a route can keep to HTTP/1.1', async (t) => {
   const { contract } = await served(t, () => undefined, { tls: { certificates, http2: false } });
   const socket = connect({ ...contract.listen, rejectUnauthorized: false, ALPNProtocols: ['h2', 'http/1.1'] });

@@ -108,3 +108,16 @@ test('a stream beyond the connections waits for one to end, and an observation d
   first.socket.end();
   assert.equal((await second).body, 'one');
 });
+
+test('a request whose client leaves while it waits is never sent, though its body came after its head', async () => {
+  const { port, contract, backend, waiting } = await served({ holdMs: 30_000 });
+  value(await router.driver.hold(contract.name, 30_000));
+  const client = await wire(port);
+  client.write('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n');
+  await waiting(1);
+  client.socket.end('body');
+  await waiting(0);
+  value(await router.driver.release(contract.name));
+  await ask(port);
+  assert.equal(backend.seen.length, 1);
+});

@@ -8,7 +8,7 @@ import { after, test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import type { CertificateState } from '@idunn/authority';
 import type { RouteContract, RouteTls } from '@idunn/release';
-import { ask, bodyOf, contractOf, freePort, memberAt, textOf } from '@idunn/router/testing';
+import { ask, bodyOf, contractOf, freePort, memberAt, textOf, wire } from '@idunn/router/testing';
 import { WebSocket, WebSocketServer } from 'ws';
 import { EXPIRED, FOR_A, FOR_B, type TestPair } from './lib/certificates.ts';
 import { eventually, rig, value } from './lib/rig.ts';
@@ -105,6 +105,17 @@ test('TLS ends at the router, which says so to the backend; 1.2 at least, and HT
   const [state] = await certificates(contract);
   assert.deepEqual(state?.names, ['a.example.org', 'www.a.example.org']);
   assert.equal(state?.expiresAtMs, Date.parse('2120-01-01T00:00:00Z'));
+});
+
+test('a connection that never greets is closed, whether it is silent or has left', async () => {
+  const ended = (['http', 'tcp'] as const).map(async (protocol) => {
+    const contract = await ownContract({ protocol, tls: tlsOf(await filesOf(FOR_A)) });
+    await router.serve(contract, [memberAt('nobody', await freePort())]);
+    const [silent, left] = [await wire(contract.listen.port), await wire(contract.listen.port)];
+    left.socket.end();
+    return Promise.all([silent.ended(), left.ended()]);
+  });
+  assert.equal((await Promise.all(ended)).flat().length, 4);
 });
 
 test('a certificate and its key that were saved as UTF-16 are served as any', async () => {

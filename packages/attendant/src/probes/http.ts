@@ -71,4 +71,8 @@ function judged(probe: HttpProbe, said: string, { status }: { readonly status: n
   return bad(`${said} without the text ${JSON.stringify(probe.body)}`, { status, body });
 }
 
-const reasonOf = (error: Error): string => ('code' in error ? `${String(error.code)} ` : '') + error.message;
+function reasonOf(error: NodeJS.ErrnoException): string {
+  if (error.code === undefined) return error.message;
+  const hint = '; it does not answer in HTTP/1.1: probe a gRPC server with health.kind = "tcp"';
+  return `${error.code} ${error.message}${error.code === 'HPE_INVALID_CONSTANT' ? hint : ''}`;
+}

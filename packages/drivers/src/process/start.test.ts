@@ -197,7 +197,7 @@ test('slots are filled and the environment is the contract’s own and nothing e
     IDUNN_ACTIVATION: handle.activation,
     IDUNN_ACTIVATION_DIRECTORY: activationFiles(bench.options.roots.runtime, handle.activation).directory,
   });
-  assert.match(environment['PORT'] ?? '', /^2134\d$/);
+  assert.match(environment['PORT'] ?? '', /^2934\d$/);
 });
 
 test('what cannot be started is refused: unknown slot, missing program, no program, not minted', async (t) => {

@@ -1,7 +1,7 @@
 import { LIMITS } from '../limits.ts';
 import { Fields, without } from './fields.ts';
 import { CHUNK_LINE, type Framing, TRAILERS } from './grammar.ts';
-import { type Input, isUntaken, NO_BYTES } from './input.ts';
+import { type Input, NO_BYTES, type Untaken } from './input.ts';
 
 const HOST = new Set(['host']);
 
@@ -45,7 +45,7 @@ export class BodyReader {
     return pieces.length > 1 ? Buffer.concat(pieces) : (pieces[0] ?? NO_BYTES);
   }
 
-  #readFraming(input: Input): 'read' | 'incomplete' | 'too-long' | 'malformed' {
+  #readFraming(input: Input): 'read' | Untaken['because'] {
     if (this.#next === 'chunk-end') {
       if (!input.takeLineEnd()) return input.length < 2 ? 'incomplete' : 'malformed';
       this.#next = 'chunk-line';
@@ -53,7 +53,7 @@ export class BodyReader {
     }
     if (this.#next === 'chunk-line') {
       const line = input.takeLine(LIMITS.chunkLineBytes);
-      if (isUntaken(line)) return line;
+      if (typeof line !== 'string') return line.because;
       if (!CHUNK_LINE.test(line)) return 'malformed';
       // Extensions are for one connection, and are ignored (RFC 9112, 7.1.1).
       this.#leftBytes = Number.parseInt(line, 16);
@@ -61,7 +61,7 @@ export class BodyReader {
       return 'read';
     }
     const section = input.takeLineEnd() ? '\r\n' : input.takeSection(LIMITS.trailerBytes);
-    if (isUntaken(section)) return section;
+    if (typeof section !== 'string') return section.because;
     this.trailers = readTrailers(section);
     return this.trailers === null ? 'malformed' : 'read';
   }

@@ -4,11 +4,10 @@ const CR = 0x0d;
 const LF = 0x0a;
 const EMPTY_LINE = Buffer.from('\r\n\r\n');
 
-/** Why no text could be taken. A text always ends with a line feed, so it is never one of these. */
-export type Untaken = 'incomplete' | 'too-long' | 'malformed';
-
-export const isUntaken = (text: string): text is Untaken =>
-  text === 'incomplete' || text === 'too-long' || text === 'malformed';
+/** Why no text could be taken. */
+export interface Untaken {
+  readonly because: 'incomplete' | 'too-long' | 'malformed';
+}
 
 /** What was read from a connection and is not yet taken. */
 export class Input {
@@ -47,37 +46,37 @@ export class Input {
     return true;
   }
 
-  /** One line with its end, as Latin-1, or an `Untaken`. */
-  takeLine(limitBytes: number): string {
+  /** One line with its end, as Latin-1. */
+  takeLine(limitBytes: number): string | Untaken {
     const end = this.#bytes.indexOf(LF, this.#at);
     if (end !== -1) return this.#takeText(end + 1, limitBytes);
-    return this.length < limitBytes ? 'incomplete' : 'too-long';
+    return this.length < limitBytes ? { because: 'incomplete' } : { because: 'too-long' };
   }
 
   /** As `takeSection`. Empty lines before a head are ignored (RFC 9112, 2.2). */
-  takeHead(limitBytes: number): string {
+  takeHead(limitBytes: number): string | Untaken {
     while (this.first === CR || this.first === LF) this.#skip(1);
     return this.takeSection(limitBytes);
   }
 
-  /** Lines up to and with an empty one, as Latin-1, or an `Untaken`. */
-  takeSection(limitBytes: number): string {
+  /** Lines up to and with an empty one, as Latin-1. */
+  takeSection(limitBytes: number): string | Untaken {
     const bytes = this.#bytes;
     const from = this.#at + this.#searched;
     const end = bytes.indexOf(EMPTY_LINE, Math.max(this.#at, from - 3));
     if (end !== -1) return this.#takeText(end + EMPTY_LINE.length, limitBytes);
-    if (this.length >= limitBytes) return 'too-long';
+    if (this.length >= limitBytes) return { because: 'too-long' };
     // Whoever ends lines with a line feed alone, or speaks TLS here, would wait for an answer in vain.
     for (let at = from; at < bytes.length; at++) {
-      if (bytes[at] === LF && bytes[at - 1] !== CR) return 'malformed';
+      if (bytes[at] === LF && bytes[at - 1] !== CR) return { because: 'malformed' };
     }
-    if (this.first !== undefined && this.first < 0x20 && this.first !== CR) return 'malformed';
+    if (this.first !== undefined && this.first < 0x20 && this.first !== CR) return { because: 'malformed' };
     this.#searched = this.length;
-    return 'incomplete';
+    return { because: 'incomplete' };
   }
 
-  #takeText(end: number, limitBytes: number): string {
-    if (end - this.#at > limitBytes) return 'too-long';
+  #takeText(end: number, limitBytes: number): string | Untaken {
+    if (end - this.#at > limitBytes) return { because: 'too-long' };
     const text = this.#bytes.toString('latin1', this.#at, end);
     this.#skip(text.length);
     return text;

@@ -111,9 +111,12 @@ export class BackendConnection implements Backend {
     while (this.#events === events) {
       if (this.#body !== null) return this.#readBody(this.#body, events);
       const text = this.#input.takeHead(LIMITS.backendHeaderBytes);
-      if (text === 'incomplete') return;
+      if (typeof text !== 'string') {
+        if (text.because !== 'incomplete') this.#fail('malformed', `${text.because} header`);
+        return;
+      }
       const head = readAnswerHead(text);
-      if (head === null) return this.#fail('malformed', text === 'too-long' ? 'header too large' : 'malformed header');
+      if (head === null) return this.#fail('malformed', 'malformed header');
       if (head.status >= 200) this.#begin(head, events);
       else if (head.status === 101) this.#upgrade(head, events);
       else if (head.persistent) events.informed(head);

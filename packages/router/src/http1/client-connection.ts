@@ -80,9 +80,9 @@ export class ClientConnection implements Client, Connection {
     this.#advance();
   }
 
+  /** The socket is read on until the input is full, so that a client that leaves meanwhile is seen to. */
   pause(): void {
     this.#bodyWanted = false;
-    this.#socket.pause();
   }
 
   inform({ status, statusLine, lines }: AnswerHead): void {
@@ -173,8 +173,8 @@ export class ClientConnection implements Client, Connection {
       while (this.#isReading && this.#input.length > 0 && this.#step() === 'go-on');
       if (!this.#isReading) return;
       if (this.#socket.readableEnded) this.#inputEnded();
-      else if (this.#input.length > LIMITS.clientHeaderBytes) this.#socket.pause();
-      else if (this.#socket.isPaused() && (this.#body === null || this.#bodyWanted)) this.#socket.resume();
+      else if (this.#input.length >= LIMITS.bufferedBodyBytes) this.#socket.pause();
+      else if (this.#socket.isPaused()) this.#socket.resume();
     } catch (error) {
       this.#faulted(error);
     } finally {
@@ -190,8 +190,12 @@ export class ClientConnection implements Client, Connection {
     // Answers would pile up for a client that sends requests ahead and does not read.
     if (this.#request !== null || this.#socket.writableNeedDrain) return 'wait';
     const text = this.#input.takeHead(LIMITS.clientHeaderBytes);
-    if (text === 'incomplete') return 'wait';
-    const head = text === 'too-long' ? 'request-header-too-large' : readRequestHead(text, this.#peer);
+    if (typeof text !== 'string') {
+      if (text.because === 'too-long') refuse(this, 'request-header-too-large');
+      if (text.because === 'malformed') refuse(this, 'request-malformed');
+      return 'wait';
+    }
+    const head = readRequestHead(text, this.#peer);
     if (typeof head === 'string') refuse(this, head);
     else this.#begin(head);
     return 'go-on';

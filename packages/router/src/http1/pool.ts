@@ -2,6 +2,7 @@ import type { Timers } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
+import { guardedBy } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { connectTo } from '../proxy/socket.ts';
 import { BackendConnection, type ConnectionOwner } from './backend-connection.ts';
@@ -56,7 +57,7 @@ export class Http1Pool implements Pool, ConnectionOwner {
     const connection = new BackendConnection(socket, this);
     this.#all.add(connection);
     // A service that serves one connection at a time would keep this one waiting for as long as another is in use.
-    const withdraw = this.#timers.after(LIMITS.backendMuteMs, () => {
+    const withdraw = this.#after(LIMITS.backendMuteMs, () => {
       if (socket.bytesRead > 0) return;
       const wasReusable = this.#all.delete(connection);
       this.retire();
@@ -66,9 +67,13 @@ export class Http1Pool implements Pool, ConnectionOwner {
     return connection;
   }
 
+  #after(delayMs: number, act: () => void): () => void {
+    return this.#timers.after(delayMs, guardedBy(this.faulted)(act));
+  }
+
   #sweepLater(): void {
     this.#sweeping = true;
-    this.#timers.after(LIMITS.backendIdleMs / (IDLE_SWEEPS + 1), () => {
+    this.#after(LIMITS.backendIdleMs / (IDLE_SWEEPS + 1), () => {
       this.#sweeping = false;
       for (const connection of this.#idle.filter((one) => ++one.idleSweeps >= IDLE_SWEEPS)) connection.abort();
       if (this.#idle.length > 0) this.#sweepLater();

@@ -1,5 +1,6 @@
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpStatusHeader } from 'node:http2';
 import { type AnswerHead, isBodiless, readAnswerHead } from '../http/answer-head.ts';
+import { isGrpc } from '../http/grpc.ts';
 import { NO_BYTES } from '../http/input.ts';
 import { statusLine } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
@@ -7,7 +8,7 @@ import { type Guard, guardedBy } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
 import { headersOf, linesOf } from './headers.ts';
-import { readBody, resetStream, writeBody } from './stream-body.ts';
+import { onEndStream, readBody, resetStream, writeBody } from './stream-body.ts';
 
 /** RFC 9113, 6.2 and 7. */
 const END_STREAM = 0x1;
@@ -18,11 +19,17 @@ export class BackendStream implements Backend {
   readonly stream: ClientHttp2Stream;
   readonly #guard: Guard;
   readonly #method: string;
+  readonly #session: ClientHttp2Session;
   #events: BackendEvents | null;
+  #mayBeStale: boolean;
+  /** All of the answer has come, though it may not be read yet. */
+  #arrived = false;
 
   constructor(session: ClientHttp2Session, head: RequestHead, events: BackendEvents) {
     this.#events = events;
     this.#method = head.method;
+    this.#session = session;
+    this.#mayBeStale = !session.connecting;
     const guard = guardedBy((error) => events.faulted(error));
     this.#guard = guard;
     const { host: _, ...fields } = headersOf(head.lines);
@@ -37,10 +44,16 @@ export class BackendStream implements Backend {
     };
     this.stream = session.request(headers, { endStream: !head.hasBody, waitForTrailers: head.framing === 'chunked' });
     const received = guard((pseudo: IncomingHttpStatusHeader, flags: number, raw: readonly string[] = []) => {
+      this.#mayBeStale = false;
       const answer = readAnswerHead(`${statusLine(pseudo[':status'] ?? 0)}${linesOf(raw)}\r\n`);
       if (answer === null) this.#fail('malformed', 'malformed header');
       else if (answer.status < 200) this.#events?.informed(answer);
       else this.#answered(answer, (flags & END_STREAM) !== 0);
+    });
+    // What has come would be lost with the connection, so it waits for no slow client. It is one window at most.
+    onEndStream(this.stream, () => {
+      this.#arrived = true;
+      if (this.stream.isPaused()) this.stream.resume();
     });
     const drained = guard(() => this.#events?.backendDrained());
     const lost = guard(() => this.#lost());
@@ -53,7 +66,7 @@ export class BackendStream implements Backend {
   }
 
   pause(): void {
-    this.stream.pause();
+    if (!this.#arrived) this.stream.pause();
   }
 
   resume(): void {
@@ -67,11 +80,10 @@ export class BackendStream implements Backend {
 
   #answered(head: AnswerHead, isWhole: boolean): void {
     // The status of a call is in its trailers, and only a body without a length carries trailers on.
-    const isCall = head.type?.startsWith('application/grpc') === true;
-    this.#events?.answered(isCall ? { ...head, framing: null } : head);
+    this.#events?.answered(isGrpc(head.type) ? { ...head, framing: null } : head);
     const framing = isBodiless(this.#method, head.status) ? 0 : head.framing;
     readBody(this.stream, framing, this.#guard, {
-      piece: (piece, trailers) => this.#deliver(piece, trailers),
+      piece: (piece, trailers) => (trailers === null || this.#arrived ? this.#deliver(piece, trailers) : this.#lost()),
       broken: () => this.#lost(),
     });
     this.#deliver(NO_BYTES, isWhole && (framing ?? 0) === 0 ? '' : null);
@@ -89,7 +101,12 @@ export class BackendStream implements Backend {
   #lost(): void {
     // A stream gets its number once there is a connection.
     if (this.stream.pending) this.#fail('unreachable', 'no connection');
-    else this.#fail(this.stream.rstCode === REFUSED_STREAM ? 'unprocessed' : 'lost', `reset ${this.stream.rstCode}`);
+    else if (this.stream.rstCode === REFUSED_STREAM) this.#fail('unprocessed', 'refused stream');
+    else
+      this.#fail(
+        this.#mayBeStale && (this.#session.closed || this.#session.destroyed) ? 'stale' : 'lost',
+        `reset ${this.stream.rstCode}`,
+      );
   }
 
   #fail(failure: BackendFailure, because: string): void {

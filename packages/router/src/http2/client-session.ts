@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 
 import type { Socket } from 'node:net';
 import { Peer } from '../http/peer.ts';
 import { LIMITS } from '../limits.ts';
+import { guardedBy } from '../proxy/guard.ts';
 import { PhaseClock } from '../proxy/phase-clock.ts';
 import type { Connection, ConnectionHost } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
@@ -25,14 +26,16 @@ export class ClientSession implements Connection {
     this.#session = http2().performServerHandshake(socket, SESSION_OPTIONS);
     this.#session.on('error', () => socket.destroy());
     this.#session.setLocalWindowSize(LIMITS.http2SessionWindowBytes);
-    this.#session.on(
-      'stream',
-      (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _flags: number, raw: readonly string[] = []) => {
-        this.#count(stream);
-        new ClientStream(stream, host).begin(headers, raw, peer);
-        if (this.#closing) this.#session.close();
-      },
-    );
+    const guard = guardedBy((error) => {
+      socket.destroy();
+      host.faulted(error);
+    });
+    const begin = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, raw: string[] = []): void => {
+      this.#count(stream);
+      new ClientStream(stream, host).begin(headers, raw, peer);
+      if (this.#closing) this.#session.close();
+    };
+    this.#session.on('stream', guard(begin));
   }
 
   /** GOAWAY names the last stream that is answered; a client sends later ones elsewhere (RFC 9113, 6.8). */

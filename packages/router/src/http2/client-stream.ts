@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { AnswerHead } from '../http/answer-head.ts';
+import { isGrpc } from '../http/grpc.ts';
 import { NO_BYTES } from '../http/input.ts';
 import type { Peer } from '../http/peer.ts';
 import { readRequestHead } from '../http/request-head.ts';
@@ -14,11 +15,13 @@ import { readBody, resetStream, writeBody } from './stream-body.ts';
 /** One request of a client in HTTP/2. */
 export class ClientStream implements Client {
   readonly halfClosed = false;
+  isCall = false;
   readonly #stream: ServerHttp2Stream;
   readonly #host: ConnectionHost;
   readonly #guard: Guard = guardedBy((error) => this.#faulted(error));
   #events: ClientEvents | null = null;
   #bodyPending = false;
+  #restUnwanted = false;
   #unsent: AnswerHead | null = null;
 
   constructor(stream: ServerHttp2Stream, host: ConnectionHost) {
@@ -33,6 +36,7 @@ export class ClientStream implements Client {
     this.#guard(() => {
       const stream = this.#stream;
       if (!this.#isOpen) return this.abort();
+      this.isCall = isGrpc(headers['content-type']);
       const text = requestTextOf(headers, raw, !stream.endAfterHeaders && headers['content-length'] === undefined);
       const head = text.length > LIMITS.clientHeaderBytes ? 'request-header-too-large' : readRequestHead(text, peer);
       if (typeof head === 'string') return refuse(this, head);
@@ -70,15 +74,18 @@ export class ClientStream implements Client {
     this.#stream.additionalHeaders({ ...headersOf(lines), ':status': status });
   }
 
-  answer(head: AnswerHead): void {
+  answer(head: AnswerHead, rest?: 'unwanted'): void {
+    this.#restUnwanted = rest === 'unwanted';
     this.#unsent = head;
   }
 
   write(piece: Buffer, trailers: string | null): boolean {
-    if (trailers !== null) this.#answered();
+    if (trailers !== null) this.#events = null;
     if (!this.#isOpen) return true;
     if (this.#unsent !== null) this.#respond(this.#unsent, piece.length === 0 && trailers === '');
-    return writeBody(this.#stream, piece, trailers, this.#guard);
+    const takesMore = writeBody(this.#stream, piece, trailers, this.#guard);
+    if (trailers !== null) this.#answered();
+    return takesMore;
   }
 
   abort(): void {
@@ -100,12 +107,12 @@ export class ClientStream implements Client {
     this.#stream.respond(headers, { endStream, waitForTrailers: !endStream && typeof framing !== 'number' });
   }
 
-  /** The rest of the body is read and dropped. */
+  /** The rest of the body is read and dropped, or the client is told to stop once it has the answer (RFC 9113, 8.1). */
   #answered(): void {
-    this.#events = null;
-    if (this.#stream.endAfterHeaders) return;
-    this.#stream.resume();
-    if (this.#bodyPending) this.#stream.setTimeout(LIMITS.clientIdleMs, () => this.abort());
+    const stream = this.#stream.resume();
+    const giveUp = this.#guard(() => this.abort());
+    stream.setTimeout(this.#bodyPending ? LIMITS.clientIdleMs : LIMITS.clientFlushMs, giveUp);
+    if (this.#bodyPending && this.#restUnwanted) stream.close();
   }
 
   #gone(): void {

@@ -1,9 +1,10 @@
-import type { ClientHttp2Session } from 'node:http2';
+import type { ClientHttp2Session, Settings } from 'node:http2';
 import type { Timers } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { addressText } from '../model/place.ts';
+import type { Guard } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { connectTo, ignore } from '../proxy/socket.ts';
 import { BackendStream } from './backend-stream.ts';
@@ -19,11 +20,13 @@ interface Pooled {
 export class Http2Pool implements Pool {
   readonly #address: ListenAddress;
   readonly #timers: Timers;
+  readonly #guard: Guard;
   readonly #sessions = new Set<Pooled>();
-  /** What the service last said that one connection may carry at once. */
-  #mostStreams: number = LIMITS.http2Streams;
+  /** What the service last said that one connection may carry at once; until then the usual least (6.5.2). */
+  #mostStreams = 100;
 
-  constructor(address: ListenAddress, timers: Timers) {
+  constructor(address: ListenAddress, timers: Timers, guard: Guard) {
+    this.#guard = guard;
     this.#address = address;
     this.#timers = timers;
   }
@@ -33,10 +36,11 @@ export class Http2Pool implements Pool {
     const backend = new BackendStream(pooled.session, head, events);
     pooled.open++;
     if (++pooled.sent === LIMITS.http2RequestsPerSession) this.#sessions.delete(pooled);
-    backend.stream.on('close', () => {
+    const closed = (): void => {
       pooled.open--;
       if (pooled.open === 0 && !this.#sessions.has(pooled)) pooled.session.destroy();
-    });
+    };
+    backend.stream.on('close', this.#guard(closed));
     return backend;
   }
 
@@ -61,14 +65,15 @@ export class Http2Pool implements Pool {
     const session = http2().connect(`http://${addressText(this.#address)}`, options);
     const pooled: Pooled = { session, open: 0, sent: 0 };
     session.on('error', ignore).on('close', () => this.#sessions.delete(pooled));
-    session.on('remoteSettings', ({ maxConcurrentStreams = LIMITS.http2Streams }) => {
+    const settled = ({ maxConcurrentStreams = LIMITS.http2Streams }: Settings): void => {
       this.#mostStreams = Math.max(1, Math.min(maxConcurrentStreams, LIMITS.http2Streams));
       if (!session.destroyed) session.setLocalWindowSize(LIMITS.http2SessionWindowBytes);
-    });
-    session.setTimeout(LIMITS.clientIdleMs);
-    session.on('timeout', () => {
+    };
+    const idle = (): void => {
       if (pooled.open === 0) session.destroy();
-    });
+    };
+    session.on('remoteSettings', this.#guard(settled)).on('timeout', this.#guard(idle));
+    session.setTimeout(LIMITS.clientIdleMs);
     this.#sessions.add(pooled);
     return pooled;
   }

@@ -34,6 +34,18 @@ export function readBody(stream: Http2Stream, framing: Framing, guard: Guard, si
   stream.on('data', guard(data)).on('trailers', guard(trailed)).on('end', guard(end));
 }
 
+/**
+ * Tells when the peer has ended its side in order (END_STREAM), even while the stream is paused. Node has no event for
+ * that: it says the same `end` after a reset without an error, but has marked the stream closed before it pushes that.
+ */
+export function onEndStream(stream: Http2Stream, tell: () => void): void {
+  const push = stream.push.bind(stream);
+  stream.push = (piece: Buffer | null): boolean => {
+    if (piece === null && !stream.closed && !stream.destroyed) tell();
+    return push(piece);
+  };
+}
+
 /** False when the source is to wait for `drain`. Trailers go out where the stream was opened with `waitForTrailers`. */
 export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string | null, guard: Guard): boolean {
   if (!stream.writable) return true;

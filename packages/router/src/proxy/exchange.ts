@@ -6,7 +6,7 @@ import { LIMITS } from '../limits.ts';
 import { type Guard, guardedBy } from './guard.ts';
 import { KeptBody } from './kept-body.ts';
 import type { Member, Open } from './member.ts';
-import { isFailure, type RefusalCode, refuse } from './own-answer.ts';
+import { callEnd, isByLimit, isFailure, type RefusalCode, refuse } from './own-answer.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Backend, BackendEvents, BackendFailure, Client, ClientEvents, Detached } from './sides.ts';
 import { Tunnel } from './tunnel.ts';
@@ -66,10 +66,10 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#backend?.resume();
   }
 
-  /** The service is told, as it would be directly, and decides. Who does so while it waits is taken for gone. */
+  /** The service is told, as it would be directly, and decides. Where none can be told, the client has gone. */
   clientHalfClosed(): void {
-    if (this.#isWaiting) this.#abort();
-    else if (this.#body.trailers !== null) this.#backend?.halfClose?.();
+    if (this.#isWaiting || this.#backend?.halfClose === undefined) this.#abort();
+    else if (this.#body.trailers !== null) this.#backend.halfClose();
   }
 
   clientGone(): void {
@@ -124,7 +124,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (this.#isWaiting) return;
     // A service that was told that its client has closed its side may take it for gone.
     const hasLeft = this.#client.halfClosed && (failure === 'lost' || failure === 'stale');
-    if (this.#answer !== null || hasLeft) return this.#abort();
+    if (hasLeft) return this.#abort();
     // The service may have closed an idle connection just as the request was put on it (RFC 9112, 9.3.1).
     const isSafe = failure === 'unprocessed' || (failure === 'stale' && IDEMPOTENT.has(this.#head.method));
     if (isSafe && !this.#triedFresh && this.#body.replayable) {
@@ -188,7 +188,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
       framing === 'chunked' ? Number.POSITIVE_INFINITY : (framing ?? 0),
       LIMITS.bufferedBodyBytes,
     );
-    this.#beginWait().queue(
+    this.#client.pause();
+    this.#ownWaiter.queue(
       this.#headBytes + unread,
       () => this.#dispatch(),
       (code) => this.#refuse(code),
@@ -199,8 +200,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     return this.#head.target.length + this.#head.lines.length;
   }
 
-  #beginWait(): Waiter {
-    if (this.#body.trailers === null) this.#client.pause();
+  get #ownWaiter(): Waiter {
     this.#waiter ??= new Waiter(this.#route, this.#guard);
     return this.#waiter;
   }
@@ -256,7 +256,9 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (this.#client.halfClosed) return 'full';
     const withinMs = this.#route.switchPending ? this.#route.holdMs : LIMITS.rejectedWaitMs;
     const go = (): void => this.#sendAgain();
-    return this.#beginWait().enter({ awaits: 'switch', bytes: this.#headBytes, withinMs, go, expired });
+    const entered = this.#ownWaiter.enter({ awaits: 'switch', bytes: this.#headBytes, withinMs, go, expired });
+    if (entered === 'waiting') this.#client.pause();
+    return entered;
   }
 
   #sendAgain(): void {
@@ -284,7 +286,12 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   #refuse(code: RefusalCode): void {
-    if (this.#answer !== null || this.#over) return this.#abort();
+    if (isByLimit(code)) this.#route.log.write(code, { route: this.#route.name });
+    if (this.#over) return this.#abort();
+    if (this.#answer !== null) {
+      const takesTrailers = this.#client.isCall === true && typeof this.#answer.framing !== 'number';
+      return takesTrailers ? this.#finish(NO_BYTES, callEnd(code)) : this.#abort();
+    }
     if (isFailure(code)) this.#route.failed();
     this.#close();
     refuse(this.#client, code);

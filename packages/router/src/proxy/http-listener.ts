@@ -7,7 +7,7 @@ import { ClientConnection } from '../http1/client-connection.ts';
 import { ClientSession } from '../http2/client-session.ts';
 import { LIMITS } from '../limits.ts';
 import type { PlaceKind } from '../model/place.ts';
-import { Connections } from './connections.ts';
+import { Handshakes } from './handshakes.ts';
 import { type Names, nameOf } from './names.ts';
 import { redirect, refuse } from './own-answer.ts';
 import type { Client, Connection, ConnectionHost } from './sides.ts';
@@ -27,7 +27,7 @@ export class HttpListener {
   readonly #kind: PlaceKind;
   readonly #surroundings: ListenerSurroundings;
   readonly #connections = new Map<Socket, Connection>();
-  readonly #handshakes: Connections;
+  readonly #handshakes: Handshakes;
   #date = { second: -1, line: '' };
   #sweeping = false;
   #closing = false;
@@ -42,7 +42,7 @@ export class HttpListener {
         ? createServer(ACCEPTED, accept)
         : process.getBuiltinModule('node:tls').createServer({ ...ACCEPTED, ...tls }, accept);
     this.server.maxConnections = LIMITS.clientConnectionsPerListener;
-    this.#handshakes = new Connections(this.server, tls !== null);
+    this.#handshakes = new Handshakes(this.server, tls !== null);
   }
 
   /** Stops listening. Idle connections end now, busy ones with the answer that they wait for. */

@@ -4,6 +4,7 @@ import type { Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
 import { Http1Pool } from '../http1/pool.ts';
 import { Http2Pool } from '../http2/pool.ts';
+import { guardedBy } from './guard.ts';
 import type { Backend, BackendEvents, Pool } from './sides.ts';
 import { connectTo } from './socket.ts';
 
@@ -40,8 +41,9 @@ export class Member {
   constructor(identity: RouteMember, route: MemberRoute) {
     this.identity = identity;
     this.#route = route;
-    this.#http1 = new Http1Pool(identity.backend, route.timers, (error) => route.faulted(error));
-    this.#http2 = new Http2Pool(identity.backend, route.timers);
+    const faulted = (error: unknown): void => route.faulted(error);
+    this.#http1 = new Http1Pool(identity.backend, route.timers, faulted);
+    this.#http2 = new Http2Pool(identity.backend, route.timers, guardedBy(faulted));
   }
 
   get open(): number {

@@ -1,4 +1,5 @@
 import { type Code, catalogue } from '@idunn/kernel';
+import { grpcStatusLines } from '../http/grpc.ts';
 import { NO_BYTES } from '../http/input.ts';
 import { statusLine } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
@@ -30,13 +31,25 @@ export type RefusalCode = keyof typeof STATUS;
 /** Whether the route failed the client, and not the client by its own request. */
 export const isFailure = (code: RefusalCode): boolean => STATUS[code] >= 500;
 
+/** Whether a limit of the binding is why: its operator looks for that in the log. */
+export const isByLimit = (code: RefusalCode): boolean =>
+  code === 'request-body-too-large' || code === 'backend-answer-late' || code === 'route-connections-exhausted';
+
 /** Answers with the reason and the remedy; a 503 says when to come again (RFC 9110, 10.2.3). */
 export function refuse(client: Client, code: RefusalCode): void {
+  if (client.isCall === true)
+    return answer(client, 200, `Content-Type: application/grpc\r\n${callEnd(code)}`, NO_BYTES);
   const { reason, remedy } = catalogue[code];
   const status = STATUS[code];
   const again = status === 503 ? 'Retry-After: 1\r\n' : '';
   const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}`;
   answer(client, status, lines, Buffer.from(`${JSON.stringify({ code, reason, remedy })}\n`));
+}
+
+/** The same as fields of gRPC, which can still be said after an answer has begun. */
+export function callEnd(code: RefusalCode): string {
+  const { reason, remedy } = catalogue[code];
+  return grpcStatusLines(STATUS[code], `${code}: ${reason} ${remedy}`);
 }
 
 /** To the same name and path under https, with the same method (RFC 9110, 15.4.9). */

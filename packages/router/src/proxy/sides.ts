@@ -16,6 +16,8 @@ export interface Detached {
 export interface Client {
   /** The client has closed its side after this request: it has gone, or waits for its answer. */
   readonly halfClosed: boolean;
+  /** The request is a gRPC call. */
+  readonly isCall?: boolean;
   listen(events: ClientEvents): void;
   /** Nothing of a body is delivered before this. */
   resume(): void;
@@ -46,7 +48,7 @@ export interface ClientEvents {
 export interface Backend {
   /** False when the source is to wait for `backendDrained`. */
   write(piece: Buffer, trailers: string | null): boolean;
-  /** Tells the service, which has the whole request, that the client has closed its side. */
+  /** Tells the service, which has the whole request, that the client has closed its side. HTTP/2 cannot. */
   halfClose?(): void;
   pause(): void;
   resume(): void;

@@ -1,14 +1,14 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket, TlsOptions } from 'node:tls';
 import { LIMITS } from '../limits.ts';
-import { Connections } from './connections.ts';
+import { Handshakes } from './handshakes.ts';
 import { type Names, nameOf } from './names.ts';
 import { ACCEPTED, reset } from './socket.ts';
 
 /** A server of streams, over TLS when it is given `tls`; then the client's name (SNI) says which route it wants. */
 export class StreamListener {
   readonly server: Server;
-  readonly #connections: Connections;
+  readonly #handshakes: Handshakes;
 
   constructor(names: Names, tls: TlsOptions | null) {
     const take = (socket: Socket): void => {
@@ -21,13 +21,13 @@ export class StreamListener {
       tls === null
         ? createServer({ ...ACCEPTED, pauseOnConnect: true }, take)
         : process.getBuiltinModule('node:tls').createServer({ ...ACCEPTED, ...tls }, take);
-    this.#connections = new Connections(this.server, tls !== null);
+    this.#handshakes = new Handshakes(this.server, tls !== null);
     this.server.maxConnections = LIMITS.clientConnectionsPerListener;
   }
 
   /** Ends what is in the middle of a TLS handshake; streams end with their routes. */
   cut(): void {
-    this.#connections.cut();
+    this.#handshakes.cut();
   }
 
   /** Another listener has its socket; streams end with their routes. */
