@@ -3,9 +3,10 @@
 
 import { availableParallelism } from 'node:os';
 import { installDebianPackages, installDependencies, requireTools } from './lib/preparation.mjs';
+import { TESTED_COMMAND } from './lib/root.mjs';
 import { runJobs } from './lib/run-jobs.mjs';
 import { endAll } from './lib/run-program.mjs';
-import { jobsOf } from './lib/run-suite.mjs';
+import { jobsOf, requireEveryTest } from './lib/run-suite.mjs';
 import { SUITES, WHOLE_BUDGET_S } from './lib/suites.mjs';
 
 /** Most jobs wait for processes and disks half of their time. */
@@ -45,9 +46,12 @@ function chosenSuites() {
 }
 
 async function verify(suites) {
+  requireEveryTest(SUITES);
   requireTools();
   installDependencies();
   installDebianPackages();
+  // Only a bundle of this very run is known to be of these sources.
+  if (suites.some(({ name }) => name === 'build')) process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
   await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
   console.log(tookOf('all', elapsedS(), WHOLE_BUDGET_S));
 }

@@ -42,10 +42,17 @@ export const wrk =
 const http2: Load = async (port, seconds, streams) => {
   const shape = [`-c${Math.ceil(streams / 8)}`, `-m${Math.min(streams, 8)}`];
   const said = await run(['h2load', ...shape, `-D${seconds}`, `https://${HOST}:${port + 1}/`]);
-  if (!said.includes('Application protocol: h2')) return null;
+  return said.includes('Application protocol: h2') ? sentByH2load(said, seconds, streams) : null;
+};
+
+/** The same program straight to a service, so that its own time is not taken for a proxy's. */
+export const http2Baseline: Load = async (port, seconds) =>
+  sentByH2load(await run(['h2load', '--h1', `-D${seconds}`, `http://${HOST}:${port}/`]), seconds, 1);
+
+function sentByH2load(said: string, seconds: number, streams: number): Sent {
   const [, requests = 0, failed = 0] = (/(\d+) succeeded, (\d+) failed/.exec(said) ?? []).map(Number);
   return { requests, failed, seconds, medianUs: (seconds * 1e6 * streams) / requests };
-};
+}
 
 /** A message of 100 bytes and its echo count as one request. */
 const websocket: Load = async (port, seconds, connections) => {

@@ -2,7 +2,7 @@ import { Agent } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ask } from '@idunn/router/testing';
 import { eventually } from '../../tests/router/lib/rig.ts';
-import { LOADS, type LoadName, median, type Sent } from './loads.ts';
+import { http2Baseline, LOADS, type LoadName, median, type Sent } from './loads.ts';
 import { cpuUs } from './programs.ts';
 import { HOST, type Running } from './proxies.ts';
 import { SERVICES, type Service } from './services.ts';
@@ -31,7 +31,10 @@ const CONNECTIONS = 32;
 const SWITCHES = 20;
 const SWITCH_EVERY_MS = 400;
 
-/** Medians of rounds of one second. The proxies take turns, so that a machine's changing pace hits all of them. */
+/**
+ * CPU and rate are medians of rounds of one second; the proxies take turns, so that a machine's changing pace hits all
+ * of them. Latency is the median of one second on one connection.
+ */
 export async function costsOf(all: readonly Contender[], name: LoadName, rounds: number): Promise<(Cost | null)[]> {
   const load = LOADS[name];
   const service = name === 'websocket' ? 'echo' : 'a';
@@ -50,7 +53,11 @@ export async function costsOf(all: readonly Contender[], name: LoadName, rounds:
     }
   }
   // A service speaks no TLS: what that costs is part of what a proxy adds.
-  const direct = await (name === 'tls' || name === 'http2' ? LOADS.small : load)(SERVICES[service], 1, 1);
+  const direct = await (name === 'tls' ? LOADS.small : name === 'http2' ? http2Baseline : load)(
+    SERVICES[service],
+    1,
+    1,
+  );
   const costs = new Map<Contender, Cost>();
   for (const [proxy, own] of samples) {
     const alone = await load(proxy.port, 1, 1);
@@ -68,13 +75,16 @@ export async function costsOf(all: readonly Contender[], name: LoadName, rounds:
 export async function switchingOf(proxy: Contender): Promise<Switching> {
   await switchOnce(proxy, 'a');
   await LOADS.small(proxy.port, 1, CONNECTIONS);
-  const load = LOADS.small(proxy.port, (SWITCHES * SWITCH_EVERY_MS) / 1_000 + 2, CONNECTIONS);
+  const loadMs = SWITCHES * SWITCH_EVERY_MS + 2_000;
+  const loadEndMs = performance.now() + loadMs;
+  const load = LOADS.small(proxy.port, loadMs / 1_000, CONNECTIONS);
   await pause(SWITCH_EVERY_MS);
   const switches = [];
   for (let at = 0; at < SWITCHES; at++) {
     const [one] = await Promise.all([switchOnce(proxy, at % 2 === 0 ? 'b' : 'a'), pause(SWITCH_EVERY_MS)]);
     switches.push(one);
   }
+  if (performance.now() > loadEndMs) throw new Error(`The switches of ${proxy.name} outlasted their load.`);
   const { requests, failed } = await load;
   const times = switches.map(({ tookMs }) => tookMs);
   const holds = switches.flatMap(({ holdMs }) => holdMs ?? []);

@@ -92,6 +92,7 @@ export const haproxy: Starter = async (directory, port) => {
     `global
   nbthread 1
   maxconn 1000
+  tune.bufsize 131072
   stats socket ${at('admin')} level admin
 listen web
   mode http

@@ -14,7 +14,7 @@ const DIRECTORY = join(ROOT, 'dist');
  */
 export async function bundleCommand() {
   rmSync(DIRECTORY, { recursive: true, force: true });
-  const bundled = await bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'));
+  const bundled = await bundle(DIRECTORY, (file) => `./${placeOf(file)}`);
   const copied = packagesOf('@idunn/cli', ROOT);
   for (const root of copied) copyPackage(root);
   const node = packageRoot(`node-linux-${process.arch}`, ROOT);
@@ -23,16 +23,23 @@ export async function bundleCommand() {
   writeFileSync(join(DIRECTORY, 'licences.txt'), licencesOf(foreign));
 }
 
-/** Answers the directories of the packages whose code went into the bundle. */
-async function bundle(entry) {
+/**
+ * Bundles the command. A module of ours that looks beside itself goes on looking where `urlOf` says that it lies.
+ * Answers the directories of the packages whose code went into the bundle.
+ */
+export async function bundle(directory, urlOf) {
+  const atItsPlace = (code, id) => {
+    if (!isOurs(id) || !code.includes('import.meta.url')) return null;
+    return code.replaceAll('import.meta.url', `new URL(${JSON.stringify(urlOf(id))}, import.meta.url).href`);
+  };
   const build = await rolldown({
-    input: { idunn: entry },
+    input: { idunn: join(ROOT, 'packages/cli/bin/idunn.mjs') },
     platform: 'node',
     treeshake: { moduleSideEffects: (id) => !id.includes('/@kubernetes/client-node/') },
     plugins: [{ name: 'places', transform: atItsPlace }],
   });
   const { output } = await build.write({
-    dir: DIRECTORY,
+    dir: directory,
     format: 'esm',
     minify: 'dce-only',
     chunkFileNames: '[name]-[hash].js',
@@ -43,12 +50,6 @@ async function bundle(entry) {
 }
 
 const isOurs = (file) => file.startsWith(join(ROOT, 'packages/'));
-
-/** A module of ours that looks beside itself goes on looking there: in its package, as it is installed. */
-function atItsPlace(code, id) {
-  if (!isOurs(id) || !code.includes('import.meta.url')) return null;
-  return code.replaceAll('import.meta.url', `new URL('./${placeOf(id)}', import.meta.url).href`);
-}
 
 /** Where a file of the repository lies in the package; one of a workspace as if it came from a registry. */
 const placeOf = (file) => relative(ROOT, file).replace(/^packages\//, 'node_modules/@idunn/');

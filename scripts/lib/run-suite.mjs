@@ -44,6 +44,16 @@ export function jobsOf(suite, tally) {
   ];
 }
 
+/** Throws where a test would silently never run: its file is in no suite, or a suite names a file that is gone. */
+export function requireEveryTest(suites) {
+  const all = suites.flatMap(({ tests = [] }) => tests);
+  const run = new Set(all.flatMap(filesOf));
+  const named = all.flatMap(({ folder, only = [] }) => only.map((name) => `${folder}/${name}.test.ts`));
+  const there = ['bench', 'examples', 'packages', 'proofs', 'scripts', 'tests'].flatMap(testFiles);
+  const lost = [...named, ...there].filter((file) => !run.has(file));
+  if (lost.length > 0) throw new Error(`No suite runs ${lost.join(', ')}; correct scripts/lib/suites.mjs.`);
+}
+
 /** The files of each job. */
 function groupsOf(tests) {
   const files = filesOf(tests);

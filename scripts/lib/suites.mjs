@@ -25,12 +25,20 @@
  */
 
 /** Packages whose tests run in one process. */
-const DECIDING = ['packages/authority', 'packages/client', 'packages/readiness', 'packages/release'];
+const ONE_PROCESS = ['authority', 'client', 'daemon', 'readiness', 'release'].map((name) => `packages/${name}`);
 const END_TO_END = { folder: 'tests/e2e', job: 'file' };
 
 /** @type {readonly Suite[]} */
 export const SUITES = [
-  { name: 'build', budgetS: 30, alone: true, programs: [['tsc', '-b']] },
+  {
+    name: 'build',
+    budgetS: 30,
+    alone: true,
+    programs: [
+      ['tsc', '-b'],
+      ['node', 'scripts/bundle-for-tests.mjs'],
+    ],
+  },
   {
     name: 'libraries',
     budgetS: 30,
@@ -46,7 +54,7 @@ export const SUITES = [
       ['biome', 'check', '.'],
     ],
   },
-  { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', job: 'directory' }] },
+  { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', job: 'one-process' }] },
   // Packs and installs Idunn as its users do, and runs the quickstart as on other machines.
   { name: 'package', budgetS: 360, tests: [{ folder: 'tests/package', job: 'file', only: ['everywhere', 'install'] }] },
   {
@@ -80,9 +88,9 @@ export const SUITES = [
     name: 'unit',
     budgetS: 1_200,
     tests: [
-      { folder: 'packages', job: 'directory', except: [...DECIDING, 'packages/simulator'] },
+      { folder: 'packages', job: 'directory', except: [...ONE_PROCESS, 'packages/simulator'] },
       { folder: 'packages/simulator', job: 'file' },
-      ...DECIDING.map((folder) => ({ folder, job: 'one-process' })),
+      ...ONE_PROCESS.map((folder) => ({ folder, job: 'one-process' })),
       { folder: 'examples', job: 'directory' },
       { folder: 'proofs', job: 'directory' },
     ],
@@ -93,6 +101,7 @@ export const SUITES = [
 /** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */
 export const EXCLUSIVE = {
   'the ports that init picks': /^tests\/(?:package\/install|e2e\/(?:init|your-service))|^packages\/cli\/src\/init\//,
+  'the control groups of sandboxed steps': /^packages\/drivers\/src\/(?:bubblewrap|runner)\//,
   'the bundled command': /^tests\/package\//,
 };
 

@@ -76,3 +76,21 @@ test('when a used connection ends without a word, a GET goes once more and a POS
   for (const method of ['GET', 'GET', 'POST']) statuses.push((await ask(service.port, { method })).status);
   assert.deepEqual([statuses, requests], [[200, 200, 502], 4]);
 });
+
+test('a connection on which many clients gave up takes no new calls, and keeps those that it has', async (t) => {
+  const streams: ServerHttp2Stream[] = [];
+  const { port, server, open } = await served(t, (stream) => streams.push(stream));
+  let connections = 0;
+  server.on('connection', () => connections++);
+  const patient = ask(port, { headers: { Connection: 'Upgrade', Upgrade: 'TLS/1.2' } });
+  await once(server, 'stream');
+  for (let left = 0; left < 110; left++) {
+    const client = await wire(port);
+    client.write(GET);
+    await once(server, 'stream');
+    client.socket.destroy();
+    await open(1);
+  }
+  streams[0]?.end('whole');
+  assert.deepEqual([(await patient).body, connections], ['whole', 2]);
+});

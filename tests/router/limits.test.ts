@@ -121,3 +121,15 @@ test('a request whose client leaves while it waits is never sent, though its bod
   await ask(port);
   assert.equal(backend.seen.length, 1);
 });
+
+test('a client that stops reading gives its connection up', async () => {
+  const { port, backend } = await served(
+    { limits: { connections: 1 }, idleMs: 100, holdMs: 30_000 },
+    ({ url }, response) => response.end(url === '/large' ? Buffer.alloc(64_000_000) : 'small'),
+  );
+  const stalled = await wire(port);
+  stalled.socket.pause().write('GET /large HTTP/1.1\r\nHost: x\r\n\r\n');
+  await once(backend.server, 'request');
+  assert.equal((await ask(port)).body, 'small');
+  stalled.socket.destroy();
+});

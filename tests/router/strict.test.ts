@@ -16,6 +16,7 @@ const SMUGGLED: readonly { readonly what: string; readonly head: string; readonl
   { what: 'chunked and something after it', head: 'Transfer-Encoding: chunked, identity\r\n', status: 400 },
   { what: 'another coding before chunked', head: 'Transfer-Encoding: gzip, chunked\r\n', status: 501 },
   { what: 'a coding that is nearly chunked', head: 'Transfer-Encoding: xchunked\r\n', status: 501 },
+  { what: 'a tab after chunked', head: 'Transfer-Encoding: chunked\t\r\n', status: 400 },
   { what: 'a space before the colon', head: 'Transfer-Encoding : chunked\r\n', status: 400 },
   { what: 'a folded line', head: 'X-A: 1\r\n Transfer-Encoding: chunked\r\n', status: 400 },
   { what: 'a NUL', head: 'X-A: a\0b\r\n', status: 400 },

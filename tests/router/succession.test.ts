@@ -10,7 +10,8 @@ import { connect as connectSecurely } from 'node:tls';
 import type { RouterDriver } from '@idunn/drivers';
 import { routerProgram } from '@idunn/router';
 import { ask, contractOf } from '@idunn/router/testing';
-import { FOR_A, FOR_B, type TestPair } from './lib/certificates.ts';
+import { FOR_A, FOR_B, pairIn, type TestPair } from './lib/certificates.ts';
+import { askOn, sessionWith } from './lib/http2-client.ts';
 import { startLoad } from './lib/load.ts';
 import { NO_RELEASE, releasedRouter } from './lib/released.ts';
 import { eventually, gone, type Rig, rig, value } from './lib/rig.ts';
@@ -106,6 +107,22 @@ test('the released router hands its sockets to this one under load', { skip: NO_
   assert.deepEqual([failures, await fresh.end()], [[], []]);
   assert.deepEqual([...bodies.keys()], ['one', 'two']);
   assert.ok(fresh.answered() > 20, `${fresh.answered()} answers`);
+});
+
+test('a client of HTTP/2 is sent away with an answer, so that its next stream crosses nothing', async (t) => {
+  const fleet = await rig(t);
+  const contract = await contractOf({ tls: { certificates: [pairIn(fleet.directory)] } });
+  await fleet.serve(contract, [(await fleet.backend('one')).member]);
+  const pid = await fleet.pid();
+  fleet.driver.close();
+  const [busy, idle] = [sessionWith(contract.listen.port), sessionWith(contract.listen.port)];
+  await Promise.all([askOn(busy), askOn(idle)]);
+  const next = successor(fleet, t);
+  const replaced = next.ensure();
+  while (!busy.closed) assert.equal((await askOn(busy, {}, 'a')).body, 'one');
+  assert.notEqual(value(await replaced).pid, pid);
+  next.close();
+  await gone(pid);
 });
 
 /** The router's program, to which something happens first. */

@@ -59,6 +59,10 @@ export const LIMITS = {
   http2SessionWindowBytes: 1_048_576,
   http2SessionMegabytes: 64,
   http2InterimAnswers: 16,
+  /** How long a router that was succeeded waits for a quiet moment to send a client away. */
+  http2GoawayMs: 2_000,
+  /** A service may end a connection on which many streams were reset, and every client's call with it. */
+  http2ResetsPerSession: 100,
   /** A connection to a service is replaced long before its stream numbers run out. */
   http2RequestsPerSession: 1_000_000,
 

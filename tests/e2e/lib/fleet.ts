@@ -12,7 +12,7 @@ import { OWN_USERS, separate } from './users.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 /** The programs as a user runs them: what was built, found through the command. */
-const IDUNN = join(ROOT, 'packages/cli/bin/idunn.mjs');
+const IDUNN = process.env['IDUNN_E2E_COMMAND'] ?? join(ROOT, 'packages/cli/bin/idunn.mjs');
 const NODE = join(ROOT, 'node_modules/.bin/node');
 
 export interface Ran {

@@ -189,8 +189,8 @@ test('what was closed or has died is spoken for no more', async (t) => {
     value(await attendant.attended()).map(({ activation }) => activation),
     [dies.activation],
   );
-  await bench.driver.stop(dies, 0);
   assert.equal(codeOf(await attendant.open(dies)), 'ok', 'it was told before');
+  await bench.driver.stop(dies, 0);
   const again = bench.attendant();
   while (value(await attendant.attended()).length > 0) await attendant.metrics();
   assert.equal(codeOf(await again.open(dies)), 'attended-process-gone');

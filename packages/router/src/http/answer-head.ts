@@ -1,5 +1,5 @@
 import { Fields } from './fields.ts';
-import { ANSWER_HEAD, type Framing, lengthOf, listOf } from './grammar.ts';
+import { ANSWER_HEAD, type Framing, lengthOf, listOf, TAB_AFTER_CODING } from './grammar.ts';
 
 export interface AnswerHead {
   readonly status: number;
@@ -29,7 +29,7 @@ export function readAnswerHead(text: string): AnswerHead | null {
   const minor = text[7] === '1' ? 1 : 0;
   const fields = new Fields(text, lineEnd + 2, 'answer');
   const framing = framingOf(fields);
-  if (framing === 'ambiguous') return null;
+  if (framing === 'ambiguous' || (framing === 'chunked' && TAB_AFTER_CODING.test(text))) return null;
   // A service that frames a body where there can be none may send it; HTTP/1.0 has no codings (RFC 9112, 6.1).
   const isOdd = (status === 204 && framing !== null && framing !== 0) || (minor === 0 && fields.coding !== null);
   return {

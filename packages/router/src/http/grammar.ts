@@ -16,6 +16,9 @@ export const TRAILERS = new RegExp(`^${FIELDS}$`);
 /** Thirteen digits cannot overflow a number (RFC 9112, 7.1); extensions as in 7.1.1, without white space. */
 export const CHUNK_LINE = new RegExp(`^0*[\\da-fA-F]{1,13}(?:;${TOKEN}(?:=(?:${TOKEN}|${QUOTED}))?)*\\r\\n$`);
 
+/** RFC 9110, 5.5 lets a tab follow `chunked`, but Node then reads another coding, and so another body. */
+export const TAB_AFTER_CODING = /^transfer-encoding:.*chunked *\t/im;
+
 /** How a body ends: after so many bytes, or with its last chunk. `null`: the head does not say. */
 export type Framing = number | 'chunked' | null;
 

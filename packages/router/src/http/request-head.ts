@@ -1,5 +1,5 @@
 import { Fields } from './fields.ts';
-import { type Framing, framingLine, lengthOf, listOf, REQUEST_HEAD } from './grammar.ts';
+import { type Framing, framingLine, lengthOf, listOf, REQUEST_HEAD, TAB_AFTER_CODING } from './grammar.ts';
 import type { Peer } from './peer.ts';
 import { BODILESS, METHODS } from './registry.ts';
 
@@ -46,6 +46,7 @@ export function readRequestHead(text: string, peer: Peer): RequestHead | Request
   if (target === null) return 'request-ambiguous';
   const framing = framingOf(fields, minor);
   if (typeof framing === 'string' && framing !== 'chunked') return framing;
+  if (framing === 'chunked' && TAB_AFTER_CODING.test(text)) return 'request-ambiguous';
   const hasBody = framing !== null && framing !== 0;
   return {
     method,

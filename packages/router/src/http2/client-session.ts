@@ -15,8 +15,8 @@ export class ClientSession implements Connection {
   readonly #session: ServerHttp2Session;
   readonly #phaseClock = new PhaseClock();
   #streams = 0;
-  #used = false;
   #closing = false;
+  #closingSinceMs: number | null = null;
 
   constructor(socket: Socket, host: ConnectionHost) {
     const peer = new Peer(socket.remoteAddress ?? 'unknown', 'https', socket.localPort ?? 0, '2');
@@ -30,29 +30,36 @@ export class ClientSession implements Connection {
       socket.destroy();
       host.faulted(error);
     });
+    const answering = (): void => {
+      if (this.#closing && this.#streams === 1) this.#session.close();
+    };
     const begin = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, raw: string[] = []): void => {
       this.#count(stream);
-      new ClientStream(stream, host).begin(headers, raw, peer);
-      if (this.#closing) this.#session.close();
+      new ClientStream(stream, host, answering).begin(headers, raw, peer);
     };
     this.#session.on('stream', guard(begin));
   }
 
-  /** GOAWAY names the last stream that is answered; a client sends later ones elsewhere (RFC 9113, 6.8). */
+  /**
+   * A stream that crosses GOAWAY is refused, and not every client sends it again (RFC 9113, 6.8). So GOAWAY waits for
+   * a while to go with the only answer that the client expects, when a new stream is least likely.
+   */
   close(idle: 'now' | 'after-answer'): void {
     this.#closing = true;
-    if (idle === 'now' || this.#used) this.#session.close();
+    if (idle === 'now') this.#session.close();
   }
 
   sweep(nowMs: number): void {
+    if (this.#closing && nowMs - (this.#closingSinceMs ??= nowMs) >= LIMITS.http2GoawayMs) this.#session.close();
     if (this.#streams > 0) return;
-    if (this.#session.closed || this.#session.destroyed) {
-      if (this.#phaseClock.elapsedMs('lingering', nowMs) > LIMITS.lingerMs) this.#socket.destroy();
-    } else if (this.#phaseClock.elapsedMs('idle', nowMs) > LIMITS.clientIdleMs) this.#session.close();
+    // A stream is closed when the kernel has its last byte; a slow client reads on for long after that.
+    const phase = this.#session.closed || this.#session.destroyed ? 'lingering' : 'idle';
+    if (this.#phaseClock.elapsedMs(phase, nowMs) <= LIMITS.clientIdleMs) return;
+    if (phase === 'idle') this.#session.close();
+    else this.#socket.destroy();
   }
 
   #count(stream: ServerHttp2Stream): void {
-    this.#used = true;
     this.#streams++;
     this.#phaseClock.restart();
     stream.on('close', () => this.#streams--);

@@ -18,13 +18,16 @@ export class ClientStream implements Client {
   isCall = false;
   readonly #stream: ServerHttp2Stream;
   readonly #host: ConnectionHost;
+  readonly #answering: () => void;
   readonly #guard: Guard = guardedBy((error) => this.#faulted(error));
   #events: ClientEvents | null = null;
   #bodyPending = false;
   #restUnwanted = false;
   #unsent: AnswerHead | null = null;
 
-  constructor(stream: ServerHttp2Stream, host: ConnectionHost) {
+  /** `answering` is called when the head of the answer goes out. */
+  constructor(stream: ServerHttp2Stream, host: ConnectionHost, answering: () => void) {
+    this.#answering = answering;
     this.#stream = stream;
     this.#host = host;
     const gone = this.#guard(() => this.#gone());
@@ -104,6 +107,7 @@ export class ClientStream implements Client {
     // Node sends no status beyond 599, which a client would take for a server's error (RFC 9110, 15).
     headers[':status'] = status > 599 ? 502 : status;
     if (typeof framing === 'number') headers['content-length'] = framing;
+    this.#answering();
     this.#stream.respond(headers, { endStream, waitForTrailers: !endStream && typeof framing !== 'number' });
   }
 

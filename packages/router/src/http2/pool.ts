@@ -14,6 +14,7 @@ interface Pooled {
   readonly session: ClientHttp2Session;
   open: number;
   sent: number;
+  resets: number;
 }
 
 /** The HTTP/2 connections to one member, without TLS and by prior knowledge (RFC 9113, 3.3). */
@@ -38,6 +39,8 @@ export class Http2Pool implements Pool {
     if (++pooled.sent === LIMITS.http2RequestsPerSession) this.#sessions.delete(pooled);
     const closed = (): void => {
       pooled.open--;
+      if (backend.stream.rstCode !== 0) pooled.resets++;
+      if (pooled.resets >= LIMITS.http2ResetsPerSession) this.#sessions.delete(pooled);
       if (pooled.open === 0 && !this.#sessions.has(pooled)) pooled.session.destroy();
     };
     backend.stream.on('close', this.#guard(closed));
@@ -63,7 +66,7 @@ export class Http2Pool implements Pool {
     socket.allowHalfOpen = false;
     const options = { ...SESSION_OPTIONS, createConnection: () => socket };
     const session = http2().connect(`http://${addressText(this.#address)}`, options);
-    const pooled: Pooled = { session, open: 0, sent: 0 };
+    const pooled: Pooled = { session, open: 0, sent: 0, resets: 0 };
     session.on('error', ignore).on('close', () => this.#sessions.delete(pooled));
     const settled = ({ maxConcurrentStreams = LIMITS.http2Streams }: Settings): void => {
       this.#mostStreams = Math.max(1, Math.min(maxConcurrentStreams, LIMITS.http2Streams));

@@ -63,6 +63,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   clientDrained(): void {
+    if (this.#answer !== null) this.#stopTimer();
     this.#backend?.resume();
   }
 
@@ -92,7 +93,11 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
       this.#rejection.add(piece, trailers);
       if (trailers !== null || !this.#rejection.replayable) this.#leaveMember();
     } else if (trailers !== null) this.#finish(piece, trailers);
-    else if (!this.#client.write(piece, null)) this.#backend?.pause();
+    else if (!this.#client.write(piece, null)) {
+      this.#backend?.pause();
+      // A client that reads no more must not keep a connection of the service for ever.
+      this.#startTimer(this.#route.idleMs, 'request-late');
+    }
   }
 
   /** From here on bytes pass, and stay with this member. */

@@ -55,9 +55,9 @@ export class Member {
     return connectTo(this.identity.backend, this.#route.timers);
   }
 
-  /** Only HTTP/1.1 has upgrades (RFC 9113, 8.6). */
+  /** Only HTTP/1.1 has upgrades (RFC 9113, 8.6). A WebSocket needs its own; any other offer can be ignored. */
   send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend {
-    const pool = this.#route.speaksHttp2 && head.upgrade === null ? this.#http2 : this.#http1;
+    const pool = this.#route.speaksHttp2 && head.upgrade?.toLowerCase() !== 'websocket' ? this.#http2 : this.#http1;
     return pool.send(head, events, fresh);
   }
 

@@ -1,8 +1,11 @@
 import { execFile } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { deflateSync } from 'node:zlib';
 
 const run = promisify(execFile);
 
@@ -12,13 +15,15 @@ export type RawEntry = readonly [mode: string, name: string | Uint8Array, id: st
 /** A real repository in a temporary directory; its commits are the same in every run. */
 export class Repository {
   readonly path: string;
-  private constructor(path: string) {
+  readonly #objectFormat: string;
+  private constructor(path: string, objectFormat: string) {
+    this.#objectFormat = objectFormat;
     this.path = path;
   }
 
   static async create(path: string, objectFormat: 'sha1' | 'sha256' = 'sha1'): Promise<Repository> {
     await mkdir(path, { recursive: true });
-    const repository = new Repository(path);
+    const repository = new Repository(path, objectFormat);
     await repository.git('init', '--quiet', '--initial-branch=main', `--object-format=${objectFormat}`);
     return repository;
   }
@@ -49,8 +54,13 @@ export class Repository {
   }
 
   /** Writes an object from its bytes, whatever they are, and answers its id. */
-  raw(type: 'blob' | 'tree' | 'commit' | 'tag', bytes: string | Uint8Array): Promise<string> {
-    return this.feed(bytes, 'hash-object', '-t', type, '-w', '--stdin', '--literally');
+  async raw(type: 'blob' | 'tree' | 'commit' | 'tag', bytes: string | Uint8Array): Promise<string> {
+    // Without git: a deep tree would take a process for each of its thousand levels.
+    const object = Buffer.concat([Buffer.from(`${type} ${Buffer.byteLength(bytes)}\0`), Buffer.from(bytes)]);
+    const id = hash(this.#objectFormat, object);
+    const file = join('.git/objects', id.slice(0, 2), id.slice(2));
+    if (!existsSync(join(this.path, file))) await this.write(file, deflateSync(object));
+    return id;
   }
 
   /** A tree of exactly these entries, in exactly this order, as no tool of git would write one. */

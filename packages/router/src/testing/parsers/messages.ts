@@ -29,6 +29,7 @@ const LINES = [
   'Transfer-Encoding: identity',
   'Transfer-Encoding: gzip, chunked',
   'Transfer-Encoding:',
+  'Transfer-Encoding: chunked\t',
   'Connection: close',
   'Connection: Content-Length, Transfer-Encoding, Host',
   '10000000000000005',
