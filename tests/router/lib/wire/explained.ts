@@ -48,7 +48,7 @@ export const EXPLAINED: readonly Explanation[] = [
     what: /^request: upgrade$/,
     straight: ANY,
     through: null,
-    why: 'HTTP/2 is not spoken, nor is a protocol changed behind a body: the request counts without its offer (RFC 9110, 7.8)',
+    why: 'h2c is not taken up, nor is a protocol changed behind a body: the request counts without its offer (RFC 9110, 7.8)',
   },
   {
     what: /^request: target$/,
