@@ -33,7 +33,7 @@ export const isFailure = (code: RefusalCode): boolean => STATUS[code] >= 500;
 
 /** Whether a limit of the binding is why: its operator looks for that in the log. */
 export const isByLimit = (code: RefusalCode): boolean =>
-  code === 'request-body-too-large' || code === 'backend-answer-late' || code === 'route-connections-exhausted';
+  ['request-body-too-large', 'request-late', 'backend-answer-late', 'route-connections-exhausted'].includes(code);
 
 /** Answers with the reason and the remedy; a 503 says when to come again (RFC 9110, 10.2.3). */
 export function refuse(client: Client, code: RefusalCode): void {
