@@ -139,12 +139,13 @@ class Attendants implements AttendantDriver {
   }
 
   async open(handle: WorkloadHandle): Promise<Outcome<'open'>> {
-    const known = this.#lines.get(handle.activation);
-    if (known === undefined || !isSame(known.handle, handle)) {
+    const isNew = (): boolean => !isSame(this.#lines.get(handle.activation)?.handle, handle);
+    if (isNew()) {
       const minted = await this.#options.activation(handle.activation);
       if (!minted.ok) return minted;
       const key = verificationKey(minted.value.publicKey);
-      this.#lines.set(handle.activation, { handle, key, retold: false, presence: null });
+      // A second `open` may have heard a presence meanwhile, which would be a replay for a new line.
+      if (isNew()) this.#lines.set(handle.activation, { handle, key, retold: false, presence: null });
     }
     const running = await this.#keeper.ensure();
     const line = this.#lines.get(handle.activation);
@@ -309,8 +310,8 @@ class Attendants implements AttendantDriver {
   }
 }
 
-const isSame = (one: WorkloadHandle, other: WorkloadHandle): boolean =>
-  one.identity.pid === other.identity.pid && one.identity.startTime === other.identity.startTime;
+const isSame = (one: WorkloadHandle | undefined, other: WorkloadHandle): boolean =>
+  one?.identity.pid === other.identity.pid && one.identity.startTime === other.identity.startTime;
 
 function read<T>(schema: z.ZodType<T>, answer: Answer<unknown>): Evidence<T> {
   if (answer.kind !== 'value') {

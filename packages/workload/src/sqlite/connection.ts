@@ -1,8 +1,9 @@
 import { accessSync, constants } from 'node:fs';
 import { IdunnError } from '../errors.ts';
-import type { SqlConnection, SqliteDriver, SqlStatement } from './driver.ts';
+import type { SqlConnection, SqliteDriver, SqlRow, SqlStatement } from './driver.ts';
 import { EVERY_RULE, type Without } from './rules.ts';
 import { type FileIdentity, identityAt, inspectStoreFile, isOpenHere, realPath, sameFile } from './store-file.ts';
+import { retryTornIndex } from './torn-index.ts';
 
 /** How long a write waits for the database when another connection writes; SQLite waits inside the call. */
 export const BUSY_TIMEOUT_MS = 5_000;
@@ -35,7 +36,7 @@ export class StoreConnection {
     this.#without = without;
     this.#driver = driver;
     this.#file = inspectStoreFile(path, without);
-    this.#raw = this.#open();
+    this.#raw = retryTornIndex(() => this.#open());
   }
 
   get raw(): SqlConnection {
@@ -64,7 +65,7 @@ export class StoreConnection {
 
   /** Everything that was true at opening, again: asked before `warming` and before an echo. Throws `IdunnError`. */
   inspect(): void {
-    this.#inspect(this.#raw);
+    retryTornIndex(() => this.#inspect(this.#raw));
   }
 
   #inspect(raw: SqlConnection): void {
@@ -99,9 +100,20 @@ export class StoreConnection {
     }
   }
 
+  /** Begins a read transaction. */
+  beginRead(): void {
+    this.#raw.exec('BEGIN');
+    // The first read takes the snapshot. Ours can be repeated, the program's cannot.
+    if (this.#onlyRead) this.nonce();
+  }
+
+  #first(sql: string): SqlRow | undefined {
+    return retryTornIndex(() => this.statement(sql).get());
+  }
+
   /** The lease row; `null` when there is none. */
   row(): Row | null {
-    const row = this.statement('SELECT state_id, epoch, activation FROM idunn_lease WHERE id = 1').get();
+    const row = this.#first('SELECT state_id, epoch, activation FROM idunn_lease WHERE id = 1');
     if (row === undefined) return null;
     const activation = row['activation'];
     return {
@@ -113,7 +125,7 @@ export class StoreConnection {
 
   /** The nonce beside the row, read through this very connection; `null` when there is none. */
   nonce(): string | null {
-    const row = this.statement('SELECT nonce FROM idunn_nonce WHERE id = 1').get();
+    const row = this.#first('SELECT nonce FROM idunn_nonce WHERE id = 1');
     return row === undefined ? null : String(row['nonce']);
   }
 

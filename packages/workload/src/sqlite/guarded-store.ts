@@ -73,7 +73,7 @@ export class ConnectionStore implements GuardedStore {
 
   read<T>(body: (database: GuardedDatabase) => T): T {
     this.#refuseMisuse(body);
-    return this.#transaction('read', () => this.connection.raw.exec('BEGIN'), body);
+    return this.#transaction('read', () => this.connection.beginRead(), body);
   }
 
   /** Whether the row names `grant`, read inside a writing transaction: nobody can change it at that moment. */
