@@ -14,8 +14,7 @@ import { installDependencies, OWN_NODE, requireTools } from './lib/preparation.m
 import { ROOT } from './lib/root.mjs';
 
 const root = resolve(ROOT);
-const work = join(root, '.quickstart');
-const fleet = join(work, 'fleet');
+const inCheckout = join(root, '.quickstart');
 const hash = createHash('sha256').update(root).digest('hex');
 const uid = userInfo().uid;
 /** For what cannot be in .quickstart/. */
@@ -23,12 +22,24 @@ const elsewhere = `/var/tmp/idunn-${uid}-${hash.slice(0, 8)}`;
 
 /** A Unix socket's path has 107 bytes; the longest below the runtime directory takes 36 of them. */
 const LONGEST_RUNTIME_BYTES = 71;
-const near = join(work, 'run');
-const runtime = Buffer.byteLength(near) <= LONGEST_RUNTIME_BYTES ? near : join(elsewhere, 'run');
-/** For root another user reads repositories, who has to get to them. */
-const read = uid !== 0 || isOpenToAll(root) ? work : elsewhere;
 
-const isWhole = runtime === near && read === work;
+/** Where everything lies for a fleet that is kept in `work`. */
+function placesIn(work) {
+  const near = join(work, 'run');
+  return {
+    work,
+    fleet: join(work, 'fleet'),
+    runtime: Buffer.byteLength(near) <= LONGEST_RUNTIME_BYTES ? near : join(elsewhere, 'run'),
+    // For root another user reads repositories, who has to get to them.
+    read: uid !== 0 || isOpenToAll(root) ? work : elsewhere,
+  };
+}
+
+/** Why Idunn would not follow a fleet in this checkout; `null` when it would. Needs the build. */
+async function whyUntrusted() {
+  const { PathTrust } = await import('@idunn/kernel/ownership');
+  return (await new PathTrust().check(join(root, '.idunn.toml')))?.because ?? null;
+}
 
 function isOpenToAll(directory) {
   const open = (statSync(directory).mode & 0o001) !== 0;
@@ -51,13 +62,11 @@ function run(what, program, words) {
   return status ?? 1;
 }
 
-const idunn = (...words) =>
+const idunn = (fleet, ...words) =>
   run('idunn', OWN_NODE, [join(root, 'packages/cli/bin/idunn.mjs'), '--fleet', fleet, ...words]);
 
 /** As people would type it from here. */
-const place = (path) => (read === work ? relative(root, path) : path);
-
-const repositoryOf = (name) => join(read, 'repos', name);
+const place = (path) => (path.startsWith(inCheckout) ? relative(root, path) : path);
 
 const step = (text) => console.log(`\n── ${text}`);
 
@@ -68,66 +77,74 @@ async function start() {
   step('building Idunn');
   if (run('tsc', join(root, 'node_modules/.bin/tsc'), ['-b']) !== 0) throw new Error('Idunn could not be built.');
   step('a fleet with one service, ghostlight');
-  // What git reads as another user, that user has to be able to read.
-  if (uid === 0) process.umask(0o022);
+  const untrusted = await whyUntrusted();
+  const places = placesIn(untrusted === null ? inCheckout : elsewhere);
+  const { work, fleet, runtime, read } = places;
+  // Nobody else may write a fleet. What git reads as another user, that user has to be able to read.
+  process.umask(uid === 0 ? 0o022 : process.umask(0o077) | 0o022);
+  const isWhole = [runtime, read].every((path) => path.startsWith(inCheckout));
+  if (!isWhole) makeElsewhere();
   mkdirSync(work, { recursive: true });
   // Git's objects are in there; what is private below it has a mode of its own.
   if (read === work) chmodSync(work, 0o755);
-  if (!isWhole) makeElsewhere();
   mkdirSync(runtime, { recursive: true, mode: 0o700 });
-  if (runtime !== near) console.log(`sockets are in ${runtime}: the path of ${work} is too long`);
+  if (untrusted !== null) console.log(`the fleet is in ${fleet}: ${untrusted}`);
+  if (dirname(runtime) !== work) console.log(`sockets are in ${runtime}: the path of ${work} is too long`);
   if (read !== work)
     console.log(`repositories are in ${read}: git does not run as root, and ${root} is closed to others`);
-  const repository = repositoryOf('ghostlight');
+  const repository = join(read, 'repos/ghostlight');
   const commit = ghostlightRepository(repository);
   const ports = await freePorts(Number.parseInt(hash.slice(0, 6), 16));
   const id = `quickstart-${hash.slice(0, 6)}`;
   const cache = join(read, 'cache');
   writeFleet({ fleet, id, work, runtime, cache, repository, minimumRevision: commit, ports });
   step('the daemon');
-  if (idunn('daemon', '--detach') !== 0) throw new Error('The daemon did not come up.');
+  if (idunn(fleet, 'daemon', '--detach') !== 0) throw new Error('The daemon did not come up.');
   step('idunn up ghostlight');
-  const outcome = idunn('up', 'ghostlight');
+  const outcome = idunn(fleet, 'up', 'ghostlight');
   if (outcome !== 0) process.exit(outcome);
-  const almanac = startAlmanac(ports.to);
+  const almanac = startAlmanac(places, ports.to);
+  const used = [...(untrusted === null ? ['.quickstart/'] : []), ...(isWhole ? [] : [elsewhere])];
   console.log(`
-Ghostlight is up. Look at its world:  ${urlOf('ghostlight')}
+Ghostlight is up. Look at its world:  ${urlOf(fleet, 'ghostlight')}
 ${almanac}
 
-Try next, from this directory:
+Try next, from this directory:${untrusted === null ? '' : `\n  export IDUNN_FLEET=${fleet}`}
   npx idunn status                  what is expected, present and ready
   npx idunn history ghostlight      what happened, and who asked for it
   npx idunn up ghostlight           again: nothing to do. Change a file in
                                     ${place(repository)}, commit it, and deploy under load
 
-Everything is in .quickstart/${isWhole ? '' : ` and ${elsewhere}`}; npm run quickstart -- --stop ends it.`);
+Everything is in ${used.join(' and ')}; npm run quickstart -- --stop ends it.`);
 }
 
 /** The example that knows nothing of Idunn. Answers the line that says how it went. */
-function startAlmanac(port) {
+function startAlmanac({ work, fleet, read }, port) {
   step('idunn up almanac');
   const python = findPython();
   if (python === null) {
     console.log('skipped: almanac is written in Python, and there is no Python 3.9 or newer here');
     return 'Almanac, the example that knows nothing of Idunn, was skipped: it needs Python 3.';
   }
-  const repository = repositoryOf('almanac');
+  const repository = join(read, 'repos/almanac');
   const commit = almanacRepository(repository);
   writeAlmanac({ fleet, work, repository, minimumRevision: commit, python, port });
-  const outcome = idunn('up', 'almanac');
+  const outcome = idunn(fleet, 'up', 'almanac');
   if (outcome !== 0) process.exit(outcome);
-  return `Almanac, which knows nothing of Idunn:  ${urlOf('almanac')}entries`;
+  return `Almanac, which knows nothing of Idunn:  ${urlOf(fleet, 'almanac')}entries`;
 }
 
 /** The stable route, as the binding names it: it was picked once and is kept. */
-function urlOf(target) {
+function urlOf(fleet, target) {
   const binding = readFileSync(join(fleet, `bindings/${target}.toml`), 'utf8');
   const [, host, port] = /^listen = \{ host = "([^"]+)", port = (\d+) \}/m.exec(binding) ?? [];
   return `http://${host}:${port}/`;
 }
 
 async function stop() {
-  const ended = await endFleet({ fleet, runtime });
+  const ended = await endFleet(placesIn(inCheckout));
+  if (lstatSync(elsewhere, { throwIfNoEntry: false })?.uid === uid)
+    ended.push(...(await endFleet(placesIn(elsewhere))));
   for (const { what, pid, forced } of ended) console.log(`ended ${what} ${pid}${forced ? ' by force' : ''}`);
   if (ended.length === 0) console.log('nothing of the quickstart was running');
 }

@@ -1,9 +1,8 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { listenerOf, lives } from '@idunn/kernel/ownership';
 import { type Activation, type Envelope, type Machine, messageOf, readActivation } from '@idunn/workload/attending';
 import { Book } from './book.ts';
 import { Coalescer } from './coalescer.ts';
-import { listenerOf } from './edge/listener.ts';
-import { lives } from './edge/process.ts';
 import { LIMITS } from './limits.ts';
 import type { Finding } from './model/reading.ts';
 import type { AttendedRecord } from './model/record.ts';

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { type Listener, listenerOf } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
-import { type Listener, listenerOf } from './edge/listener.ts';
 import { healthOf, judge } from './model/health.ts';
 import { bad, type Finding } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
@@ -36,6 +36,7 @@ const ordersSchema = z.strictObject({
   cwd: z.string(),
   probe,
   endpoint: z.strictObject({ host: z.string(), port: z.int() }).nullable(),
+  socket: z.string().nullable().default(null),
   intervalMs: z.int().positive(),
   probeTimeoutMs: z.int().positive(),
   successes: z.int().positive(),
@@ -71,10 +72,10 @@ function begin({ argv: [file = '', ...args], cwd, environment }: Orders): ChildP
 
 async function look(): Promise<void> {
   const longestMs = Math.min(orders.intervalMs, LONGEST_PAUSE_MS);
-  const { probe, endpoint, probeTimeoutMs: timeoutMs, successes } = orders;
+  const { probe, endpoint, socket, probeTimeoutMs: timeoutMs, successes } = orders;
   let health = healthOf('unproven');
   for (let pauseMs = FIRST_PAUSE_MS; !over; pauseMs = Math.min(2 * pauseMs, longestMs)) {
-    newest = await ofItself(await lookAt({ probe, endpoint, timeoutMs }, machine), orders, listener);
+    newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return end(true, newest);
     await new Promise<void>((resolve) => void machine.after(pauseMs, resolve));

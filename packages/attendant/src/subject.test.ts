@@ -37,7 +37,7 @@ test('I5, I7: what answers on its port and is none of it never makes it active, 
   assert.equal(stage.states, '');
   const said = 'GET / answered 200, and port 21999 belongs to process 7, which is none of it';
   assert.equal(stage.subject.view().reading?.said, said);
-  stage.listener = { kind: 'own' };
+  stage.listener = { kind: 'own', held: null };
   await stage.pass(2_000);
   assert.equal(stage.states.split(' ')[0], 'active');
 });

@@ -1,3 +1,5 @@
+import type { Listener } from '@idunn/kernel/ownership';
+import { lives } from '@idunn/kernel/ownership';
 import {
   type Activation,
   type AttendedContract,
@@ -10,8 +12,6 @@ import {
   TOGETHER_MS,
 } from '@idunn/workload/attending';
 import type { Coalescer } from './coalescer.ts';
-import type { Listener } from './edge/listener.ts';
-import { lives } from './edge/process.ts';
 import { LIMITS } from './limits.ts';
 import { type Health, healthOf, judge, stateOf, type Verdict } from './model/health.ts';
 import { type Finding, type Reading, sentenceOf } from './model/reading.ts';
@@ -159,7 +159,8 @@ export class Subject {
       return this.#later(this.#activation.launch.presenceEveryMs);
     }
     const { probe, timeoutMs } = this.#contract;
-    const probing: Probing = { probe, timeoutMs, endpoint: this.#activation.launch.endpoint };
+    const { endpoint, socket = null } = this.#activation.launch;
+    const probing: Probing = { probe, timeoutMs, endpoint, socket };
     const { machine } = this.#parts;
     let fromMs = machine.monotonicMs();
     const finding = await this.#parts.turn(this.#kind, () => {

@@ -11,6 +11,7 @@ import {
 } from '@idunn/client';
 import type { Environment } from './edge/environment.ts';
 import { exitOfRefusal } from './exit.ts';
+import { printJson, printLines } from './render/print.ts';
 import { renderRefusal } from './render/refusal.ts';
 import { type Style, styleOf } from './render/style.ts';
 import { nearest } from './render/words.ts';
@@ -63,14 +64,6 @@ export function refuse(environment: Environment, json: boolean, refusal: Refusal
   }
   return exitOfRefusal(refusal);
 }
-
-export const printLines = (sink: Environment['out'], lines: readonly string[]): void => {
-  if (lines.length > 0) sink.write(`${lines.join('\n')}\n`);
-};
-
-/** One line: what reads it may be `jq` or a line at a time. */
-export const printJson = (environment: Environment, value: unknown): void =>
-  environment.out.write(`${JSON.stringify(value)}\n`);
 
 /** Runs a command that asks once and shows the answer. */
 export async function show<T>(

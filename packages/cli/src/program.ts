@@ -126,7 +126,8 @@ export function program(environment: Environment, finish: Finish): Command {
     .description('the log of the process that was launched last')
     .argument('<target>', 'a target', targetName)
     .option('-f, --follow', 'go on as it is written')
-    .option('-n, --lines <lines>', 'the last so many', wholeNumber)
+    .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
+    .option('--raw', 'pass colours and other control characters on as the program wrote them')
     .action(async (target: string, _options, command: Command) => {
       const { logs } = await import('./commands/logs.ts');
       finish(await logs(environment, target, command.optsWithGlobals()));

@@ -4,6 +4,7 @@ import type { IncarnationStatus, TargetHealth, TargetStatus } from './schemas/st
 export function targetHealthOf(target: Omit<TargetStatus, 'health'>): TargetHealth {
   if (target.transaction !== null) return target.transaction.waitingOn === null ? 'deploying' : 'waiting';
   if (target.admitted === null) return target.incidents.length > 0 ? 'unhealthy' : neverOrDown(target);
+  if (target.route?.absent !== undefined && target.route.members.length === 0) return 'unhealthy';
   const current = target.incarnations.find((one) => one.incarnation === target.admitted?.incarnation);
   if (current === undefined || current.present === null || !current.present.fresh) {
     return target.incidents.length > 0 ? 'unhealthy' : 'unknown';

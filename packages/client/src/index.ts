@@ -2,7 +2,14 @@ export { type Answer, answered, declined } from './answer.ts';
 export { API_HEADER, API_VERSION, OPERATOR_SOCKET, SOCKET_PATH_LIMIT_BYTES } from './api.ts';
 export { type Client, createClient } from './client.ts';
 export { type Account, type FleetDirectories, fleetDirectories, operatorSocket } from './fleet/directories.ts';
-export { FLEET_FILE, type Located, type LocateRequest, locateFleet, POINTER_FILE } from './fleet/locate.ts';
+export {
+  checkFleetTrusted,
+  FLEET_FILE,
+  type Located,
+  type LocateRequest,
+  locateFleet,
+  POINTER_FILE,
+} from './fleet/locate.ts';
 export { profileNames } from './fleet/profiles.ts';
 export { type BoundInterpreter, boundInterpreters } from './fleet/programs.ts';
 export { type BoundSource, boundSource } from './fleet/source.ts';

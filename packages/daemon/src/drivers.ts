@@ -176,6 +176,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     roots: { runtime: directories.runtime, logs: directories.logs },
     rehearsal: {
       directory: join(directories.state, 'rehearsals'),
+      ...(machine.user.uid === 0 ? { copies: join(directories.releases, '.rehearsals') } : {}),
       rehearser: rehearserProgram(),
       sandbox: rehearsalSandbox,
     },
@@ -197,6 +198,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     stateFile: join(directories.state, 'router.json'),
     logFile: join(directories.logs, 'router.log'),
     build: routerBuild(),
+    processOf: (activation) => workload.processOf(activation),
     redact: (activation, text) => workload.redact(activation, text),
     clock,
     timers,

@@ -16,6 +16,7 @@ import {
   StoreFault,
   type Timers,
 } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
 import { type Account, AUTHORIZATION_KIND, type Directories } from '@idunn/release';
 import type { Logger } from 'pino';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
@@ -63,15 +64,8 @@ export async function openGround(
   if (!socket.ok) return socket;
   const lasting = await outlivesLogOut(directories.runtime, machine.user);
   if (!lasting.ok) return lasting;
-  // Other users pass through here to what is theirs in it.
-  for (const path of [directories.cache, directories.runtime, directories.releases]) {
-    await mkdir(dirname(path), { recursive: true, mode: 0o755 });
-  }
-  for (const path of Object.values(directories)) await mkdir(path, { recursive: true, mode: 0o700 });
-  // Workloads with users of their own pass through to what is theirs, and to what they run.
-  if (machine.user.uid === 0) {
-    for (const path of [directories.runtime, directories.releases]) await chmod(path, 0o711);
-  }
+  const made = await makeDirectories(directories, machine.user.uid);
+  if (!made.ok) return made;
   const log = logTo(directories.logs);
   const store = await openStore(join(directories.state, 'records.sqlite'), machine);
   if (!store.ok) return store;
@@ -91,6 +85,31 @@ export async function openGround(
     authority: authority.value,
     log,
   });
+}
+
+/** Checked before, so that nothing is made through another user's link, and after: in /tmp anybody may come first. */
+async function makeDirectories(directories: Directories, uid: number): Promise<Outcome<'trusted'>> {
+  const before = await checkTrusted(directories, uid);
+  if (!before.ok) return before;
+  // Other users pass through here to what is theirs in it.
+  for (const path of [directories.cache, directories.runtime, directories.releases]) {
+    await mkdir(dirname(path), { recursive: true, mode: 0o755 });
+  }
+  for (const path of Object.values(directories)) await mkdir(path, { recursive: true, mode: 0o700 });
+  const after = await checkTrusted(directories, uid);
+  // Workloads with users of their own pass through to what is theirs, and to what they run.
+  if (after.ok && uid === 0) for (const path of [directories.runtime, directories.releases]) await chmod(path, 0o711);
+  return after;
+}
+
+async function checkTrusted(directories: Directories, uid: number): Promise<Outcome<'trusted'>> {
+  const trust = new PathTrust(uid);
+  for (const [name, path] of Object.entries(directories)) {
+    const untrusted = await trust.check(path);
+    if (untrusted !== null)
+      return refused(refusal('fleet-untrusted', `The ${name} directory is not used: ${untrusted.because}.`));
+  }
+  return ok('trusted');
 }
 
 /** A daemon that is just ending lets its store go within this. */

@@ -1,16 +1,17 @@
 import type { EngineApi } from '@idunn/authority';
 import { API_VERSION, type DoctorCheck, type FleetAnswer, type TargetStatus, type Version } from '@idunn/client';
 import { isDigest, ok, refusal, refused } from '@idunn/kernel';
+import { peerOf } from '@idunn/kernel/ownership';
 import { type Fleet, loginOf } from '@idunn/release';
 import { readHistory } from './api/history.ts';
 import { readIncidents } from './api/incidents.ts';
 import type { ApiParts } from './api/parts.ts';
-import { createPeerReader } from './api/peer.ts';
 import { createRequesters } from './api/requester.ts';
 import { attendantCheck, attendedByTarget } from './attendant/attended-view.ts';
 import { authorizationParts, authorizerKeys } from './authorizations.ts';
 import { buildParts } from './builds.ts';
 import { admitBindings, type Drivers } from './drivers.ts';
+import { forwardedCheck } from './forwarded-check.ts';
 import { type Ground, type Machine, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
@@ -58,7 +59,7 @@ export function apiParts(
   return {
     engine,
     clock: machine.clock,
-    requester: createRequesters({ peerOf: createPeerReader(), loginOf }),
+    requester: createRequesters({ peerOf, loginOf }),
     async runsAs() {
       const found: Record<string, NonNullable<TargetStatus['runsAs']>> = {};
       for (const { target, admitted } of await engine.targets()) {
@@ -175,6 +176,7 @@ async function doctorChecks({ store, machine, directories, fleet }: Ground, driv
     await stepSandboxCheck(fleet.last.fleet, drivers),
     await rehearsalCheck(fleet.last.fleet, drivers),
     await readerCheck(machine, fleet.last.fleet, drivers.source),
+    forwardedCheck(fleet.last.fleet),
     separationCheck(machine, fleet.last.fleet),
   ];
 }

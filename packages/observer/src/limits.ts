@@ -1,5 +1,15 @@
 /** Most connections on the presence socket; beyond it the oldest that never proved itself makes room. */
 export const MAX_PRESENCE_CONNECTIONS = 4_096;
+/** What each user but the observer's own may take of the presence socket. A program needs one connection. */
+export const USER_SHARE = {
+  connections: 16,
+  /** A connection without an accepted presence ends after this; a program connects again and repeats its word. */
+  proveWithinMs: 30_000,
+  /** What is read in each period; the rest waits in the kernel, on the sender's account. */
+  lines: 100,
+  bytes: 262_144,
+  periodMs: 1_000,
+} as const;
 /** Most daemons that are linked at once: one, and room for one that is being replaced. */
 export const MAX_LINKS = 4;
 /** Most bytes that wait to be read by one link; a link that is slower is cut and asks for everything again. */

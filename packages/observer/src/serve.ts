@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import {
   type Clock,
@@ -7,6 +8,7 @@ import {
   type Timers,
   type VerificationKey,
 } from '@idunn/kernel';
+import { peerOf } from '@idunn/kernel/ownership';
 import { openBook } from './book/book.ts';
 import { openTrails } from './edge/sqlite-trails.ts';
 import type { Launch } from './launch/launch-document.ts';
@@ -45,7 +47,7 @@ export async function serve(ports: ServePorts): Promise<{ close(): Promise<void>
   const links = daemonLinks({ voice, authority, audience, timers, log });
   const tell = (...lines: readonly string[]): void => links.tell(...lines);
   const observer = createObserver({ clock, timers, audience, book, trails, voice, tell, log, fail });
-  const workloads = workloadConnections({ observer, clock, yieldTo: ports.yieldTo, log });
+  const workloads = workloadConnections({ observer, clock, timers, otherUser, yieldTo: ports.yieldTo, log });
   links.serve(observer, () => book.requestSequence);
   const servers = [
     await listenPrivately(
@@ -68,4 +70,10 @@ export async function serve(ports: ServePorts): Promise<{ close(): Promise<void>
       await store.close();
     },
   };
+}
+
+/** Only root's socket is open to other users. */
+function otherUser(socket: Socket): number | null {
+  const uid = process.geteuid?.() === 0 ? (peerOf(socket)?.uid ?? 0) : 0;
+  return uid === 0 ? null : uid;
 }

@@ -1,6 +1,7 @@
 export { type Answers, type Ask, type Hello, type Notice, type Operation, PROTOCOL } from './control/protocol.ts';
 export { OBSERVE_HEADER } from './http/fields.ts';
 export { addressText, nameToAsk, reachable } from './model/place.ts';
+export type { MemberProcess } from './model/snapshot.ts';
 export { routerBuild, routerProgram } from './program.ts';
 export type { RouteMetrics } from './proxy/route.ts';
 export type { RouterMetrics } from './router.ts';

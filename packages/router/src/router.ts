@@ -6,7 +6,7 @@ import { LIMITS } from './limits.ts';
 import type { Log } from './log.ts';
 import { placesOf } from './model/place.ts';
 import type { RouterState } from './model/schema.ts';
-import { decidePublish, decideStage, type Snapshot, type StageRequest } from './model/snapshot.ts';
+import { decidePublish, decideStage, type MemberProcess, type Snapshot, type StageRequest } from './model/snapshot.ts';
 import { Listeners } from './proxy/listeners.ts';
 import { type Observation, Observations } from './proxy/observations.ts';
 import { LiveRoute, type RouteMetrics, type SwitchReport } from './proxy/route.ts';
@@ -179,8 +179,8 @@ export class Router {
 
   async #switch(route: LiveRoute, snapshot: Snapshot): Promise<Published> {
     const { generation } = snapshot;
-    route.staged = null;
     route.switchTo(snapshot);
+    route.staged = null;
     this.#listeners.turn(placesOf(snapshot.contract));
     const marked = this.#opened.mark(route.name, snapshot.stage, () =>
       this.#emit({ kind: 'durable', route: route.name, generation }),
@@ -198,12 +198,27 @@ export class Router {
     if (route === undefined || route.served === null) return ok(null);
     const fault = this.#unbound.get(name);
     if (fault !== undefined) return refused(fault);
-    const { generation, contract, members } = route.served;
+    const { generation, contract } = route.served;
     const faults = route.faults.lately;
     const { listen, protocol, names } = contract;
     const certificates = this.#certificates.states(contract);
-    const state = { route: name, generation, listen, protocol, names, certificates, members };
+    const state = { route: name, generation, listen, protocol, names, certificates, members: route.readMembers() };
     return ok(faults === 0 ? state : { ...state, faults });
+  }
+
+  /** Activations whose process a router of an earlier build was never told. */
+  unidentified(): readonly string[] {
+    const members = [...this.#routes.values()].flatMap(({ served, staged }) => [
+      ...(served?.members ?? []),
+      ...(staged?.members ?? []),
+    ]);
+    return members.flatMap(({ activation, process }) => (process === undefined ? [activation] : []));
+  }
+
+  async identify(processes: Readonly<Record<string, MemberProcess>>): Promise<Outcome<'identified'>> {
+    for (const route of this.#routes.values()) route.identify(processes);
+    const fault = await this.#persist();
+    return fault === null ? ok('identified') : refused(fault);
   }
 
   hold(name: string, termMs: number): Outcome<'held'> {

@@ -172,13 +172,14 @@ export class Idunn {
     return this.#activation.secrets.value(name);
   }
 
-  /** Listens on the endpoint that Idunn chose, and says so in the presence. */
+  /** Listens on the endpoint that Idunn chose, or on its Unix socket, and says so in the presence. */
   async listen(server: Server): Promise<Endpoint> {
-    const { endpoint } = this.#launch;
+    const { endpoint, socket } = this.#launch;
     if (endpoint === null) throw new IdunnError('workload-no-endpoint', 'This launch has no endpoint to listen on');
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     server.once('error', reject);
-    server.listen(endpoint.port, endpoint.host, resolve);
+    if (typeof socket === 'string') server.listen(socket, resolve);
+    else server.listen(endpoint.port, endpoint.host, resolve);
     await promise;
     server.off('error', reject);
     const address = server.address();

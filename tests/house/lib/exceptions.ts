@@ -57,7 +57,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/process/rehearsal/copy-tree.ts`, rule: 'write', because: 'copies files for rehearsals' },
   { path: `${drivers}/process/rehearsal/copier.ts`, rule: 'write', because: 'answers before it ends itself' },
   { path: `${drivers}/process/rehearsal/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
-  { path: `${drivers}/process/rehearsal/place.ts`, rule: 'recursive-delete', because: 'removes what rehearsals made' },
+  { path: `${drivers}/process/user/tree.ts`, rule: 'write', because: 'gives and removes trees that programs wrote' },
   { path: `${drivers}/process/launch.ts`, rule: 'write', because: 'opens the log that a program appends to' },
   { path: `${drivers}/process/log-file.ts`, rule: 'write', because: 'rotates logs' },
   {

@@ -2,19 +2,15 @@ import { request } from 'node:http';
 import type { AttendedProbe, Machine } from '@idunn/workload/attending';
 import { LIMITS } from '../limits.ts';
 import { bad, type Finding, good } from '../model/reading.ts';
+import { type Address, connectTo } from './address.ts';
 
 type HttpProbe = Extract<AttendedProbe, { kind: 'http' }>;
-
-interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-}
 
 /**
  * One request on a connection of its own, so that a server that serves one connection at a time is never kept from its
  * users. A redirect is an answer like any other: it is not followed, and its goal is shown (F5).
  */
-export function probeHttp(probe: HttpProbe, at: Endpoint, timeoutMs: number, machine: Machine): Promise<Finding> {
+export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, machine: Machine): Promise<Finding> {
   const { method, path } = probe;
   const asked = `${method} ${path}`;
   return new Promise((resolve) => {
@@ -22,10 +18,11 @@ export function probeHttp(probe: HttpProbe, at: Endpoint, timeoutMs: number, mac
     let body = '';
     const withdraw = machine.after(timeoutMs, () => finish(`${asked} did not answer within ${timeoutMs} ms`));
     const outgoing = request({
-      ...at,
+      host: at.host,
+      port: at.port,
       method,
       path,
-      agent: false,
+      createConnection: () => connectTo(at),
       headers: {
         'user-agent': 'idunn-attendant',
         accept: '*/*',

@@ -1,4 +1,4 @@
-import type { Listener } from '../edge/listener.ts';
+import type { Listener } from '@idunn/kernel/ownership';
 import { bad, type Finding } from '../model/reading.ts';
 import type { Probing } from './probe.ts';
 
@@ -8,10 +8,10 @@ import type { Probing } from './probe.ts';
  */
 export async function ofItself(
   finding: Finding,
-  { probe, endpoint }: Pick<Probing, 'probe' | 'endpoint'>,
+  { probe, endpoint, socket = null }: Pick<Probing, 'probe' | 'endpoint' | 'socket'>,
   listener: (port: number) => Promise<Listener>,
 ): Promise<Finding> {
-  if (!finding.good || endpoint === null || probe.kind === 'command') return finding;
+  if (!finding.good || endpoint === null || socket !== null || probe.kind === 'command') return finding;
   const found = await listener(endpoint.port);
   return found.kind === 'other' ? bad(`${finding.said}, and port ${endpoint.port} belongs to ${found.who}`) : finding;
 }

@@ -7,17 +7,22 @@ import { probeTcp } from './tcp.ts';
 export interface Probing {
   readonly probe: AttendedProbe;
   readonly endpoint: LaunchDocument['endpoint'];
+  /** Where the program serves in the place of the endpoint's port. */
+  readonly socket?: string | null;
   readonly timeoutMs: number;
 }
 
 /** Looks at a program once. Whatever goes wrong is a bad finding with its reason, never an exception. */
-export async function lookAt({ probe, endpoint, timeoutMs }: Probing, machine: Machine): Promise<Finding> {
+export async function lookAt(
+  { probe, endpoint, socket = null, timeoutMs }: Probing,
+  machine: Machine,
+): Promise<Finding> {
   try {
     if (probe.kind === 'command') return await probeCommand(probe, timeoutMs, machine);
     if (endpoint === null) return bad('the program has no endpoint to be looked at');
     return await (probe.kind === 'http'
-      ? probeHttp(probe, endpoint, timeoutMs, machine)
-      : probeTcp(endpoint, timeoutMs, machine));
+      ? probeHttp(probe, { ...endpoint, socket }, timeoutMs, machine)
+      : probeTcp({ ...endpoint, socket }, timeoutMs, machine));
   } catch (error) {
     return bad(`the probe cannot be carried out: ${messageOf(error)}`);
   }

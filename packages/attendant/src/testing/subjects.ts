@@ -2,10 +2,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import type { Listener } from '@idunn/kernel/ownership';
 import { type AttendedContract, type Envelope, readActivation } from '@idunn/workload/attending';
 import { ACTIVATION, FakeMachine, makeActivation, payloadOf } from '@idunn/workload/testing';
 import { Coalescer } from '../coalescer.ts';
-import type { Listener } from '../edge/listener.ts';
 import { bad, type Finding, good } from '../model/reading.ts';
 import type { AttendedRecord } from '../model/record.ts';
 import { Subject } from '../subject.ts';
@@ -52,7 +52,7 @@ export class Stage {
   readonly subject: Subject;
   gone = 0;
   probes = 0;
-  listener: Listener = { kind: 'own' };
+  listener: Listener = { kind: 'own', held: null };
   finds: Finding = good('GET / answered 200');
 
   constructor(t: TestContext, setting: Setting = {}) {

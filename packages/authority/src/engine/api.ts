@@ -157,6 +157,12 @@ export interface TargetView {
   readonly route: {
     readonly endpoint: string;
     readonly members: readonly { readonly incarnation: IncarnationKey; readonly backend: string }[];
+    /** Members that get no requests, because their process does not listen; left out when there are none. */
+    readonly absent?: readonly {
+      readonly incarnation: IncarnationKey;
+      readonly backend: string;
+      readonly because: string;
+    }[];
     /** What TLS is served with; empty without. `expiresAt` is `null` while none could be read. */
     readonly certificates: readonly {
       readonly file: string;

@@ -4,6 +4,7 @@ import type { IncidentCode } from '../model/incident-code.ts';
 import type { EnginePorts } from '../ports/engine-ports.ts';
 import type { Freeze } from '../ports/freeze-port.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
+import type { RouteMember } from '../ports/route-port.ts';
 import type { Body, Launch, Subject } from '../records/body.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
@@ -109,10 +110,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
       route?.kind === 'seen' && contract !== null
         ? {
             endpoint: `${contract.listen.host}:${contract.listen.port}`,
-            members: route.value.members.map(({ incarnation, backend }) => ({
-              incarnation,
-              backend: `${backend.host}:${backend.port}`,
-            })),
+            ...membersOf(route.value.members),
             certificates: route.value.certificates.map(({ file, names, expiresAtMs }) => ({
               file,
               names,
@@ -249,5 +247,20 @@ function incarnationView(
           },
     ready: ready === null ? null : { receipt: ready.receipt, observedAt: observedAt(ready.observedAtMs) },
     disagreements: said?.disagreements ?? [],
+  };
+}
+
+/** A member that the proxy sends nothing to is not shown as one (I4). */
+function membersOf(members: readonly RouteMember[]): Pick<NonNullable<TargetView['route']>, 'members' | 'absent'> {
+  const shown = ({ incarnation, backend, socket }: RouteMember) => ({
+    incarnation,
+    backend: socket === undefined ? `${backend.host}:${backend.port}` : `unix:${socket}`,
+  });
+  const absent = members.flatMap((member) =>
+    member.absent === undefined ? [] : [{ ...shown(member), because: member.absent }],
+  );
+  return {
+    members: members.filter((member) => member.absent === undefined).map(shown),
+    ...(absent.length === 0 ? {} : { absent }),
   };
 }

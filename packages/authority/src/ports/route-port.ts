@@ -6,6 +6,10 @@ export interface RouteMember {
   readonly incarnation: IncarnationKey;
   readonly activation: string;
   readonly backend: { readonly host: string; readonly port: number };
+  /** As it is read: the Unix socket that the proxy uses in the place of `backend`. */
+  readonly socket?: string;
+  /** As it is read: why the proxy sends it nothing. */
+  readonly absent?: string;
 }
 
 export interface RouteState {

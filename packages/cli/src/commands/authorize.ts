@@ -11,10 +11,11 @@ import {
   type SigningKey,
   signReleaseAuthorization,
 } from '@idunn/kernel';
-import { type CommonOptions, type Context, openContext, printJson, refuse, show } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { authorizationLines } from '../render/authorization.ts';
+import { printJson } from '../render/print.ts';
 import { table } from '../render/table.ts';
 import { instantMs } from '../when.ts';
 

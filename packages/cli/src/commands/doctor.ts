@@ -1,5 +1,5 @@
 import type { Doctor, DoctorCheck } from '@idunn/client';
-import { type CommonOptions, type Context, openContext, printJson, printLines, refuse } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import { note } from '../doctor/check.ts';
 import { diskSpace, keyPermissions, linger, socketPaths } from '../doctor/files.ts';
 import { fleetFiles } from '../doctor/fleet-files.ts';
@@ -8,6 +8,7 @@ import { stepPrograms } from '../doctor/step-programs.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { renderDoctor } from '../render/doctor.ts';
+import { printJson, printLines } from '../render/print.ts';
 
 /** `idunn doctor`: looks, changes nothing, and fails when something is bad. A daemon adds what only it can see. */
 export async function doctor(environment: Environment, options: CommonOptions): Promise<number> {

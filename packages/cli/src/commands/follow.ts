@@ -1,5 +1,6 @@
 import type { CommandRequest, Followed, OutcomeEvent, OutcomeLine, OutcomeNameAnswer } from '@idunn/client';
-import { type Context, printJson } from '../context.ts';
+import { type Context } from '../context.ts';
+import { printJson } from '../render/print.ts';
 import { type Reporter, reporterFor } from '../render/reporter.ts';
 import { duration } from '../render/words.ts';
 import { unmeasured } from './outcome-line.ts';

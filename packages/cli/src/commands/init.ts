@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import { type Answer, answered, createClient, declined, fleetDirectories, operatorSocket } from '@idunn/client';
-import { type CommonOptions, printJson, printLines, refuse } from '../context.ts';
+import { type CommonOptions, refuse } from '../context.ts';
 import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readFacts } from '../edge/repository.ts';
@@ -13,6 +13,7 @@ import { propose } from '../init/propose.ts';
 import { bindingText } from '../init/write/binding.ts';
 import { RECIPE, recipeText } from '../init/write/recipe.ts';
 import { type InitReport, renderInit } from '../render/init.ts';
+import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 
 export interface InitOptions extends CommonOptions {

@@ -1,8 +1,9 @@
 import type { KeyAnswer } from '@idunn/client';
 import { createKeyFile, type KeyRecord, keyRecordPath, loadKeyRecord } from '@idunn/kernel';
-import { type CommonOptions, openContext, printJson, printLines, refuse, show } from '../context.ts';
+import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
 import { instantMs } from '../when.ts';
 import { defaultKeyFile, plain } from './authorize.ts';

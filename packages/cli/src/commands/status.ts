@@ -1,7 +1,8 @@
 import type { Status } from '@idunn/client';
-import { type CommonOptions, type Context, openContext, printJson, printLines, refuse, show } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
 import { renderStatus } from '../render/status.ts';
 import { fit } from '../render/table.ts';
 
@@ -61,10 +62,8 @@ async function watch(context: Context, target: string | undefined): Promise<numb
     else if (json) printJson(environment, answer.value);
     else {
       const lines = render(context, answer.value).map((line) => fit(line, environment.out.columns));
-      printLines(
-        environment.out,
-        environment.out.terminal ? ['\u001b[H\u001b[2J' + (lines[0] ?? ''), ...lines.slice(1)] : lines,
-      );
+      if (environment.out.terminal) environment.out.write('\u001b[H\u001b[2J');
+      printLines(environment.out, lines);
     }
   };
   // At most one drawing runs and one is due, however many events come.

@@ -14,9 +14,10 @@ import {
 import type { RefusalAnswer } from '@idunn/client';
 import { type Evidence, refusal } from '@idunn/kernel';
 import { boundTargets } from '../bound.ts';
-import { type CommonOptions, openContext, printJson, printLines, refuse, withSuggestion } from '../context.ts';
+import { type CommonOptions, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
 import { renderStop, type StopAnswer } from '../render/stop.ts';
 import { styleOf } from '../render/style.ts';
 

@@ -7,11 +7,11 @@ import {
   type OutcomeLine,
   type RefusalAnswer,
 } from '@idunn/client';
-import { type CommonOptions, type Context, openContext, printJson, refuse, withSuggestion } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { uncommitted } from '../edge/uncommitted.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
-import { printable } from '../render/refusal.ts';
+import { printable, printJson } from '../render/print.ts';
 import { nearest, plural } from '../render/words.ts';
 import { type FollowOptions, followTransaction } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';

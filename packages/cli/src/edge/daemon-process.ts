@@ -32,17 +32,29 @@ export function startForeground(fleet: string): Promise<number> {
 
 const SHOWN_LINES = 20;
 
+/** Where its programs and directories are, and how Node reaches the network. A shell holds tokens beside these. */
+const KEPT_VARIABLES = [
+  ...'PATH HOME TMPDIR TZ LANG XDG_STATE_HOME XDG_RUNTIME_DIR XDG_CACHE_HOME'.split(' '),
+  ...'NODE_OPTIONS NODE_COMPILE_CACHE NODE_EXTRA_CA_CERTS NODE_USE_SYSTEM_CA NODE_USE_ENV_PROXY'.split(' '),
+  ...'SSL_CERT_FILE SSL_CERT_DIR HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy'.split(' '),
+];
+
 /**
  * Starts the daemon in the background; answers when it serves, with its refusal, or with the last lines of its
  * output.
  */
-export async function startDetached(fleet: string, logs: string): Promise<Answer<'started'>> {
+export async function startDetached(
+  fleet: string,
+  logs: string,
+  variable: (name: string) => string | undefined,
+): Promise<Answer<'started'>> {
   mkdirSync(logs, { recursive: true, mode: 0o700 });
   const output = join(logs, 'daemon.out');
   const descriptor = openSync(output, 'a', 0o600);
   const before = statSync(output).size;
   const child = spawn(process.execPath, [...daemonArgs(fleet), '--ready-descriptor', '3'], {
     detached: true,
+    env: Object.fromEntries(KEPT_VARIABLES.map((name) => [name, variable(name)])),
     stdio: ['ignore', descriptor, descriptor, 'pipe'],
   });
   closeSync(descriptor);

@@ -8,10 +8,10 @@ export const exists = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** Writes a file that is not there yet; throws `EEXIST` for one that came in between. */
+/** Writes a new file that only its owner may write; throws `EEXIST` for one that came in between. */
 export async function writeOnce(path: string, text: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true });
-  await writeFile(path, text, { flag: 'wx' });
+  await mkdir(dirname(path), { recursive: true, mode: 0o755 });
+  await writeFile(path, text, { flag: 'wx', mode: 0o644 });
 }
 
 /** A directory that only its owner enters; one that is there stays as it is. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { type Answer, answered, declined, FLEET_FILE, locateFleet } from '@idunn/client';
+import { type Answer, answered, checkFleetTrusted, declined, FLEET_FILE, locateFleet } from '@idunn/client';
 import { readTextFile } from '@idunn/kernel';
 import type { Environment } from '../edge/environment.ts';
 import { exists, isFreePort } from '../edge/write-once.ts';
@@ -41,10 +41,13 @@ export async function placeInFleet(
     });
     if (!located.ok) {
       const { code, reason } = located.refusal;
+      if (code === 'fleet-untrusted') return located;
       return declined(code, reason, 'Run idunn init --fleet DIRECTORY: a fleet is made there when there is none.');
     }
     directory = located.value.directory;
   }
+  const trusted = await checkFleetTrusted(directory);
+  if (!trusted.ok) return trusted;
   const port = options.port ?? (await freePort(join(directory, 'bindings')));
   return answered({
     directory,

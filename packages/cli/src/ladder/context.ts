@@ -15,9 +15,10 @@ import {
   type ReleaseOperations,
   type Slot,
 } from '@idunn/ladder';
-import { type CommonOptions, printJson, printLines, refuse } from '../context.ts';
+import { type CommonOptions, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { operateFleet } from '../ladder-idunn/fleet.ts';
+import { printJson, printLines } from '../render/print.ts';
 import { type Style, styleOf } from '../render/style.ts';
 
 /** Options that every command of the ladder takes. */
@@ -67,7 +68,7 @@ export async function withLadder(
     fleets: (place) => operateFleet(environment, place),
   });
   if (!open.ok) return refuse(environment, json, shown(open.refusal));
-  for (const note of open.value.notes) environment.err.write(`${note}\n`);
+  printLines(environment.err, open.value.notes);
   const log = open.value.audit === null ? null : openFileTrail(open.value.audit);
   const auditing = {
     trail: log ?? NO_TRAIL,
@@ -88,7 +89,7 @@ export async function withLadder(
         const operations = await open.value.operations(slot);
         return operations.ok ? ok(guardedOperations(operations.value, auditing)) : operations;
       },
-      say: (line) => environment.err.write(`${line}\n`),
+      say: (line) => printLines(environment.err, [line]),
     });
     return told(environment, json, answered);
   } finally {

@@ -1,5 +1,5 @@
 import type { History, HistoryEntryAnswer } from '@idunn/client';
-import { printable } from './refusal.ts';
+import { printable } from './print.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 

@@ -1,5 +1,5 @@
 import type { Incidents } from '@idunn/client';
-import { printable } from './refusal.ts';
+import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 
 /** Each open incident with what to do, after those that are over, a line each; one line when there is none. */

@@ -1,6 +1,6 @@
 import type { WaitNoteAnswer } from '@idunn/client';
+import { printable } from './print.ts';
 import type { PhaseEnd, PhaseLine, Progress } from './progress.ts';
-import { printable } from './refusal.ts';
 import { type Style, signsOf } from './style.ts';
 import { pad } from './table.ts';
 import { duration, plural, timeOf } from './words.ts';
@@ -24,7 +24,7 @@ export function renderCurrent(progress: Progress, nowMs: number, frame: number, 
   const lines = [
     current === undefined ? `  ${sign} ${queuedText(progress)}` : `  ${sign} ${currentText(current, nowMs, style)}`,
   ];
-  if (progress.step !== null) lines.push(style.dim(`      ${progress.step.step}: ${progress.step.text}`));
+  if (progress.step !== null) lines.push(style.dim(`      ${progress.step.step}: ${printable(progress.step.text)}`));
   return [...lines, ...renderWait(progress, style)];
 }
 

@@ -1,4 +1,5 @@
 import type { Fault, RefusalAnswer } from '@idunn/client';
+import { printable } from './print.ts';
 import type { Style } from './style.ts';
 
 type Detail = RefusalAnswer['detail'];
@@ -10,7 +11,7 @@ const SHOWN_LINES = 30;
 export function renderRefusal(refusal: RefusalAnswer, style: Style): string[] {
   const faults = faultsOf(refusal.detail);
   return [
-    `${style.bad(refusal.code)}: ${refusal.reason}`,
+    `${style.bad(refusal.code)}: ${refusal.reason.split('\n').map(printable).join('\n')}`,
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(faults.length > 0 ? [''] : renderDetail(refusal.detail, '  ', style)),
     `${style.bold('what to do:')} ${refusal.remedy}`,
@@ -98,6 +99,3 @@ const isFault = (value: unknown): value is Fault =>
 /** `lastPresence` as `last presence`. */
 const wordsOf = (key: string): string =>
   key.replaceAll(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`);
-
-/** What a program printed, or a person wrote, cannot steer the terminal or turn a line around; tabs stay. */
-export const printable = (text: string): string => text.replaceAll(/(?!\t)[\p{Cc}\p{Bidi_Control}]/gu, '·');

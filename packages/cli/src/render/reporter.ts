@@ -2,6 +2,7 @@ import type { EventAnswer, Followed } from '@idunn/client';
 import type { Environment } from '../edge/environment.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
+import { printable, printJson, printLines } from './print.ts';
 import { fold, noProgress, overPhases, type Progress } from './progress.ts';
 import { type Style, styleOf } from './style.ts';
 import { fit } from './table.ts';
@@ -39,9 +40,9 @@ function jsonReporter({ out }: Environment, start: Progress): Reporter {
     told(followed) {
       const before = progress;
       progress = fold(progress, followed);
-      if (followed.kind === 'event') out.write(`${JSON.stringify(followed.event)}\n`);
+      if (followed.kind === 'event') printJson({ out }, followed.event);
       if (followed.kind !== 'snapshot') return;
-      for (const event of missedEvents(before, progress)) out.write(`${JSON.stringify(event)}\n`);
+      for (const event of missedEvents(before, progress)) printJson({ out }, event);
     },
     end: () => undefined,
   };
@@ -63,9 +64,7 @@ const WORTH_SAYING_MS = 1_000;
 /** A line for each thing that is over, and for each wait that lasts; for logs, pipes and CI. */
 function plainReporter(environment: Environment, start: Progress): Reporter {
   const style = styleOf(environment, environment.out);
-  const say = (lines: readonly string[]): void => {
-    for (const line of lines) environment.out.write(`${line}\n`);
-  };
+  const say = (lines: readonly string[]): void => printLines(environment.out, lines);
   let progress = start;
   let cancelWait = (): void => undefined;
   const noteWait = (before: Progress): void => {
@@ -88,7 +87,7 @@ function plainReporter(environment: Environment, start: Progress): Reporter {
       if (progress.lost !== null && before.lost === null) say(renderWait({ wait: null, lost: progress.lost }, style));
       // The first word of each step; what it prints is kept, and comes with a failure.
       if (progress.step !== null && progress.step.step !== before.step?.step) {
-        say([`      ${progress.step.step}: ${progress.step.text}`]);
+        say([`      ${progress.step.step}: ${printable(progress.step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null) say(renderOutcome(progress.outcome, style));
     },
@@ -116,7 +115,7 @@ function liveReporter(environment: Environment, start: Progress): Reporter {
     const lines = renderCurrent(worthShowing(progress, environment.nowMs()), environment.nowMs(), frame, style).map(
       (line) => fit(line, out.columns),
     );
-    out.write(`${lines.join('\n')}\n`);
+    printLines(out, lines);
     drawn = lines.length;
   };
   const stopFrames = environment.every(FRAME_MS, () => {
@@ -124,7 +123,7 @@ function liveReporter(environment: Environment, start: Progress): Reporter {
     erase();
     draw();
   });
-  out.write(`${header(start, style)}\n`);
+  printLines(out, [header(start, style)]);
   draw();
   return {
     get progress() {
@@ -135,10 +134,10 @@ function liveReporter(environment: Environment, start: Progress): Reporter {
       progress = fold(progress, followed);
       erase();
       for (const { line, end } of newlyOver(before, progress)) {
-        out.write(`${fit(renderPhase(line, end, style), out.columns)}\n`);
+        printLines(out, [fit(renderPhase(line, end, style), out.columns)]);
       }
       if (progress.outcome !== null && before.outcome === null) {
-        for (const line of renderOutcome(progress.outcome, style)) out.write(`${line}\n`);
+        printLines(out, renderOutcome(progress.outcome, style));
       }
       draw();
     },

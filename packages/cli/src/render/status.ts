@@ -1,6 +1,6 @@
 import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
 import { waitText } from './phases.ts';
-import { printable } from './refusal.ts';
+import { printable } from './print.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
 import { table, widthOf } from './table.ts';
 import { ago, plural, short, timeOf } from './words.ts';
@@ -122,6 +122,9 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
   if (route !== null) {
     const members = route.members.map(({ incarnation, backend }) => `${backend} (${short(incarnation)})`);
     lines.push(`route   ${route.endpoint} ${signs.arrow} ${members.length === 0 ? 'nobody' : members.join(', ')}`);
+    for (const { backend, because } of route.absent ?? []) {
+      lines.push(`route   ${backend} has left: ${because}; requests are held, then refused`);
+    }
     for (const { file, names, expiresAt } of route.certificates) {
       const until = expiresAt === null ? 'cannot be read' : `until ${expiresAt.slice(0, 10)}`;
       lines.push(`tls     ${names.length === 0 ? file : names.join(', ')} ${until}`);
@@ -137,7 +140,7 @@ function attendedLines({ attended }: TargetStatus, nowMs: number, style: Style):
     const { good, said, body, readAt } = reading;
     const verdict = good ? 'good' : style.bad(`bad, ${plural(inARow, 'time')} in a row`);
     const shown = good || body === null || body.trim() === '' ? '' : `: ${body.replaceAll(/\s+/g, ' ').trim()}`;
-    return `probe   ${verdict}, ${ago(readAt, nowMs)}: ${said}${shown}`;
+    return `probe   ${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
   });
 }
 
@@ -161,7 +164,9 @@ export function truthTable(incarnations: readonly IncarnationStatus[], nowMs: nu
     ...(narrow ? [] : rows.slice(0, 1)),
     ...incarnations.flatMap(({ disagreements }, index) => [
       ...(told[index] ?? []),
-      ...disagreements.map(({ code, detail }) => `  ${style.bad(`${signsOf(style).no} ${code}`)}: ${detail}`),
+      ...disagreements.map(
+        ({ code, detail }) => `  ${style.bad(`${signsOf(style).no} ${code}`)}: ${printable(detail)}`,
+      ),
     ]),
   ];
 }

@@ -1,5 +1,5 @@
 import type { StopKind, StopRecord } from '@idunn/authority';
-import { printable } from './refusal.ts';
+import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 
 /** What `freeze` and `hold` answer with `--json`. */

@@ -3,6 +3,7 @@ import { type Answer, answered, declined } from '../answer.ts';
 import { OPERATOR_SOCKET } from '../api.ts';
 import { FLEET_FILE } from './locate.ts';
 import { readToml } from './toml.ts';
+import { checkTrusted } from './trust.ts';
 
 const NAMES = ['state', 'runtime', 'releases', 'logs', 'cache'] as const;
 
@@ -37,7 +38,10 @@ export async function fleetDirectories(directory: string, account: Account): Pro
     const own = written[name];
     return [name, typeof own === 'string' ? resolve(directory, own) : defaults[name]];
   });
-  return answered(Object.fromEntries(resolved) as FleetDirectories);
+  const directories = Object.fromEntries(resolved) as FleetDirectories;
+  // Whoever made the runtime directory first would answer in the daemon's place.
+  const trusted = await checkTrusted([file, ...Object.values(directories)]);
+  return trusted.ok ? answered(directories) : trusted;
 }
 
 export const operatorSocket = ({ runtime }: Pick<FleetDirectories, 'runtime'>): string =>

@@ -2,6 +2,7 @@ import { dirname, join, resolve } from 'node:path';
 import { readTextFile } from '@idunn/kernel/text';
 import { type Answer, answered, declined } from '../answer.ts';
 import { readToml } from './toml.ts';
+import { checkTrusted } from './trust.ts';
 
 export const FLEET_FILE = 'fleet.toml';
 export const POINTER_FILE = '.idunn.toml';
@@ -24,9 +25,20 @@ export interface LocateRequest {
 /**
  * Finds the fleet by `--fleet`, `IDUNN_FLEET`, a `.idunn.toml` in this directory or above, the user's configuration
  * directory and `/etc/idunn`, in that order. What is named must be there: a wrong name is never passed over for the
- * next place.
+ * next place. What another user could have written is declined.
  */
 export async function locateFleet(request: LocateRequest): Promise<Answer<Located>> {
+  const located = await findFleet(request);
+  if (!located.ok) return located;
+  const trusted = await checkFleetTrusted(located.value.directory);
+  return trusted.ok ? located : trusted;
+}
+
+/** Declined where another user may write the fleet's directory, its file or its directory of bindings. */
+export const checkFleetTrusted = (directory: string): Promise<Answer<'trusted'>> =>
+  checkTrusted([directory, join(directory, FLEET_FILE), join(directory, 'bindings')]);
+
+async function findFleet(request: LocateRequest): Promise<Answer<Located>> {
   const { option, directory, home } = request;
   if (option !== undefined) return named(resolve(directory, option), '--fleet');
   const variable = request.variable('IDUNN_FLEET');
@@ -55,6 +67,8 @@ async function named(directory: string, by: string): Promise<Answer<Located>> {
 }
 
 async function followPointer(pointer: string): Promise<Answer<Located>> {
+  const trusted = await checkTrusted([pointer]);
+  if (!trusted.ok) return trusted;
   const read = await readToml(pointer);
   const fleet = read.value['fleet'];
   if (typeof fleet !== 'string') {

@@ -40,7 +40,13 @@ const launch = z.object({
   /** Names and files of secrets; never a value (F30). */
   secrets: z.array(z.object({ name: z.string(), file: z.string() })),
   endpoint: z
-    .object({ protocol: z.enum(['http', 'tcp']), host: z.string(), fromPort: z.int(), toPort: z.int() })
+    .object({
+      protocol: z.enum(['http', 'tcp']),
+      host: z.string(),
+      fromPort: z.int(),
+      toPort: z.int(),
+      socket: z.literal(true).optional(),
+    })
     .nullable(),
   limits,
   /** Whom the program runs as; the second user takes turns with the first. Left out: the daemon's own user. */
@@ -225,6 +231,7 @@ export const plan = z.object({
       holdMs: z.number(),
       holdRequests: z.number(),
       holdBytes: z.number(),
+      trustedProxies: z.array(z.string()).optional(),
       serviceProtocol: z.literal('h2c').optional(),
       limits: z
         .object({ bodyBytes: z.number(), firstByteMs: z.number(), connections: z.number() })

@@ -77,6 +77,8 @@ export const targetStatus = z.object({
     .object({
       endpoint: z.string(),
       members: z.array(z.object({ incarnation: incarnationKey, backend: z.string() })),
+      /** Members that get no requests, because their process does not listen; left out when there are none. */
+      absent: z.array(z.object({ incarnation: incarnationKey, backend: z.string(), because: z.string() })).optional(),
       certificates: z.array(z.object({ file: z.string(), names: z.array(z.string()), expiresAt: instant.nullable() })),
     })
     .nullable(),

@@ -6,8 +6,8 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Evidence, seen, unknown } from '@idunn/kernel';
+import { peerOf } from '@idunn/kernel/ownership';
 import { loginOf } from '@idunn/release';
-import { createPeerReader } from './peer.ts';
 import { createRequesters } from './requester.ts';
 
 /** The daemon's end of a connection over a Unix socket. */
@@ -28,7 +28,6 @@ async function accepted(t: TestContext): Promise<Socket> {
 
 test('the kernel proves which process and user is at the other end of the socket', async (t) => {
   const socket = await accepted(t);
-  const peerOf = createPeerReader();
   assert.deepEqual(peerOf(socket), { pid: process.pid, uid: process.geteuid?.() });
   const requester = createRequesters({ peerOf, loginOf, loginUidOf: async () => null });
   assert.equal(await requester(socket), `user:${userInfo().username}`);

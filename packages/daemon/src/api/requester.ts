@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import type { Evidence } from '@idunn/kernel';
-import type { Peer } from './peer.ts';
+import type { Peer } from '@idunn/kernel/ownership';
 
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;

@@ -1,5 +1,5 @@
 import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
-import { type Outcome, ok, type Timers } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { NotifierFile } from '@idunn/release';
 import { type Notice, Notifier } from './notifier.ts';
 import { readToken } from './secret-file.ts';
@@ -15,13 +15,23 @@ export interface Notifiers {
 
 /** What each webhook is signed with, and asked with, is at hand: nothing is ever sent without it. */
 export async function checkSecrets(files: readonly NotifierFile[], uid: number): Promise<Outcome<'usable'>> {
-  for (const { secret_file, token_file } of files) {
+  for (const { id, webhook, secret_file, token_file } of files) {
+    if (webhook !== undefined && isExposed(new URL(webhook), token_file)) {
+      const reason = `The notifier ${id} would send its credentials over http to ${new URL(webhook).host}.`;
+      return refused(refusal('notifier-token-exposed', reason));
+    }
     const key = secret_file === undefined ? null : await readSigningKey(secret_file, uid);
     if (key?.ok === false) return key;
     const token = token_file === undefined ? null : await readToken(token_file, uid);
     if (token?.ok === false) return token;
   }
   return ok('usable');
+}
+
+/** Whether a token, or a password in the address, would cross a network as plain text. */
+function isExposed({ protocol, hostname, username, password }: URL, tokenFile: string | undefined): boolean {
+  if (protocol === 'https:' || /^(?:localhost|\[::1\]|127(?:\.\d+){3})$/.test(hostname)) return false;
+  return tokenFile !== undefined || username !== '' || password !== '';
 }
 
 /** One opening or closing, however often it is told. */

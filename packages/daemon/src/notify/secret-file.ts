@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
 
 /** What a file of a notifier's is, and what may be in it. */
 export interface SecretKind<T> {
@@ -22,6 +23,7 @@ export async function readSecretFile<T>(
 ): Promise<Outcome<T>> {
   const unusable = (because: string): Outcome<never> =>
     refused(refusal('notifier-secret-unusable', `The ${name} file ${file} ${because}.`));
+  const untrusted = await new PathTrust(uid).check(file);
   try {
     const handle = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
@@ -29,6 +31,7 @@ export async function readSecretFile<T>(
       if (!about.isFile()) return unusable('is no regular file');
       if (about.uid !== uid && about.uid !== 0) return unusable(`belongs to uid ${about.uid}`);
       if ((about.mode & 0o077) !== 0) return unusable(`can be read by others: its mode is ${modeOf(about.mode)}`);
+      if (untrusted !== null) return unusable(`could be exchanged by another user: ${untrusted.because}`);
       if (about.size > limitBytes) return unusable(`has more than ${limitBytes} bytes`);
       const decoded = decodeText(await handle.readFile());
       if ('fault' in decoded) return unusable('is no text in UTF-8');

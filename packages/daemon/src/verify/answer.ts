@@ -21,13 +21,14 @@ export async function dossierAnswer(
     ...answer,
     plan: plan as unknown as DossierAnswer['plan'],
     release: release as unknown as DossierAnswer['release'],
-    process: body === null ? null : await processAnswer(body, workload),
+    process: body === null ? null : await processAnswer(body, workload, plan.launch.endpoint?.socket === true),
   };
 }
 
 async function processAnswer(
   { handle, release, document }: NonNullable<Dossier['body']>,
   workload: Pick<WorkloadPort, 'observe'>,
+  hasSocket: boolean,
 ): Promise<NonNullable<DossierAnswer['process']>> {
   const { pid, startTime, controlGroup } = handle.identity;
   const seen = await workload.observe(handle, release);
@@ -41,6 +42,6 @@ async function processAnswer(
     executable: runtime?.executable ?? null,
     argv: runtime?.argv ?? null,
     entry: runtime?.entry?.digest ?? null,
-    endpoint: document.endpoint,
+    endpoint: hasSocket ? null : document.endpoint,
   };
 }

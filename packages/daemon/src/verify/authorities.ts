@@ -4,11 +4,11 @@ import type { AuditCheck } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
 /** Lease row and route, each read on its own, must name the same process as the record (I3). */
-export function authorityChecks({ body, plan }: Dossier, view: TargetView): AuditCheck[] {
+export function authorityChecks({ body, plan }: Dossier, view: TargetView, socket: string | null = null): AuditCheck[] {
   if (body === null) return [];
   return [
     ...(plan.state === null ? [] : [leaseCheck(body, view.lease)]),
-    ...(plan.route === null ? [] : [routeCheck(body, view.route)]),
+    ...(plan.route === null ? [] : [routeCheck(body, view.route, socket)]),
     ...view.incarnations
       .filter(({ role }) => role === 'admitted')
       .map(({ disagreements, present, ready }): AuditCheck => {
@@ -41,10 +41,11 @@ function leaseCheck({ document, epoch }: Body, lease: TargetView['lease']): Audi
     : { check, verdict: 'differs', detail: `${found}; the record has epoch ${epoch} of ${document.activation}` };
 }
 
-function routeCheck({ incarnation, document }: Body, route: TargetView['route']): AuditCheck {
+function routeCheck({ incarnation, document }: Body, route: TargetView['route'], socket: string | null): AuditCheck {
   const check = 'route';
   if (route === null) return { check, verdict: 'unknown', detail: 'the route could not be read' };
-  const backend = document.endpoint === null ? 'none' : `${document.endpoint.host}:${document.endpoint.port}`;
+  const port = document.endpoint === null ? 'none' : `${document.endpoint.host}:${document.endpoint.port}`;
+  const backend = socket === null ? port : `unix:${socket}`;
   const [only, ...more] = route.members;
   const named = only?.incarnation === incarnation && only.backend === backend && more.length === 0;
   const found = route.members.map((member) => `${member.backend} (${member.incarnation})`).join(', ') || 'nobody';

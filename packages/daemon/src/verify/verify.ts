@@ -77,12 +77,14 @@ async function verify(
     source ? sourceChecks(plan, parts.drivers.source, signal) : [],
     parts.observerPublicKey(),
   ]);
+  const served =
+    dossier.body === null ? 'gone' : await parts.drivers.workload.processOf(dossier.body.document.activation);
   const checks: AuditCheck[] = [
     ...origin,
     incarnationCheck(dossier),
     ...bytes,
     ...runtimeChecks(dossier, observed, place),
-    ...authorityChecks(dossier, view),
+    ...authorityChecks(dossier, view, served === 'gone' ? null : (served.socket ?? null)),
     ...readyCheck(dossier, observer),
   ];
   return ok({

@@ -1,7 +1,8 @@
 import { existsSync, watch } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { connectPinned, peerOf } from '@idunn/kernel/ownership';
 import type { RuntimeIdentity } from '@idunn/readiness';
 import { type Standpoint, vital } from '../process/identity.ts';
 import { listenerOwner } from './listener.ts';
@@ -21,8 +22,8 @@ export interface Reaching {
 }
 
 /**
- * Connects to a program's socket as soon as exactly its process listens there, for at most `withinMs`. What was checked
- * before the connection is checked again after it.
+ * Connects to a program's socket as soon as exactly its process listens there, for at most `withinMs`. Nothing is
+ * said to any other listener.
  */
 export async function reach(reaching: Reaching, withinMs: number): Promise<Outcome<Socket>> {
   let late = false;
@@ -31,12 +32,10 @@ export async function reach(reaching: Reaching, withinMs: number): Promise<Outco
   });
   try {
     for (;;) {
-      const ready = await check(reaching);
-      if (!ready.ok) return ready;
-      if (ready.value === 'own') {
-        const socket = await connected(reaching.path);
-        if (socket !== null) return await checkAgain(reaching, socket);
-      }
+      const alive = checkAlive(reaching);
+      if (!alive.ok) return alive;
+      const socket = await connected(reaching.path);
+      if (socket !== null) return await checkListener(reaching, socket);
       if (late || reaching.abandoned()) return notListening(reaching);
       await nextLook(reaching);
     }
@@ -45,25 +44,25 @@ export async function reach(reaching: Reaching, withinMs: number): Promise<Outco
   }
 }
 
-/** Whether the process lives and who listens; a foreign listener is refused. */
-async function check({ identity, path, from }: Reaching): Promise<Outcome<'own' | 'nobody'>> {
+function checkAlive({ identity, from }: Reaching): Outcome<'alive'> {
   const alive = vital(identity, from);
-  if (alive.kind !== 'seen') {
-    const why = alive.kind === 'unknown' ? alive.because : `process ${identity.pid} is gone`;
-    return refused(refusal('channel-process-gone', `The channel cannot be opened: ${why}.`));
-  }
-  const owner = await listenerOwner(identity.pid, path);
-  if (owner !== 'foreign') return ok(owner);
+  if (alive.kind === 'seen') return ok('alive');
+  const why = alive.kind === 'unknown' ? alive.because : `process ${identity.pid} is gone`;
+  return refused(refusal('channel-process-gone', `The channel cannot be opened: ${why}.`));
+}
+
+/** The kernel says who listens on this very connection. The names in /proc/net/unix are anybody's to choose. */
+async function checkListener(reaching: Reaching, socket: Socket): Promise<Outcome<Socket>> {
+  const { identity, path } = reaching;
+  const peer = peerOf(socket);
+  const isOwn = peer === null ? (await listenerOwner(identity.pid, path)) === 'own' : peer.pid === identity.pid;
+  const alive = checkAlive(reaching);
+  if (alive.ok && isOwn) return ok(socket);
+  socket.destroy();
+  if (!alive.ok) return alive;
   return refused(
     refusal('channel-foreign-listener', `Another process than ${identity.pid} listens on its socket ${path}.`),
   );
-}
-
-async function checkAgain(reaching: Reaching, socket: Socket): Promise<Outcome<Socket>> {
-  const still = await check(reaching);
-  if (still.ok && still.value === 'own') return ok(socket);
-  socket.destroy();
-  return still.ok ? notListening(reaching) : still;
 }
 
 const notListening = ({ identity, path }: Reaching): Outcome<never> =>
@@ -72,7 +71,7 @@ const notListening = ({ identity, path }: Reaching): Outcome<never> =>
 /** `null` when the program does not accept just now. */
 function connected(path: string): Promise<Socket | null> {
   return new Promise((resolve) => {
-    const socket = connect(path);
+    const socket = connectPinned(path);
     socket.once('connect', () => resolve(socket));
     socket.once('error', () => resolve(null));
   });

@@ -1,4 +1,6 @@
+import { connect } from 'node:net';
 import type { Clock } from '@idunn/kernel';
+import { type Peer, peerOf } from '@idunn/kernel/ownership';
 import type { RuntimeIdentity } from '@idunn/readiness';
 import { listenerOwner } from '../channel/listener.ts';
 import { identify, ownStandpoint, signal } from '../process/identity.ts';
@@ -15,12 +17,22 @@ export interface Hung {
 export const hungAt = (controlSocket: string, clock: Clock): Required<Hung> => ({
   async find() {
     const from = ownStandpoint(clock.bootId);
-    for (const pid of processIds()) {
+    const peer = await peerAt(controlSocket);
+    for (const pid of peer === null ? processIds() : [peer.pid]) {
       const identity = identify(pid, null, from);
-      if (identity.kind !== 'seen' || (await listenerOwner(pid, controlSocket)) !== 'own') continue;
-      return identity.value;
+      if (identity.kind !== 'seen') continue;
+      if (peer !== null || (await listenerOwner(pid, controlSocket)) === 'own') return identity.value;
     }
     return null;
   },
   end: (one) => signal(one, 'SIGKILL', ownStandpoint(clock.bootId)),
 });
+
+/** The kernel takes a connection for a process that hangs, too. */
+function peerAt(path: string): Promise<Peer | null> {
+  const socket = connect(path);
+  const asked = new Promise<Peer | null>((resolve) => {
+    socket.once('connect', () => resolve(peerOf(socket))).on('error', () => resolve(null));
+  });
+  return asked.finally(() => socket.destroy());
+}

@@ -25,6 +25,8 @@ export interface ActivationFiles {
   readonly keptSecrets: string;
   /** Made by the program. */
   readonly socket: string;
+  /** Made by a program that serves on a Unix socket. */
+  readonly endpoint: string;
   /** A fifo whose write end the program inherits: its end of file tells the death. */
   readonly alive: string;
   /** Created exclusively before the one start. */
@@ -45,6 +47,8 @@ interface KeyFiles {
   readonly activation: string;
   readonly signer: string;
 }
+
+export const endpointSocketIn = (directory: string): string => `${directory}/serve.sock`;
 
 const keysIn = (directory: string): KeyFiles => ({
   activation: `${directory}/activation.key`,
@@ -69,6 +73,7 @@ export function filesNamed(runtime: string, name: string): ActivationFiles {
     secrets: `${directory}/secrets`,
     keptSecrets: `${own}/secrets`,
     socket: `${directory}/channel.sock`,
+    endpoint: endpointSocketIn(directory),
     alive: `${own}/alive`,
     ticket: `${own}/ticket.json`,
     process: `${own}/process.json`,

@@ -1,7 +1,7 @@
+import { sharedRead } from '@idunn/kernel/ownership';
 import type { RuntimeIdentity } from '@idunn/readiness';
 import type { Standpoint } from './identity.ts';
 import { processIds, readEnvironment, readStat, ticksSinceBoot } from './proc.ts';
-import { sharedRead } from './shared-read.ts';
 
 interface Carrier {
   readonly pid: number;

@@ -14,6 +14,7 @@ import type {
 import { type Digest, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { Activation, ObservedRuntime } from '@idunn/readiness';
 import type { LaunchContract } from '@idunn/release';
+import type { MemberProcess } from '@idunn/router';
 import { type ActivationFiles, activationFiles, isSegment } from './activation-directory.ts';
 import { isAttended } from './attended.ts';
 import { carriersOf } from './carriers.ts';
@@ -40,7 +41,7 @@ import { markGone, removeActivation } from './retire.ts';
 import { secretsChanged } from './secrets.ts';
 import { clearGroups, groupOf, handleOf, type Machine, runsAs, type StartSite, startProgram } from './start.ts';
 import { stopTree } from './stop.ts';
-import { readTicket, type Ticket } from './ticket.ts';
+import { readProcess, readTicket, type Ticket } from './ticket.ts';
 import { type Opening, StateKeeper } from './user/keeper.ts';
 import { DeathWatch } from './watch.ts';
 
@@ -79,6 +80,8 @@ export interface ProcessDriver extends WorkloadPort {
   openState(activation: string): Promise<Outcome<'open'>>;
   /** Whom an activation runs as; `null`: the daemon's own user. */
   runsAs(activation: string): Promise<Separation | null>;
+  /** The process that was started for an activation, for the router to hold its listener against. */
+  processOf(activation: string): Promise<MemberProcess>;
   /** Where an activation's program listens for the authority. */
   socketPath(activation: string): string;
   /** The activation as it was minted, from the authority's own signed record. */
@@ -170,7 +173,8 @@ class LinuxProcesses implements ProcessDriver {
       const { activation } = request.activation;
       const lives = async (other: string): Promise<boolean> => (await this.find(target, other)).kind !== 'absent';
       if (runs !== null) {
-        const settled = await this.#states.settle({ activation, state, runs }, lives);
+        const users = launch.identity.users.length === 2 ? 'two-users' : 'one-user';
+        const settled = await this.#states.settle({ activation, state, runs }, lives, users);
         if (!settled.ok) return settled;
       }
     }
@@ -316,6 +320,19 @@ class LinuxProcesses implements ProcessDriver {
   openGate(handle: WorkloadHandle, { epoch }: { readonly epoch: number }): Promise<Outcome<'open'>> {
     const { timers } = this.#options;
     return openGate(handle, epoch, { files: this.#files(handle.activation), from: this.#machine.from, timers });
+  }
+
+  async processOf(activation: string): Promise<MemberProcess> {
+    const files = this.#files(activation);
+    const ticket = this.#ticket(activation);
+    let identity = readProcess(files);
+    if (identity === null || identity === 'damaged') {
+      const found = await this.find(ticket?.target ?? '', activation);
+      if (found.kind !== 'seen') return 'gone';
+      identity = found.value.identity;
+    }
+    const { pid, startTime, bootId } = identity;
+    return { pid, startTime, bootId, ...(ticket?.socket === true ? { socket: files.endpoint } : {}) };
   }
 
   socketPath(activation: string): string {

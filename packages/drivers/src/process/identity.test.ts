@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { systemClock } from '@idunn/kernel';
+import { sharedRead } from '@idunn/kernel/ownership';
 import { ownGroup, parseHierarchies } from './control-group.ts';
 import { identify, ownStandpoint, signal, vital } from './identity.ts';
 import { hasOtherThreads, parseStat } from './proc.ts';
-import { sharedRead } from './shared-read.ts';
 
 const from = ownStandpoint(systemClock().bootId);
 

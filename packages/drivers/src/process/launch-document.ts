@@ -28,12 +28,15 @@ export interface Minted {
   readonly observer: ObserverEndpoint | null;
   /** The probe with every slot filled; `null` where the program speaks for itself. */
   readonly probe: ProbeWords | null;
+  /** Where the program serves if its recipe asks for a Unix socket. */
+  readonly socket: string;
   readonly audience: Header['audience'];
   readonly authorityKey: SigningKey;
 }
 
 /** The launch document `idunn.launch/v1` of docs/workload-protocol.md. It names secrets and never holds one (F30). */
-export function launchDocument({ activation, request, observer, probe, audience, authorityKey }: Minted): JsonObject {
+export function launchDocument(minted: Minted): JsonObject {
+  const { activation, request, observer, probe, socket, audience, authorityKey } = minted;
   const { state, launch } = request;
   return {
     header: headerFor('idunn.launch/v1', request, audience, authorityKey),
@@ -43,6 +46,7 @@ export function launchDocument({ activation, request, observer, probe, audience,
     authority: { keyId: authorityKey.keyId, publicKey: publicKeyOf(authorityKey.privateKey) },
     observer: observer === null ? null : { ...observer },
     endpoint: activation.endpoint === null ? null : { ...activation.endpoint },
+    ...(launch.endpoint?.socket === true ? { socket } : {}),
     expected: request.expected as unknown as JsonObject,
     state:
       state === null

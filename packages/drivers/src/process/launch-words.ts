@@ -9,6 +9,7 @@ import type {
   SealedInterpreter,
   StateContract,
 } from '@idunn/release';
+import { endpointSocketIn } from './activation-directory.ts';
 
 /** What a launch contract comes to for one activation. */
 export interface LaunchWords {
@@ -123,6 +124,8 @@ function slotValue(slot: string, { state, activation, activationDirectory, artif
       return activation.endpoint === null ? null : String(activation.endpoint.port);
     case 'endpoint-host':
       return activation.endpoint?.host ?? null;
+    case 'endpoint-socket':
+      return endpointSocketIn(activationDirectory);
     case 'activation-directory':
       return activationDirectory;
     case 'artifact': {

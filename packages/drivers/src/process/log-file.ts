@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import {
   closeSync,
   constants,
@@ -13,6 +14,7 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { namesIn } from './files.ts';
 import { isErrno } from './proc.ts';
+import { textsOf } from './secret-texts.ts';
 
 /** How much of a log is looked at for its last lines, in bytes. */
 const TAIL_BYTES = 65_536;
@@ -110,13 +112,14 @@ export interface Redactor {
   redact(text: string): string;
 }
 
-/** Reads the values to hide from an activation's `secrets` directory: each whole, and each line of one with several. */
+/** Reads the values to hide from an activation's `secrets` directory. */
 export async function redactorFor(secrets: string): Promise<Redactor> {
   const values: { name: string; value: string }[] = [];
   for (const name of await namesIn(secrets)) {
-    const whole = (await readFile(join(secrets, name))).toString('latin1').trim();
-    for (const value of new Set([whole, ...whole.split('\n').map((line) => line.trim())])) {
-      if (value !== '') values.push({ name, value });
+    const bytes = await readFile(join(secrets, name));
+    const encoding = isUtf8(bytes) ? 'utf8' : 'latin1';
+    for (const text of textsOf(bytes.toString(encoding))) {
+      values.push({ name, value: Buffer.from(text, encoding).toString('latin1') });
     }
   }
   // Longest first, so that a secret which is part of another does not leave the rest of it standing.

@@ -135,6 +135,7 @@ export class Mint {
     const audience = this.#audience();
     const minted: Minted = {
       ...said,
+      socket: files.endpoint,
       observer: observerEndpoint(said.activation.target),
       audience,
       authorityKey,

@@ -21,8 +21,10 @@ export interface ProcessDriverOptions {
   readonly artifactFile: (release: Digest, artifact: string, path: string) => string;
   /** Needed to rehearse attended programs. */
   readonly rehearsal?: {
-    /** Where copies of states are made: a place of its own with room for them. */
+    /** Where rehearsals keep their logs and copies: a place of its own with room for them. */
     readonly directory: string;
+    /** Another place for the copies, which the users of workloads can reach: the copier runs as one of them. */
+    readonly copies?: string;
     /** The program that runs another and probes it, by argv; the path of its orders is added. */
     readonly rehearser: readonly [string, ...string[]];
     /** What keeps a program to its copy; by default bubblewrap, where it is in one of the usual places. */

@@ -31,7 +31,8 @@ export async function removeActivation(files: ActivationFiles): Promise<void> {
   await takeBack(files.secrets);
   for (const secrets of [files.secrets, files.keptSecrets]) await removeSecrets(secrets);
   const { launch, document, activation, socket, alive, process, orders, gate, opened } = files;
-  for (const file of [document, socket, orders, gate, opened, activation, alive, process]) await unlinkIfThere(file);
+  for (const file of [document, socket, files.endpoint, orders, gate, opened, activation, alive, process])
+    await unlinkIfThere(file);
   for (const directory of [files.directory, files.own]) {
     for (const name of await namesIn(directory)) {
       if (name.endsWith(DRAFT)) await unlinkIfThere(join(directory, name));

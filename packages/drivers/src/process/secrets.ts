@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
 import type { LaunchContract } from '@idunn/release';
 import { isSegment } from './activation-directory.ts';
 import { isErrno } from './proc.ts';
@@ -40,14 +41,18 @@ export async function secretsChanged(launch: LaunchContract, kept: string): Prom
 /** Reads the operator's file of a secret. A refusal names the secret and its file, never a byte of it (F30). */
 async function readSecret(secret: { readonly name: string; readonly file: string }): Promise<Outcome<Buffer>> {
   const named = `The file ${secret.file} of secret ${secret.name}`;
+  const untrusted = await new PathTrust().check(secret.file);
   try {
-    const handle = await open(secret.file, constants.O_RDONLY | constants.O_NONBLOCK);
+    const handle = await open(secret.file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       const stat = await handle.stat();
       if (!stat.isFile()) return refused(refusal('secret-missing', `${named} is no plain file.`));
       if ((stat.mode & 0o077) !== 0) {
         const mode = (stat.mode & 0o777).toString(8);
         return refused(refusal('secret-readable-by-others', `${named} has mode ${mode}.`));
+      }
+      if (untrusted !== null) {
+        return refused(refusal('secret-missing', `${named} is not read: ${untrusted.because}.`));
       }
       if (stat.size > SECRET_LIMIT_BYTES) {
         return refused(
@@ -60,6 +65,8 @@ async function readSecret(secret: { readonly name: string; readonly file: string
     }
   } catch (error) {
     if (!isErrno(error, 'ENOENT', 'EACCES', 'ELOOP', 'ENOTDIR')) throw error;
-    return refused(refusal('secret-missing', `${named} cannot be read.`));
+    return refused(
+      refusal('secret-missing', `${named} ${isErrno(error, 'ELOOP') ? 'is a symbolic link' : 'cannot be read'}.`),
+    );
   }
 }

@@ -183,6 +183,7 @@ function ticketFor(
     ...from,
     controlGroup: group,
     singleProcess: launch.singleProcess,
+    ...(launch.endpoint?.socket === true ? { socket: true } : {}),
     argv: digestJson(words.argv),
     argvBytes: words.argv.reduce((bytes, word) => bytes + Buffer.byteLength(word) + 1, 0),
     entry: words.entry,

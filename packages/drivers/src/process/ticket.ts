@@ -26,6 +26,8 @@ const ticketSchema = z.strictObject({
   /** Path in the unified hierarchy. */
   controlGroup: z.string().nullable(),
   singleProcess: z.boolean(),
+  /** It serves on a Unix socket. */
+  socket: z.exactOptional(z.literal(true)),
   argv: digest,
   /** So long is the memory of argv, the end of each word included. */
   argvBytes: z.exactOptional(z.int()),

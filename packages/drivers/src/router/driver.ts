@@ -1,4 +1,4 @@
-import type { LinkPort, RouteEvent, RoutePort } from '@idunn/authority';
+import type { LinkPort, RouteEvent, RouteMember, RoutePort } from '@idunn/authority';
 import {
   absent,
   type Clock,
@@ -14,6 +14,7 @@ import {
   type Answers,
   type Ask,
   type Hello,
+  type MemberProcess,
   type Notice,
   type Operation,
   PROTOCOL,
@@ -36,6 +37,8 @@ export interface RouterDriverOptions {
   readonly build?: string;
   /** Takes an activation's secrets out of a text that goes into messages and history (F30). */
   readonly redact: (activation: string, text: string) => Promise<string>;
+  /** The process that an activation's listener has to belong to. Without it the router sends to whoever listens. */
+  readonly processOf?: (activation: string) => Promise<MemberProcess>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly ids: Ids;
@@ -83,7 +86,7 @@ const SUCCEED_MS = 20_000;
 const ROUTER = { name: 'router', unreachable: 'router-unreachable', lost: 'router-answer-lost' } as const;
 
 export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
-  const { timers, ids } = options;
+  const { timers, ids, processOf } = options;
   const { fleet, controlSocket, stateFile, logFile, build = 'unknown', program = routerProgram() } = options;
   const listeners = new Set<(event: RouteEvent) => void>();
   const tell = (event: RouteEvent): void => {
@@ -97,6 +100,8 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     state(state) {
       tell({ kind: 'link', state });
       if (state === 'down') keeper.lost();
+      // What fails is asked for again at the next link.
+      else void identify().catch(() => undefined);
     },
     notice: ({ event }) => tell(event),
   });
@@ -122,6 +127,21 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     timers,
   });
 
+  /** Tells the processes of the members that a router of an earlier build has left. */
+  async function identify(): Promise<void> {
+    const unidentified = link.hello?.unidentified ?? [];
+    if (processOf === undefined || unidentified.length === 0) return;
+    const processes: Record<string, MemberProcess> = {};
+    for (const activation of unidentified) processes[activation] = await processOf(activation);
+    await link.call('identify', { processes }, DURABLE_ANSWER_MS);
+  }
+
+  /** A router of an earlier build, which serves until it can be replaced, refuses a field that it does not know. */
+  async function withProcess(member: RouteMember): Promise<RouteMember & { readonly process?: MemberProcess }> {
+    if (processOf === undefined || (link.hello !== null && link.hello.unidentified === undefined)) return member;
+    return { ...member, process: await processOf(member.activation) };
+  }
+
   return {
     link: keeper,
     async ensure() {
@@ -135,7 +155,11 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     },
     async stage(target, contract, members) {
       return outcomeOf(
-        await link.call('stage', { target, contract, members: [...members] }, DURABLE_ANSWER_MS),
+        await link.call(
+          'stage',
+          { target, contract, members: await Promise.all(members.map(withProcess)) },
+          DURABLE_ANSWER_MS,
+        ),
         ROUTER,
       );
     },

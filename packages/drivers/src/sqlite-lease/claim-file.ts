@@ -142,7 +142,7 @@ function writeDraft(draft: string, text: string): void {
 const DRAFT_FLAGS = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
 
 export function syncDirectory(directory: string): void {
-  const descriptor = openSync(directory, 'r');
+  const descriptor = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
   try {
     fsyncSync(descriptor);
   } finally {

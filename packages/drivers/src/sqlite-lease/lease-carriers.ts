@@ -8,7 +8,7 @@ export const OWN_FILES = '.idunn-';
  * Idunn's own database beside the owner claim, in which the row lives whose program would never compare it. Its name
  * has no ending that a program could look for.
  */
-const LEASE_FILE: StateStore = { id: 'lease', kind: 'sqlite', path: `${OWN_FILES}lease` };
+export const LEASE_FILE: StateStore = { id: 'lease', kind: 'sqlite', path: `${OWN_FILES}lease` };
 
 /** The databases that carry the lease row: the state's own, or the lease file alone. */
 export const leaseCarriers = (state: StateContract): readonly StateStore[] =>

@@ -310,7 +310,7 @@ export class LeaseStores implements LeasePort {
   }
 
   #open(state: StateContract, store: StateStore): StoreConnection {
-    return this.#warm.open(pathOf(state, store));
+    return this.#warm.open(state.root, store.path);
   }
 
   async #attempt<T>(state: StateContract, act: () => Promise<Outcome<T>>): Promise<Outcome<T>> {

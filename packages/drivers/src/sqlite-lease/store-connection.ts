@@ -1,8 +1,9 @@
 import { closeSync, fstatSync, fsyncSync, openSync, statSync } from 'node:fs';
-import { DatabaseSync, type StatementSync } from 'node:sqlite';
-import { pathToFileURL } from 'node:url';
+import { basename, dirname, join } from 'node:path';
+import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import type { LeaseRow } from '@idunn/authority';
 import { type Digest, resultCodeOf } from '@idunn/kernel';
+import { openDatabase, pinDirectory, pinFile } from '../no-follow.ts';
 import { CREATE_TABLES, HAS_TABLES, INSERT_ROW, READ_ROW, UPDATE_ROW, WRITE_NONCE } from './tables.ts';
 
 /** What a row is to become. */
@@ -22,13 +23,15 @@ export class StoreConnection {
   #read: StatementSync | null = null;
   #update: StatementSync | null = null;
 
-  constructor(path: string) {
-    this.path = path;
-    this.#descriptor = openSync(path, 'r+');
+  constructor(root: string, store: string) {
+    this.path = join(root, store);
+    using directory = pinDirectory(root, dirname(store));
+    const name = `${directory?.path}/${basename(store)}`;
+    using file = directory === null ? null : pinFile(name);
+    if (file?.status.nlink !== 1) throw new Error(`${this.path} is missing, or has several links`);
+    this.#descriptor = openSync(file.path, 'r+');
     try {
-      const url = pathToFileURL(path);
-      url.searchParams.set('mode', 'rw');
-      this.#database = new DatabaseSync(url, { timeout: 0 });
+      this.#database = openDatabase(name, 0);
     } catch (error) {
       closeSync(this.#descriptor);
       throw error;
@@ -109,10 +112,10 @@ export class StoreConnection {
 
   /** Makes every commit so far durable, wherever a checkpoint may have moved it. */
   sync(): void {
-    const log = statSync(`${this.path}-wal`, { throwIfNoEntry: false });
-    if (log !== undefined) {
+    using log = pinFile(`${this.path}-wal`);
+    if (log !== null) {
       // Nobody locks the log itself, so opening and closing it is harmless.
-      const descriptor = openSync(`${this.path}-wal`, 'r');
+      const descriptor = openSync(log.path, 'r');
       try {
         fsyncSync(descriptor);
       } finally {

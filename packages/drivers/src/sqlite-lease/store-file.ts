@@ -13,8 +13,10 @@ import {
   statfsSync,
   statSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { pinSync } from '@idunn/kernel/ownership';
+import { pinDirectory } from '../no-follow.ts';
 import { OWN_FILES } from './lease-carriers.ts';
 import { parseMounts, secondFace, unfitFileSystem } from './mounts.ts';
 
@@ -82,14 +84,18 @@ const notPlain = (path: string, because: string): Outcome<never> =>
 
 /** Creates an empty store file, and the directories to it, for the state root's owner. */
 export function createStoreFile(root: string, path: string, owner: Owner): void {
-  const segments = path.split('/');
-  for (let depth = 1; depth < segments.length; depth++) {
-    const directory = join(root, ...segments.slice(0, depth));
-    if (statSync(directory, { throwIfNoEntry: false }) !== undefined) continue;
-    mkdirSync(directory, { mode: 0o700 });
-    if (isRoot()) chownSync(directory, owner.uid, owner.gid);
-  }
-  const descriptor = openSync(join(root, path), constants.O_CREAT | constants.O_EXCL | constants.O_RDWR, 0o600);
+  using directory = pinDirectory(root, dirname(path), (name) => {
+    mkdirSync(name, { mode: 0o700 });
+    const made = pinSync(name);
+    if (isRoot() && made?.status.isDirectory() === true) chownSync(made.path, owner.uid, owner.gid);
+    return made;
+  });
+  if (directory === null) throw new Error(`the directory of ${join(root, path)} has gone`);
+  const descriptor = openSync(
+    `${directory.path}/${basename(path)}`,
+    constants.O_CREAT | constants.O_EXCL | constants.O_RDWR,
+    0o600,
+  );
   try {
     if (isRoot()) {
       fchownSync(descriptor, owner.uid, owner.gid);

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { StoreConnection } from './store-connection.ts';
 
 /** Connections kept open at once, four descriptors each; the one that was used longest ago is closed first. */
@@ -8,13 +9,14 @@ export class WarmConnections {
   readonly #open = new Map<string, StoreConnection>();
 
   /** The connection to the file that the path names now. Throws what SQLite throws. */
-  open(path: string): StoreConnection {
+  open(root: string, store: string): StoreConnection {
+    const path = join(root, store);
     const known = this.#open.get(path);
     const fits = known?.current === true;
-    if (known !== undefined && !fits) known.close();
-    const connection = known !== undefined && fits ? known : new StoreConnection(path);
-    // Put last: the first of the map is the one that was used longest ago.
     this.#open.delete(path);
+    if (known !== undefined && !fits) known.close();
+    const connection = known !== undefined && fits ? known : new StoreConnection(root, store);
+    // Put last: the first of the map is the one that was used longest ago.
     this.#open.set(path, connection);
     this.#evict();
     return connection;

@@ -105,6 +105,13 @@ export const daemonErrors = entries({
     blame: 'user',
     retry: 'retryable',
   },
+  'notifier-token-exposed': {
+    reason: 'The token or password of a webhook would cross a network without encryption.',
+    remedy:
+      'In fleet.toml, give the webhook an https address or one on loopback, or sign its notices with secret_file instead.',
+    blame: 'user',
+    retry: 'final',
+  },
   'notifier-secret-unusable': {
     reason: 'The secret or token of a webhook cannot be used, and nothing is sent without it.',
     remedy:

@@ -88,7 +88,8 @@ export const driversErrors = entries({
   },
   'secret-missing': {
     reason: 'The file of a secret cannot be read.',
-    remedy: 'Create the file that the binding names for this secret, with mode 0600.',
+    remedy:
+      'Create the file that the binding names for this secret: no link, with mode 0600, in a directory that no other user may write.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -118,7 +119,8 @@ export const driversErrors = entries({
   },
   'state-not-opened': {
     reason: 'The state could not be given to the user of the workload that holds the lease.',
-    remedy: 'Take out of the state root what the reason names: links and files with several names are never given.',
+    remedy:
+      'Mend what the reason names: links and files with several names are never given, and every directory above the state root belongs to root and is writable by nobody else.',
     blame: 'user',
     retry: 'retryable',
   },

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { FakeTime } from '@idunn/kernel/testing';
 import { sampleWorkload } from '@idunn/readiness/testing';
-import { MAX_PRESENCE_CONNECTIONS } from '../limits.ts';
+import { MAX_PRESENCE_CONNECTIONS, USER_SHARE } from '../limits.ts';
 import type { Incoming, Observer } from '../observer.ts';
 import { workloadConnections } from './workload-connections.ts';
 
@@ -29,20 +29,26 @@ function world(current: Set<string> = new Set([ghost.activation.activation])) {
     },
     stop: () => undefined,
   };
+  const time = new FakeTime();
+  const users = new Map<Socket, number | null>();
   const connections = workloadConnections({
     observer,
-    clock: new FakeTime().clock,
+    clock: time.clock,
+    timers: time,
+    otherUser: (socket) => users.get(socket) ?? null,
     yieldTo: (turn) => turns.push(turn),
     log: () => undefined,
   });
   /** A socket whose other end is in the test's hand: `emit('data')` is what it receives. */
-  const open = (): Socket => {
+  const open = (uid: number | null = null): Socket => {
     const socket = new PassThrough() as unknown as Socket;
+    users.set(socket, uid);
     connections.accept(socket);
     return socket;
   };
   return {
     heard,
+    time,
     connections,
     open,
     receive: (socket: Socket, text: string) => socket.emit('data', Buffer.from(text)),
@@ -94,4 +100,37 @@ test('a connection too many makes the oldest go that never proved itself; proven
   assert.equal(connections.count(), MAX_PRESENCE_CONNECTIONS);
   assert.ok(idle.destroyed);
   assert.ok(!proven.destroyed);
+});
+
+test('a user with too many connections loses its own, and nobody else’s', () => {
+  const { connections, open } = world();
+  const calm = open(1);
+  for (let count = 0; count < 2 * MAX_PRESENCE_CONNECTIONS; count++) open(2);
+  assert.equal(connections.count(), 1 + USER_SHARE.connections);
+  assert.ok(!calm.destroyed && !open(1).destroyed);
+});
+
+test('a user that says too much is not read until the next period, on any of its connections', () => {
+  const { open, receive, time } = world();
+  const sockets = [open(1), open(1), open(2), open(3)] as const;
+  receive(sockets[0], '{"type":"noise"}\n'.repeat(USER_SHARE.lines));
+  for (let line = 0; line < 8; line++) receive(sockets[2], `{"type":"${'x'.repeat(USER_SHARE.bytes / 8)}"}\n`);
+  assert.deepEqual(
+    sockets.map((socket) => socket.isPaused()),
+    [true, true, true, false],
+  );
+  time.pass(USER_SHARE.periodMs);
+  assert.ok(sockets.every((socket) => !socket.isPaused()));
+});
+
+test('another user’s connection ends when it has not proven itself in time', () => {
+  const { open, receive, takeTurn, time } = world();
+  const sockets = [open(1), open(1), open()] as const;
+  receive(sockets[0], ghost.line(1));
+  takeTurn();
+  time.pass(USER_SHARE.proveWithinMs);
+  assert.deepEqual(
+    sockets.map(({ destroyed }) => destroyed),
+    [false, true, false],
+  );
 });

@@ -1,9 +1,10 @@
 import type { Socket } from 'node:net';
-import type { Clock, Refusal } from '@idunn/kernel';
+import type { Clock, Refusal, Timers } from '@idunn/kernel';
 import { lineReader } from '@idunn/readiness';
 import { z } from 'zod';
-import { MAX_HINT_BACKLOG_BYTES, MAX_PRESENCE_CONNECTIONS } from '../limits.ts';
+import { MAX_HINT_BACKLOG_BYTES, MAX_PRESENCE_CONNECTIONS, USER_SHARE } from '../limits.ts';
 import type { Incoming, Observer } from '../observer.ts';
+import { UserShare } from './user-share.ts';
 
 const envelopeSchema = z.looseObject({ payload: z.string() });
 /** What may be read of an envelope before it is verified: whom it claims to speak for. */
@@ -13,6 +14,8 @@ const claimSchema = z.looseObject({
 
 interface Connection {
   readonly socket: Socket;
+  /** `null` for the observer's own user, which could end the observer anyway. */
+  readonly share: UserShare<Connection> | null;
   /** True once a presence of it was accepted. */
   proven: boolean;
   /** The newest presence that was not looked at yet, and no other: a flood costs one at a time. */
@@ -23,17 +26,21 @@ interface Connection {
 
 /**
  * The workloads' side: each connection holds at most one unread line, one presence to be looked at and one that came
- * too early. Connections take turns, so that none keeps the others waiting.
+ * too early. Connections take turns and each user has a share, so that none keeps the others waiting.
  */
 export function workloadConnections(ports: {
   readonly observer: Observer;
   readonly clock: Clock;
+  readonly timers: Timers;
+  /** The user at the other end; `null` for our own, and where the runtime cannot ask. */
+  readonly otherUser: (socket: Socket) => number | null;
   /** Lets other work go first, then calls `turn`. */
   readonly yieldTo: (turn: () => void) => void;
   readonly log: (text: string) => void;
 }): { accept(socket: Socket): void; count(): number; close(): void } {
   const { observer, clock } = ports;
   const connections = new Set<Connection>();
+  const shares = new Map<number, UserShare<Connection>>();
   const ready: Connection[] = [];
   let turning = false;
 
@@ -87,29 +94,58 @@ export function workloadConnections(ports: {
     });
   }
 
-  /** Room for a newcomer: the oldest connection that never proved itself goes. */
-  function makeRoom(): boolean {
-    if (connections.size < MAX_PRESENCE_CONNECTIONS) return true;
-    for (const connection of connections) {
-      if (connection.proven) continue;
-      connection.socket.destroy();
-      connections.delete(connection);
-      return true;
-    }
-    return false;
+  function drop(connection: Connection): void {
+    connection.socket.destroy();
+    connections.delete(connection);
+    connection.share?.leave(connection);
+  }
+
+  /** Room for a newcomer: the oldest connection that never proved itself goes, another user's before our own. */
+  function makeRoom(among: ReadonlySet<Connection>, most: number): boolean {
+    if (among.size < most) return true;
+    const unproven = [...among].filter(({ proven }) => !proven);
+    const oldest = unproven.find(({ share }) => share !== null) ?? unproven[0];
+    if (oldest !== undefined) drop(oldest);
+    return oldest !== undefined;
+  }
+
+  function shareOf(uid: number | null): UserShare<Connection> | null {
+    if (uid === null) return null;
+    const share = shares.get(uid) ?? new UserShare(ports.timers, () => shares.delete(uid));
+    shares.set(uid, share);
+    return share;
+  }
+
+  function listen(connection: Connection): void {
+    const { socket, share } = connection;
+    const read = lineReader((type, envelope) => {
+      share?.spend(1, 0);
+      take(connection, type, envelope);
+    });
+    socket.on('data', (chunk: Buffer) => {
+      share?.spend(0, chunk.length);
+      if (!read(chunk)) socket.destroy();
+    });
+    socket.on('error', () => undefined);
+    socket.on('close', () => drop(connection));
+    if (share === null) return;
+    const withdraw = ports.timers.after(USER_SHARE.proveWithinMs, () => {
+      if (!connection.proven) drop(connection);
+    });
+    socket.on('close', withdraw);
   }
 
   return {
     accept(socket) {
-      if (!makeRoom()) return void socket.destroy();
-      const connection: Connection = { socket, proven: false, inbox: null, early: null };
+      const share = shareOf(ports.otherUser(socket));
+      // Connecting counts as a line.
+      share?.spend(1, 0);
+      const isInShare = share === null || (!share.isSpent && makeRoom(share.connections, USER_SHARE.connections));
+      if (!isInShare || !makeRoom(connections, MAX_PRESENCE_CONNECTIONS)) return void socket.destroy();
+      const connection: Connection = { socket, share, proven: false, inbox: null, early: null };
       connections.add(connection);
-      const read = lineReader((type, envelope) => take(connection, type, envelope));
-      socket.on('data', (chunk: Buffer) => {
-        if (!read(chunk)) socket.destroy();
-      });
-      socket.on('error', () => undefined);
-      socket.on('close', () => connections.delete(connection));
+      share?.connections.add(connection);
+      listen(connection);
     },
     count: () => connections.size,
     close() {

@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { type Outcome, ok, readPlainFile } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { type Fault, faultsOf, refusedFaults, unreadable } from '../configuration/fault.ts';
 import { type Account, resolveDirectories } from '../fleet/directories.ts';
@@ -36,11 +37,17 @@ export async function readFleet(
     else faults.push(...faultsOf(outcome.refusal));
     return null;
   };
-  const fleet = collect<FleetDocument>(await readAnd(join(root, 'fleet.toml'), parseFleet));
+  const trust = new PathTrust();
+  const fleetFile = join(root, 'fleet.toml');
+  const untrusted = await untrustedFault(trust, fleetFile, [root, join(root, 'bindings')]);
+  if (untrusted !== null) return { fleet: null, faults: [untrusted] };
+  const fleet = collect<FleetDocument>(await readAnd(fleetFile, parseFleet));
   const bindings: BindingDocument[] = [];
   const unread: string[] = [];
   for (const file of await bindingFiles(join(root, 'bindings'), faults)) {
-    const binding = collect<BindingDocument>(await readAnd(file, parseBinding));
+    const binding = collect<BindingDocument>(
+      (await untrustedFault(trust, file)) ?? (await readAnd(file, parseBinding)),
+    );
     if (binding === null) unread.push(basename(file, '.toml'));
     else bindings.push(binding);
   }
@@ -48,6 +55,21 @@ export async function readFleet(
   const directories = resolveDirectories(root, fleet.fleet, account);
   const assembled = assembleFleet(root, fleet, directories, bindings, unread);
   return { fleet: assembled.fleet, faults: [...faults, ...assembled.faults] };
+}
+
+/** A fleet's files say what runs, and as whom: one that another user could have written is not read. */
+async function untrustedFault(
+  trust: PathTrust,
+  file: string,
+  directories: readonly string[] = [],
+): Promise<Fault | null> {
+  for (const path of [...directories, file]) {
+    const untrusted = await trust.check(path);
+    if (untrusted === null) continue;
+    const message = `the file is not followed: ${untrusted.because}; if it says what you wrote, run: ${untrusted.mend}`;
+    return { code: 'fleet-untrusted', file, line: 1, column: 1, text: '', field: '', message };
+  }
+  return null;
 }
 
 /** Whatever is wrong with one file, our own code's trouble with it included, is a fault of that file alone. */

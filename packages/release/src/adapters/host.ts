@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { access, lstat, realpath, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { absent, type Digest, type Evidence, type Outcome, type Refusal, seen, unknown } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
 import type { ListenAddress } from '../model/plan.ts';
 import { addressName, type Bar, type HostFacts, type HostQuestions, type Lineage } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
@@ -26,6 +27,7 @@ export interface HostOptions {
 export function createHost({ digests, uid, signer, barTo, endsProvable, sandbox }: HostOptions): HostPort {
   return {
     async look(questions: HostQuestions): Promise<HostFacts> {
+      const trust = new PathTrust(uid);
       return {
         interpreters: await each(questions.interpreters, (path) => interpreter(path, digests)),
         programs: await each(questions.programs, program),
@@ -35,6 +37,10 @@ export function createHost({ digests, uid, signer, barTo, endsProvable, sandbox 
         users: await each(questions.users, uidOf),
         accounts: await each(questions.accounts ?? [], accountOf),
         groups: await each(questions.groups ?? [], groupOf),
+        untrusted: {
+          ...(await each(questions.secrets, async (path) => seen(await trust.check(path)))),
+          ...(await each(questions.givenRoots ?? [], async (path) => seen(await trust.checkWayTo(path)))),
+        },
         uid,
         signer: await signer(questions.target),
         ...(barTo === undefined ? {} : { barred: await barsTo(questions.listen ?? [], barTo) }),
@@ -86,8 +92,9 @@ async function program(path: string): Promise<Evidence<'executable' | 'not-execu
   );
 }
 
-async function secret(path: string, uid: number): Promise<Evidence<'private' | 'readable-by-others' | 'not-a-file'>> {
-  const file = await stat(path);
+async function secret(path: string, uid: number): Promise<HostFacts['secrets'][string]> {
+  const file = await lstat(path);
+  if (file.isSymbolicLink()) return seen('link');
   if (!file.isFile()) return seen('not-a-file');
   const own = file.uid === uid || file.uid === 0;
   return seen(own && (file.mode & 0o077) === 0 ? 'private' : 'readable-by-others');

@@ -81,6 +81,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Faul
   const forRequests = {
     'limits.body_bytes': route.limits?.body_bytes,
     'limits.first_byte_ms': route.limits?.first_byte_ms,
+    trusted_proxies: route.trusted_proxies?.[0],
     'tls.http2': route.tls?.http2,
   };
   for (const [field, value] of Object.entries(forRequests)) {

@@ -155,6 +155,11 @@ const route = z.strictObject({
     .optional(),
   redirect: listen.optional(),
   proxy_protocol: z.boolean().default(false),
+  /** Peers whose forwarded headers are believed; left out: every peer on loopback. */
+  trusted_proxies: z
+    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'an IP address, or a range such as 10.0.0.0/8'))
+    .max(256)
+    .optional(),
   idle_ms: durationMs(DAY_MS).default(HOUR_MS),
   configuration: absolutePath.optional(),
   firewall: z.boolean().default(false),

@@ -100,7 +100,8 @@ export const slotName = z
   .string()
   .regex(
     SLOT,
-    'a slot is state-root, state-path:ID, endpoint-host, endpoint-port, activation-directory, artifact:ID, operator:ID',
+    'a slot is state-root, state-path:ID, endpoint-host, endpoint-port, endpoint-socket, ' +
+      'activation-directory, artifact:ID, operator:ID',
   );
 
 export const launchWord = z.union([word, z.strictObject({ slot: slotName })], 'a text, or { slot = "…" }');

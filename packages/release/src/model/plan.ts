@@ -164,6 +164,8 @@ export interface LaunchContract {
     readonly host: '127.0.0.1';
     readonly fromPort: number;
     readonly toPort: number;
+    /** The program listens on a Unix socket in its activation's directory, and its port stays unused. */
+    readonly socket?: true;
   } | null;
   readonly limits: ResourceLimits;
   /** Whom the program runs as; absent: the daemon's own user. */
@@ -339,6 +341,8 @@ export interface RouteContract {
   readonly holdBytes: number;
   /** The router speaks HTTP/2 without TLS to the service; left out: HTTP/1.1. */
   readonly serviceProtocol?: 'h2c';
+  /** Addresses and ranges whose forwarded headers are believed; left out: loopback. */
+  readonly trustedProxies?: readonly string[];
   readonly limits?: RouteLimits;
 }
 

@@ -84,6 +84,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     state: recipe.state?.store.map((store) => store.id) ?? [],
     artifacts: recipe.artifact.map((artifact) => artifact.id),
     endpoint: service.protocol !== undefined,
+    socket: service.socket === true,
   };
   service.required_environment.forEach((name, index) => {
     const value = own(binding.environment, name);

@@ -53,13 +53,28 @@ function checkPrograms({ binding, document }: BindingDocument, host: HostFacts):
 function checkSecrets({ binding, document }: BindingDocument, host: HostFacts): Fault[] {
   return Object.entries(binding.secret).flatMap(([name, { file }]) => {
     const evidence = host.secrets[file];
-    if (evidence?.kind === 'seen' && evidence.value === 'private') return [];
-    const why =
-      evidence?.kind === 'seen' && evidence.value === 'readable-by-others'
-        ? 'can be read by others'
-        : 'is not a regular file';
-    return [faultAt(document, ['secret', name, 'file'], 'secret-unusable', `${file} ${problem(evidence, why)}`)];
+    const fault = (message: string): Fault[] => [
+      faultAt(document, ['secret', name, 'file'], 'secret-unusable', `${file} ${message}`),
+    ];
+    if (evidence?.kind !== 'seen') return fault(problem(evidence, UNFIT_SECRET['not-a-file']));
+    if (evidence.value !== 'private') return fault(UNFIT_SECRET[evidence.value]);
+    const exchangeable = whyExchangeable(file, host);
+    return exchangeable === null ? [] : fault(exchangeable);
   });
+}
+
+const UNFIT_SECRET = {
+  'readable-by-others': 'can be read by others',
+  'not-a-file': 'is not a regular file',
+  link: 'is a symbolic link; name the file itself',
+} as const;
+
+function whyExchangeable(path: string, { untrusted }: HostFacts): string | null {
+  const found = untrusted?.[path];
+  if (found?.kind === 'unknown') return `cannot be looked at: ${found.because}`;
+  return found?.kind === 'seen' && found.value !== null
+    ? `could be exchanged by another user: ${found.value.because}`
+    : null;
 }
 
 function checkSigner({ binding, document }: BindingDocument, { signer }: HostFacts): Fault[] {
@@ -88,6 +103,10 @@ function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocument, ho
     ];
   }
   const faults: Fault[] = [];
+  const exchangeable = whyExchangeable(root, host);
+  if (exchangeable !== null) {
+    faults.push(faultAt(document, ['state', 'root'], 'state-root-untrusted', `state.root ${root} ${exchangeable}`));
+  }
   for (const other of fleet.bindings.values()) {
     if (other.binding.target === binding.target || other.binding.state === undefined) continue;
     const theirs = other.binding.state.root;

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { Digest, Evidence, Refusal } from '@idunn/kernel';
+import type { Untrusted } from '@idunn/kernel/ownership';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -22,6 +23,8 @@ export interface HostQuestions {
   /** Users and groups by name; those of every target's workload, and who may read, because no two may be the same. */
   readonly accounts?: readonly string[];
   readonly groups?: readonly string[];
+  /** A state root that root is to give to the users of a workload. */
+  readonly givenRoots?: readonly string[];
   /** Where the route is to listen. */
   readonly listen?: readonly ListenAddress[];
   /** Whether a rehearsal can be kept to a copy of the state: only asked where there is one. */
@@ -38,7 +41,7 @@ export interface Bar {
 export interface HostFacts {
   readonly interpreters: Readonly<Record<string, Evidence<Digest>>>;
   readonly programs: Readonly<Record<string, Evidence<'executable' | 'not-executable'>>>;
-  readonly secrets: Readonly<Record<string, Evidence<'private' | 'readable-by-others' | 'not-a-file'>>>;
+  readonly secrets: Readonly<Record<string, Evidence<'private' | 'readable-by-others' | 'not-a-file' | 'link'>>>;
   readonly directories: Readonly<Record<string, Evidence<Lineage>>>;
   readonly mounts: Readonly<Record<string, Evidence<Lineage>>>;
   /** The uid of each login. */
@@ -50,6 +53,8 @@ export interface HostFacts {
   readonly barred?: Readonly<Record<string, Bar | null>>;
   /** Whether the end of every process of a program can be proven, by control groups; absent: nobody asked. */
   readonly endsProvable?: boolean;
+  /** Of each secret and given state root: where another user could exchange it; `null`: nowhere. */
+  readonly untrusted?: Readonly<Record<string, Evidence<Untrusted | null>>>;
   /** The user that Idunn runs as. */
   readonly uid?: number;
   /** What keeps rehearsals from a sandbox of their own; `null`: nothing. Absent where nobody asked. */
@@ -89,6 +94,7 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
             ...readersOf(fleet.source.reader),
           ],
           groups: groupsOf(binding),
+          givenRoots: binding.state === undefined ? [] : [binding.state.root],
         }),
   };
 }

@@ -42,7 +42,13 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     endpoint:
       service.protocol === undefined
         ? null
-        : { protocol: service.protocol === 'tcp' ? 'tcp' : 'http', host: '127.0.0.1', fromPort, toPort },
+        : {
+            protocol: service.protocol === 'tcp' ? 'tcp' : 'http',
+            host: '127.0.0.1',
+            fromPort,
+            toPort,
+            ...(service.socket === true ? { socket: true } : {}),
+          },
     limits: {
       memoryBytes: limits.memory_bytes ?? null,
       processes: limits.processes ?? null,

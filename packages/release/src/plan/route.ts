@@ -22,6 +22,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     holdMs: route.hold_ms,
     holdRequests: route.hold_requests,
     holdBytes: route.hold_bytes,
+    ...(route.trusted_proxies === undefined ? {} : { trustedProxies: route.trusted_proxies }),
     ...(speaks === 'h2c' ? { serviceProtocol: speaks } : {}),
     ...(route.limits === undefined ? {} : { limits: compileLimits(route.limits) }),
   };

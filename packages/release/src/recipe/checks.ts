@@ -127,6 +127,11 @@ function checkService(document: Document, { service, static_release, artifact }:
   unsaid(['service', 'interpreter_args'], service.interpreter_args, service.interpreter);
   unsaid(['service', 'module'], service.module, service.interpreter);
   unsaid(['service', 'becomes', 'module'], service.becomes?.module, service.becomes?.interpreter);
+  if (service.socket === true && service.protocol === undefined) {
+    faults.push(
+      faultAt(document, ['service', 'socket'], 'missing-field', 'service.protocol is missing: a socket needs one'),
+    );
+  }
   if (service.routed && service.protocol === undefined) {
     faults.push(
       faultAt(document, ['service', 'routed'], 'missing-field', 'service.protocol is missing: a route needs one'),
@@ -140,6 +145,7 @@ function checkSlots(document: Document, { service, state, artifact, health }: Se
     state: Object.hasOwn(document.value, 'state') ? (state?.store.map((store) => store.id) ?? 'unreadable') : [],
     artifacts: artifact?.map((entry) => entry.id) ?? 'unreadable',
     endpoint: service?.protocol !== undefined,
+    socket: service?.socket === true,
   } as const;
   const filled = (words: readonly Part[], at: Path): readonly Fault[] =>
     words.flatMap((word, index) =>
@@ -164,6 +170,7 @@ export function slotNeeds(
     readonly state: readonly string[] | 'unreadable';
     readonly artifacts: readonly string[] | 'unreadable';
     readonly endpoint: boolean;
+    readonly socket: boolean;
   },
 ): string | null {
   const [kind = '', name = ''] = slot.split(':');
@@ -175,8 +182,11 @@ export function slotNeeds(
       return lacks(declared.state) ? `a [[state.store]] with the id "${name}"` : null;
     case 'artifact':
       return lacks(declared.artifacts) ? `an [[artifact]] with the id "${name}"` : null;
+    case 'endpoint-socket':
+      return declared.socket ? null : 'socket = true in [service] of the recipe';
     case 'endpoint-host':
     case 'endpoint-port':
+      if (declared.socket) return 'a port, and service.socket asks for none: use the slot "endpoint-socket"';
       return declared.endpoint ? null : 'service.protocol, which asks for an endpoint';
     default:
       return null;

@@ -69,6 +69,8 @@ const service = z.strictObject({
   required_environment: list(environmentName),
   secrets: list(nameOf('a secret')),
   protocol: z.enum(['http', 'h2c', 'tcp']).optional(),
+  /** The program listens on a Unix socket, the slot `endpoint-socket`, and on no port. */
+  socket: z.boolean().optional(),
   routed: z.boolean().default(false),
 });
 

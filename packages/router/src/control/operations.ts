@@ -23,9 +23,10 @@ type Handlers = {
 };
 
 const handlers: Handlers = {
-  hello: ({ hello }, ask) => welcome(hello, ask),
+  hello: ({ hello, router }, ask) => welcome({ ...hello, unidentified: router.unidentified() }, ask),
   read: ({ router }, ask) => router.read(ask.route),
   stage: ({ router }, ask) => router.stage(ask),
+  identify: ({ router }, ask) => router.identify(ask.processes),
   publish: ({ router }, ask) => router.publish(ask),
   hold: ({ router }, ask) => router.hold(ask.route, ask.termMs),
   release: ({ router }, ask) => router.release(ask.route),

@@ -2,7 +2,7 @@ import type { RouteEvent, RouteMember, RouteState, Staged } from '@idunn/authori
 import type { Refusal } from '@idunn/kernel';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
-import { contractSchema, membersSchema } from '../model/schema.ts';
+import { contractSchema, membersSchema, processSchema } from '../model/schema.ts';
 import type { Observation } from '../proxy/observations.ts';
 import type { SwitchReport } from '../proxy/route.ts';
 import type { Published, RouterMetrics } from '../router.ts';
@@ -21,6 +21,7 @@ export const asks = {
   hello: z.strictObject({ protocol: z.int(), fleet: z.string() }),
   read: z.strictObject({ route }),
   stage: z.strictObject({ target: route, contract: contractSchema, members: membersSchema }),
+  identify: z.strictObject({ processes: z.record(route, processSchema) }),
   publish: z.strictObject({ stage: z.string().max(256), generation: z.int() }),
   hold: z.strictObject({ route, termMs: z.int().min(1).max(LIMITS.holdTermMs) }),
   release: z.strictObject({ route }),
@@ -47,6 +48,8 @@ export interface Hello {
   readonly pid: number;
   /** Digest of the installed bytes that the router was started from, as its starter named them. */
   readonly build: string;
+  /** Activations whose process it is to be told by `identify`. Left out by builds that know no processes. */
+  readonly unidentified?: readonly string[];
 }
 
 /** What is answered, by operation; `null` where there is no such route. */
@@ -54,6 +57,7 @@ export interface Answers {
   readonly hello: Hello;
   readonly read: RouteState | null;
   readonly stage: Staged;
+  readonly identify: 'identified';
   readonly publish: Published;
   readonly hold: 'held';
   readonly release: 'released';

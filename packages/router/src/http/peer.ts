@@ -1,27 +1,37 @@
 import { copyOf } from './grammar.ts';
 
+export interface Proxies {
+  /** Whether the route of this host believes what that address says about its own client. */
+  isProxy(address: string, host: string): boolean;
+}
+
 /** The client's end of a connection, and what the router tells a service about it. */
 export class Peer {
   readonly #address: string;
   readonly #proto: 'http' | 'https';
   readonly #localPort: number;
   readonly #version: '1.1' | '2';
-  /** A front on this machine, such as a TLS terminator: what it says about its own client is believed. */
-  readonly #trusted: boolean;
+  readonly #proxies: Proxies;
   #host: string | null = null;
   #lines = '';
 
-  constructor(address: string, proto: 'http' | 'https', localPort: number, version: '1.1' | '2' = '1.1') {
+  constructor(
+    address: string,
+    proto: 'http' | 'https',
+    localPort: number,
+    proxies: Proxies,
+    version: '1.1' | '2' = '1.1',
+  ) {
     this.#address = address;
     this.#proto = proto;
     this.#localPort = localPort;
     this.#version = version;
-    this.#trusted = address === '::1' || address.startsWith('127.') || address.startsWith('::ffff:127.');
+    this.#proxies = proxies;
   }
 
   /** `Forwarded` (RFC 7239), its `X-` forms and `Via` (RFC 9110, 7.6.3). `claimed`: those that the peer sent. */
   forwardedLines(host: string, claimed: ReadonlyMap<string, string> | null): string {
-    if (claimed !== null && this.#trusted) return this.#build(host, claimed);
+    if (claimed !== null && this.#proxies.isProxy(this.#address, host)) return this.#build(host, claimed);
     // A connection almost always asks for one host.
     if (host !== this.#host) {
       this.#host = copyOf(host);

@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { trustIn } from '../proxy/trusted-proxies.ts';
 import { Peer } from './peer.ts';
 import { type RequestHead, readRequestHead, requestText } from './request-head.ts';
 
 function headOf(method: string, raw: readonly string[], address: string): RequestHead {
   const fields = raw.includes('Host') ? raw : ['Host', 'x', ...raw];
   const lines = fields.map((text, at) => (at % 2 === 0 ? `${text}: ` : `${text}\r\n`)).join('');
-  const head = readRequestHead(`${method} / HTTP/1.1\r\n${lines}\r\n`, new Peer(address, 'http', 8080));
+  const head = readRequestHead(
+    `${method} / HTTP/1.1\r\n${lines}\r\n`,
+    new Peer(address, 'http', 8080, { isProxy: trustIn() }),
+  );
   return typeof head === 'string' ? assert.fail(head) : head;
 }
 

@@ -11,7 +11,12 @@ const GET = 'GET / HTTP/1.1\r\nHost: x\r\n\r\n';
 function connected(dispatch = (client: Client): void => refuse(client, 'route-without-member')) {
   const socket = new MemorySocket();
   const faults: unknown[] = [];
-  const host = { dispatch, dateLine: () => '', faulted: (error: unknown) => void faults.push(error) };
+  const host = {
+    dispatch,
+    isProxy: () => false,
+    dateLine: () => '',
+    faulted: (error: unknown) => void faults.push(error),
+  };
   const connection = new ClientConnection(socket.socket, host);
   let nowMs = 0;
   const pass = (ms: number, each = (): void => undefined): void => {

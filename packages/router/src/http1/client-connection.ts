@@ -52,7 +52,7 @@ export class ClientConnection implements Client, Connection {
     this.#host = host;
     this.#writer = new Writer(socket);
     const proto = 'encrypted' in socket ? 'https' : 'http';
-    this.#peer = new Peer(socket.remoteAddress ?? 'unknown', proto, socket.localPort ?? 0);
+    this.#peer = new Peer(socket.remoteAddress ?? 'unknown', proto, socket.localPort ?? 0, host);
     this.#stopListening = listenTo(
       socket,
       guardedBy((error) => this.#faulted(error)),

@@ -1,10 +1,9 @@
+import type { Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
-import type { ListenAddress } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { guardedBy } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
-import { connectTo } from '../proxy/socket.ts';
 import { BackendConnection, type ConnectionOwner } from './backend-connection.ts';
 
 /** An idle connection ends at this sweep; one more would fit into `backendIdleMs`. */
@@ -13,14 +12,14 @@ const IDLE_SWEEPS = 4;
 /** The HTTP/1.1 connections to one member. None is made before its request; the last one freed is used first. */
 export class Http1Pool implements Pool, ConnectionOwner {
   readonly faulted: (error: unknown) => void;
-  readonly #address: ListenAddress;
+  readonly #dial: () => Socket;
   readonly #timers: Timers;
   readonly #all = new Set<BackendConnection>();
   readonly #idle: BackendConnection[] = [];
   #sweeping = false;
 
-  constructor(address: ListenAddress, timers: Timers, faulted: (error: unknown) => void) {
-    this.#address = address;
+  constructor(dial: () => Socket, timers: Timers, faulted: (error: unknown) => void) {
+    this.#dial = dial;
     this.#timers = timers;
     this.faulted = faulted;
   }
@@ -53,7 +52,7 @@ export class Http1Pool implements Pool, ConnectionOwner {
   }
 
   #connect(): BackendConnection {
-    const socket = connectTo(this.#address, this.#timers);
+    const socket = this.#dial();
     const connection = new BackendConnection(socket, this);
     this.#all.add(connection);
     // A service that serves one connection at a time would keep this one waiting for as long as another is in use.

@@ -19,7 +19,7 @@ export class ClientSession implements Connection {
   #closingSinceMs: number | null = null;
 
   constructor(socket: Socket, host: ConnectionHost) {
-    const peer = new Peer(socket.remoteAddress ?? 'unknown', 'https', socket.localPort ?? 0, '2');
+    const peer = new Peer(socket.remoteAddress ?? 'unknown', 'https', socket.localPort ?? 0, host, '2');
     // HTTP/2 closes streams by halves, and never its connection.
     socket.allowHalfOpen = false;
     this.#socket = socket.on('error', ignore);

@@ -1,12 +1,12 @@
 import type { ClientHttp2Session, Settings } from 'node:http2';
-import type { Timers } from '@idunn/kernel';
+import type { Socket } from 'node:net';
 import type { ListenAddress } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { addressText } from '../model/place.ts';
 import type { Guard } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
-import { connectTo, ignore } from '../proxy/socket.ts';
+import { ignore } from '../proxy/socket.ts';
 import { BackendStream } from './backend-stream.ts';
 import { http2, SESSION_OPTIONS } from './session-options.ts';
 
@@ -20,16 +20,16 @@ interface Pooled {
 /** The HTTP/2 connections to one member, without TLS and by prior knowledge (RFC 9113, 3.3). */
 export class Http2Pool implements Pool {
   readonly #address: ListenAddress;
-  readonly #timers: Timers;
+  readonly #dial: () => Socket;
   readonly #guard: Guard;
   readonly #sessions = new Set<Pooled>();
   /** What the service last said that one connection may carry at once; until then the usual least (6.5.2). */
   #mostStreams = 100;
 
-  constructor(address: ListenAddress, timers: Timers, guard: Guard) {
+  constructor(address: ListenAddress, dial: () => Socket, guard: Guard) {
     this.#guard = guard;
     this.#address = address;
-    this.#timers = timers;
+    this.#dial = dial;
   }
 
   send(head: RequestHead, events: BackendEvents): Backend {
@@ -62,7 +62,7 @@ export class Http2Pool implements Pool {
   }
 
   #connect(): Pooled {
-    const socket = connectTo(this.#address, this.#timers);
+    const socket = this.#dial();
     socket.allowHalfOpen = false;
     const options = { ...SESSION_OPTIONS, createConnection: () => socket };
     const session = http2().connect(`http://${addressText(this.#address)}`, options);

@@ -2,6 +2,7 @@ import type { RouteMember } from '@idunn/authority';
 import type { RouteContract } from '@idunn/release';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
+import type { MemberProcess, StagedMember } from './snapshot.ts';
 
 const port = z.int().min(1).max(65_535);
 const name = z.string().min(1).max(256);
@@ -33,6 +34,10 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
   proxyProtocol: z.boolean(),
   idleMs: z.int().min(1).max(LIMITS.contractIdleMs),
   ...holds,
+  trustedProxies: z
+    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]))
+    .max(LIMITS.trustedProxies)
+    .exactOptional(),
   serviceProtocol: z.literal('h2c').exactOptional(),
   limits: z
     .strictObject({
@@ -60,8 +65,13 @@ const incarnation = z.custom<RouteMember['incarnation']>(
   'is no incarnation key',
 );
 
-export const membersSchema: z.ZodType<readonly RouteMember[]> = z
-  .array(z.strictObject({ incarnation, activation: name, backend: z.strictObject({ host: name, port }) }))
+export const processSchema: z.ZodType<MemberProcess> = z.union([
+  z.literal('gone'),
+  z.strictObject({ pid: z.int().positive(), startTime: name, bootId: name, socket: file.exactOptional() }),
+]);
+
+export const membersSchema: z.ZodType<readonly StagedMember[]> = z
+  .array(z.strictObject({ incarnation, activation: name, backend: address, process: processSchema.exactOptional() }))
   .max(LIMITS.membersPerRoute)
   .readonly();
 

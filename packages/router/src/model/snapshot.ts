@@ -5,13 +5,25 @@ import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { clashes, placesOf } from './place.ts';
 
+/** The process that a member's listener has to belong to, and its Unix socket where it has one in the port's place. */
+export type MemberProcess =
+  | 'gone'
+  | { readonly pid: number; readonly startTime: string; readonly bootId: string; readonly socket?: string };
+
+/** Routers of earlier builds kept members without their process. */
+export type StagedMember = RouteMember & { readonly process?: MemberProcess };
+
+/** As the route port knows it. */
+export const memberOf = ({ process, ...member }: StagedMember): RouteMember =>
+  typeof process === 'object' && process.socket !== undefined ? { ...member, socket: process.socket } : member;
+
 /** One route's membership, whole and unchanging: what is staged, published and read back. */
 export interface Snapshot {
   /** Digest of everything below with the route's name; the same content has the same id. */
   readonly stage: string;
   readonly generation: number;
   readonly contract: RouteContract;
-  readonly members: readonly RouteMember[];
+  readonly members: readonly StagedMember[];
 }
 
 /** What the router remembers of one route. */
@@ -25,7 +37,7 @@ export interface RouteRecord {
 export interface StageRequest {
   readonly target: string;
   readonly contract: RouteContract;
-  readonly members: readonly RouteMember[];
+  readonly members: readonly StagedMember[];
 }
 
 export type Routes = ReadonlyMap<string, RouteRecord>;
@@ -88,4 +100,17 @@ export function decidePublish(record: RouteRecord, stage: string): PublishDecisi
   }
   if (record.served?.stage === stage) return { kind: 'served-already', served: record.served };
   return { kind: 'unknown-stage' };
+}
+
+/** The snapshot with the process of each member that had none, by activation. */
+export function identified(
+  snapshot: Snapshot | null,
+  processes: Readonly<Record<string, MemberProcess>>,
+): Snapshot | null {
+  if (snapshot === null) return null;
+  const members = snapshot.members.map((member) => {
+    const process = member.process ?? processes[member.activation];
+    return process === undefined ? member : { ...member, process };
+  });
+  return { ...snapshot, members };
 }

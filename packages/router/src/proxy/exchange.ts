@@ -123,6 +123,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   backendFailed(failure: BackendFailure, because: string): void {
+    const isAbsent = this.#member !== null && this.#member.absence !== null;
     this.#backend = null;
     this.#leaveMember();
     // A rejection whose body is lost is still a rejection: the request waits on.
@@ -132,6 +133,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (hasLeft) return this.#abort();
     // The service may have closed an idle connection just as the request was put on it (RFC 9112, 9.3.1).
     const isSafe = failure === 'unprocessed' || (failure === 'stale' && IDEMPOTENT.has(this.#head.method));
+    if (isAbsent && (isSafe || failure === 'unreachable') && this.#body.replayable) return this.#dispatch();
     if (isSafe && !this.#triedFresh && this.#body.replayable) {
       this.#triedFresh = true;
       return this.#forward(true);
@@ -186,7 +188,9 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
   #dispatch(): void {
     const route = this.#route;
-    if (!route.holding && (!route.saturated || this.#nonce !== null)) return this.#forward(this.#head.upgrade !== null);
+    if (!route.holding && (this.#nonce !== null || !(route.saturated || route.vacant))) {
+      return this.#forward(this.#head.upgrade !== null);
+    }
     if (this.#client.halfClosed) return this.#abort();
     const { framing } = this.#head;
     const unread = Math.min(

@@ -90,14 +90,16 @@ export class HttpListener {
     // A connection almost always asks for one host.
     let host = '';
     let name = '';
+    const named = (asked: string): string => {
+      if (asked !== host) {
+        host = copyOf(asked);
+        name = nameOf(host);
+      }
+      return name;
+    };
     return {
-      dispatch: (client, head) => {
-        if (head.host !== host) {
-          host = copyOf(head.host);
-          name = nameOf(host);
-        }
-        this.#dispatch(client, head, name, tlsName);
-      },
+      dispatch: (client, head) => this.#dispatch(client, head, named(head.host), tlsName),
+      isProxy: (address, asked) => this.#names.find(named(asked))?.trusts(address) === true,
       dateLine: () => this.#dateLine(),
       faulted: this.#surroundings.faulted,
     };

@@ -4,9 +4,11 @@ import type { Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
 import { Http1Pool } from '../http1/pool.ts';
 import { Http2Pool } from '../http2/pool.ts';
+import { LIMITS } from '../limits.ts';
+import { memberOf } from '../model/snapshot.ts';
+import type { Absence, BackendAddress } from './backend-address.ts';
 import { guardedBy } from './guard.ts';
 import type { Backend, BackendEvents, Pool } from './sides.ts';
-import { connectTo } from './socket.ts';
 
 /** What is open towards a member and can be closed at the end of its drain. */
 export interface Open {
@@ -25,12 +27,17 @@ export interface MemberRoute {
   freed(): void;
   /** The member has left, and nothing is open towards it any more. */
   drained(member: Member): void;
+  /** The member has become absent, or listens again. */
+  absenceChanged(member: Member): void;
   faulted(error: unknown): void;
 }
 
 /** One backend of a route, with its own pool of connections and the requests open towards it. */
 export class Member {
   readonly identity: RouteMember;
+  readonly address: BackendAddress;
+  /** Why it gets no requests; `null` while it does. */
+  absence: Absence | null = null;
   readonly #route: MemberRoute;
   readonly #http1: Pool;
   readonly #http2: Pool;
@@ -38,21 +45,41 @@ export class Member {
   readonly #open: Open[] = [];
   #member = true;
 
-  constructor(identity: RouteMember, route: MemberRoute) {
-    this.identity = identity;
+  constructor(address: BackendAddress, route: MemberRoute) {
+    this.identity = memberOf(address.member);
+    this.address = address;
     this.#route = route;
     const faulted = (error: unknown): void => route.faulted(error);
-    this.#http1 = new Http1Pool(identity.backend, route.timers, faulted);
-    this.#http2 = new Http2Pool(identity.backend, route.timers, guardedBy(faulted));
+    this.#http1 = new Http1Pool(() => this.connect(), route.timers, faulted);
+    this.#http2 = new Http2Pool(this.identity.backend, () => this.connect(), guardedBy(faulted));
   }
 
   get open(): number {
     return this.#open.length;
   }
 
-  /** A connection for a stream, under way. */
+  /** A connection under way. */
   connect(): Socket {
-    return connectTo(this.identity.backend, this.#route.timers);
+    return this.address.connect((absence) => this.markAbsent(absence));
+  }
+
+  markAbsent(absence: Absence): void {
+    const wasThere = this.absence === null;
+    this.absence = absence;
+    if (!wasThere) return;
+    this.#route.absenceChanged(this);
+    this.#lookAgain(LIMITS.absentLookMs.first);
+  }
+
+  /** No event tells that a living process listens again. */
+  #lookAgain(afterMs: number): void {
+    if (!this.#member || this.absence?.isFinal === true) return;
+    const look = async (): Promise<void> => {
+      this.absence = await this.address.look();
+      if (this.absence === null) this.#route.absenceChanged(this);
+      else this.#lookAgain(Math.min(2 * afterMs, LIMITS.absentLookMs.longest));
+    };
+    this.#route.timers.after(afterMs, () => void look().catch((error: unknown) => this.#route.faulted(error)));
   }
 
   /** Only HTTP/1.1 has upgrades (RFC 9113, 8.6). A WebSocket needs its own; any other offer can be ignored. */

@@ -5,7 +5,14 @@ import type { RouteLimits } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
-import type { RouteRecord, Snapshot } from '../model/snapshot.ts';
+import {
+  identified,
+  type MemberProcess,
+  type RouteRecord,
+  type Snapshot,
+  type StagedMember,
+} from '../model/snapshot.ts';
+import { BackendAddress } from './backend-address.ts';
 import { Budget } from './budget.ts';
 import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
@@ -16,6 +23,7 @@ import type { ServingRoute } from './serving-route.ts';
 import type { Client } from './sides.ts';
 import { reset } from './socket.ts';
 import { Stream, Streams } from './stream.ts';
+import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
 import { WaitingLine } from './waiting-line.ts';
 
 /** What every route of the router shares. */
@@ -66,7 +74,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly #drains = new Map<Member, { readonly endsAtMs: number; readonly withdraw: () => void }>();
   readonly #clock: Clock;
   #served: Snapshot | null = null;
-  staged: Snapshot | null = null;
+  #staged: Snapshot | null = null;
+  /** Their listeners are looked for ahead, so that a switch does not wait for that. */
+  #stagedAddresses: readonly BackendAddress[] = [];
+  trusts: TrustsPeer = () => false;
   #members: readonly Member[] = [];
   #turn = 0;
   /** A connection has become free, and is kept for who has waited longest. */
@@ -95,6 +106,48 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   get served(): Snapshot | null {
     return this.#served;
+  }
+
+  get staged(): Snapshot | null {
+    return this.#staged;
+  }
+
+  set staged(snapshot: Snapshot | null) {
+    this.#staged = snapshot;
+    this.#stagedAddresses = (snapshot?.members ?? []).map((member) => this.#addressOf(member));
+    for (const address of this.#stagedAddresses) void address.look();
+  }
+
+  #addressOf(member: StagedMember): BackendAddress {
+    const ahead = this.#stagedAddresses.find((address) => address.member === member);
+    return ahead ?? new BackendAddress(member, this.#clock.bootId, this.timers);
+  }
+
+  /** Names the process of each member that has none, by activation. */
+  identify(processes: Readonly<Record<string, MemberProcess>>): void {
+    this.#served = identified(this.#served, processes);
+    this.staged = identified(this.#staged, processes);
+    for (const { address, identity } of this.#members) {
+      const process = processes[identity.activation];
+      if (process !== undefined) address.identify(process);
+    }
+  }
+
+  get vacant(): boolean {
+    return this.#members.length > 0 && this.#members.every(({ absence }) => absence !== null);
+  }
+
+  /** The members with what keeps each from being served, a death that no request has met yet included. */
+  readMembers(): readonly RouteMember[] {
+    return this.#members.map(({ address, absence, identity }) => {
+      const absent = (address.ended ?? absence)?.because;
+      return absent === undefined ? identity : { ...identity, absent };
+    });
+  }
+
+  absenceChanged({ absence, identity: { activation } }: Member): void {
+    if (absence !== null) this.log.write('member-absent', { route: this.name, activation, because: absence.because });
+    else if (!this.holding) this.line.letGo('released');
   }
 
   get holding(): boolean {
@@ -177,6 +230,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#served = snapshot;
     this.#members = this.#membersOf(snapshot);
     if (snapshot !== null) {
+      this.trusts = trustIn(snapshot.contract.trustedProxies);
       this.limits = snapshot.contract.limits ?? {};
       this.budget.limit = snapshot.contract.holdBytes;
       this.line.countLimit = snapshot.contract.holdRequests;
@@ -190,7 +244,9 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   #membersOf(snapshot: Snapshot | null): readonly Member[] {
     return (snapshot?.members ?? []).map(
-      (identity) => this.#members.find((member) => sameMember(member.identity, identity)) ?? new Member(identity, this),
+      (identity) =>
+        this.#members.find((member) => sameMember(member.identity, identity)) ??
+        new Member(this.#addressOf(identity), this),
     );
   }
 
@@ -232,7 +288,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     let member: Member | null = null;
     for (let left = this.#members.length; left > 0 && (member === null || !this.#hasRoom(member)); left--) {
       this.#turn = (this.#turn + 1) % this.#members.length;
-      member = this.#members[this.#turn] ?? null;
+      const next = this.#members[this.#turn];
+      if (next?.absence === null) member = next;
     }
     return member;
   }

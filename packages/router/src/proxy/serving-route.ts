@@ -15,6 +15,8 @@ export interface ServingRoute {
   readonly budget: Budget;
   readonly line: WaitingLine;
   readonly holding: boolean;
+  /** Every member is absent: requests wait for the next one as through a switch. */
+  readonly vacant: boolean;
   readonly switchPending: boolean;
   /** Every member has as many connections as it may, or others wait for the next free one. */
   readonly saturated: boolean;

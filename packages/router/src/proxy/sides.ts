@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { AnswerHead } from '../http/answer-head.ts';
+import type { Proxies } from '../http/peer.ts';
 import type { RequestHead } from '../http/request-head.ts';
 
 // The two sides of an exchange, whichever version of HTTP each speaks. A body travels as pieces of its content, without
@@ -89,7 +90,7 @@ export interface Connection {
 }
 
 /** What a client's connection needs of its listener. */
-export interface ConnectionHost {
+export interface ConnectionHost extends Proxies {
   dispatch(client: Client, head: RequestHead): void;
   /** The field line for an answer that has none (RFC 9110, 6.6.1). */
   dateLine(): string;

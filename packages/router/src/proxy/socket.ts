@@ -1,6 +1,5 @@
-import { connect, type Socket } from 'node:net';
+import { Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
-import type { ListenAddress } from '@idunn/release';
 import { SMALL_BYTES } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
 import type { Guard } from './guard.ts';
@@ -16,19 +15,34 @@ export const ACCEPTED = {
 /** Every read from a member lands here first. Node's own buffer for each read is a sixth of a request's cost. */
 const SCRATCH = Buffer.allocUnsafeSlow(131_072);
 
-/** A connection to a member, under way. It fails by itself when it takes too long. */
-export function connectTo({ host, port }: ListenAddress, timers: Timers): Socket {
-  const callback = (length: number): boolean => {
-    const bytes = length <= SMALL_BYTES ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length);
-    SCRATCH.copy(bytes, 0, 0, length);
-    socket.emit('data', bytes);
-    return true;
-  };
-  const socket = connect({ host, port, noDelay: true, allowHalfOpen: true, onread: { buffer: SCRATCH, callback } });
-  const withdraw = timers.after(LIMITS.connectMs, () =>
-    socket.destroy(Object.assign(new Error('no connection in time'), { code: 'ETIMEDOUT', syscall: 'connect' })),
-  );
-  return socket.once('connect', withdraw).once('close', withdraw);
+export const connectFailure = (code: string, because: string): Error =>
+  Object.assign(new Error(because), { code, syscall: 'connect' });
+
+/** A connection to a member, yet to be connected. It fails by itself when that takes too long. */
+export class BackendSocket extends Socket {
+  /** Asked once it is connected, before anybody hears of that and before a byte is written. */
+  check: (() => Error | null) | null = null;
+
+  constructor(timers: Timers) {
+    const callback = (length: number): boolean => {
+      const bytes = length <= SMALL_BYTES ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length);
+      SCRATCH.copy(bytes, 0, 0, length);
+      this.emit('data', bytes);
+      return true;
+    };
+    super({ noDelay: true, allowHalfOpen: true, onread: { buffer: SCRATCH, callback } });
+    const withdraw = timers.after(LIMITS.connectMs, () =>
+      this.destroy(connectFailure('ETIMEDOUT', 'no connection in time')),
+    );
+    this.once('connect', withdraw).once('close', withdraw);
+  }
+
+  override emit(event: string | symbol, ...values: unknown[]): boolean {
+    const failure = event === 'connect' ? (this.check?.() ?? null) : null;
+    if (failure === null) return super.emit(event, ...values);
+    this.destroy(failure);
+    return false;
+  }
 }
 
 interface SocketEvents {
@@ -53,7 +67,7 @@ export function listenTo(socket: Socket, guard: Guard, events: SocketEvents): ()
 
 /** Ends the connection so that its peer cannot take it for a good end; TLS knows that from its missing last word. */
 export function reset(socket: Socket): void {
-  // Node never lets go of a connection that is reset while it ends.
-  if ('encrypted' in socket || !socket.writable) socket.destroy();
+  // Node never lets go of a connection that is reset while it ends. A Unix socket has no reset.
+  if ('encrypted' in socket || !socket.writable || socket.localPort === undefined) socket.destroy();
   else socket.resetAndDestroy();
 }

@@ -62,7 +62,8 @@ export class Stream implements Open {
 
   /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
   #dispatch(): void {
-    if (!this.#route.holding && (!this.#route.saturated || this.#reached.size > 0)) return this.#forward();
+    const { holding, saturated, vacant } = this.#route;
+    if (!holding && (this.#reached.size > 0 || !(saturated || vacant))) return this.#forward();
     this.#waiter.queue(
       LIMITS.heldStreamBytes,
       () => this.#dispatch(),
@@ -115,6 +116,7 @@ export class Stream implements Open {
     this.#member = null;
     this.#backend = null;
     if (this.#over) return;
+    if (member.absence !== null) return this.#dispatch();
     this.#route.log.write('backend-unreachable', { route: this.#route.name });
     if (!this.#route.switchPending || this.#waiter.leftMs === 0) return this.#refuse('backend-unreachable');
     const entered = this.#waiter.enter({

@@ -51,10 +51,11 @@ export class Waiter {
     return 'waiting';
   }
 
-  /** Waits for the switch that is under way, else for a free connection. */
+  /** Waits for the switch that is under way or for a member, else for a free connection. */
   queue(bytes: number, go: () => void, refuse: (code: QueueRefusal) => void): void {
-    const awaits = this.#route.holding ? 'switch' : 'connection';
-    const { expired, full } = REFUSALS[awaits];
+    const { holding, vacant } = this.#route;
+    const awaits = holding || vacant ? 'switch' : 'connection';
+    const { expired, full } = REFUSALS[vacant && !holding ? 'member' : awaits];
     if (this.enter({ awaits, bytes, go, expired: () => refuse(expired) }) === 'full') refuse(full);
   }
 
@@ -66,7 +67,8 @@ export class Waiter {
 
 const REFUSALS = {
   switch: { expired: 'request-hold-expired', full: 'request-hold-full' },
+  member: { expired: 'route-without-member', full: 'route-without-member' },
   connection: { expired: 'route-connections-exhausted', full: 'route-connections-exhausted' },
 } as const;
 
-type QueueRefusal = (typeof REFUSALS)[Waiting['awaits']]['expired' | 'full'];
+type QueueRefusal = (typeof REFUSALS)[keyof typeof REFUSALS]['expired' | 'full'];

@@ -34,6 +34,8 @@ export interface LaunchDocument {
   /** `null` for the observer itself. */
   readonly observer: (Peer & { readonly socket: string }) | null;
   readonly endpoint: Endpoint | null;
+  /** The Unix socket on which the program serves in the place of the endpoint's port. */
+  readonly socket?: string | null;
   /** The commit that was built. */
   readonly revision: string;
   readonly state: {
@@ -73,6 +75,7 @@ function readPayload(shape: Shape): LaunchDocument {
       return { ...readPeer(observer), socket: observer.text('socket') };
     }),
     endpoint: shape.nullable('endpoint', () => readEndpoint(shape.object('endpoint'))),
+    socket: shape.nullable('socket', () => shape.text('socket')),
     revision: shape.object('expected').text('revision'),
     state: shape.nullable('state', () => readState(shape.object('state'))),
     presenceEveryMs: shape.integer('presenceEveryMs', 1),

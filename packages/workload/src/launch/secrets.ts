@@ -1,13 +1,13 @@
 import { IdunnError } from '../errors.ts';
-
-/** Shorter values are words of every text; blotting them out would only point at them. */
-const REDACTABLE_CHARACTERS = 6;
+import { textsOf } from './secret-texts.ts';
 
 /** The secrets of a launch: read when asked for, and never let into a log or a presence again (F30). */
 export class Secrets {
   readonly #names: ReadonlySet<string>;
   readonly #read: (name: string) => string;
   readonly #values = new Map<string, string>();
+  /** Longest first, so that a text which is part of another does not leave the rest of it standing. */
+  readonly #hidden: (readonly [text: string, name: string])[] = [];
 
   constructor(names: readonly string[], read: (name: string) => string) {
     this.#names = new Set(names);
@@ -21,17 +21,13 @@ export class Secrets {
     if (!this.#names.has(name)) throw new IdunnError('workload-secret-unknown', `There is no secret named ${name}`);
     const value = this.#read(name);
     this.#values.set(name, value);
+    for (const text of textsOf(value)) this.#hidden.push([text, name]);
+    this.#hidden.sort(([left], [right]) => right.length - left.length);
     return value;
   }
 
   /** `text` with every value that this program has read replaced by its name. */
   redact(text: string): string {
-    const longestFirst = [...this.#values].sort(([, left], [, right]) => right.length - left.length);
-    let clean = text;
-    for (const [name, value] of longestFirst) {
-      const bare = value.trim();
-      if (bare.length >= REDACTABLE_CHARACTERS) clean = clean.replaceAll(bare, `[secret ${name}]`);
-    }
-    return clean;
+    return this.#hidden.reduce((rest, [hidden, name]) => rest.replaceAll(hidden, `[secret ${name}]`), text);
   }
 }

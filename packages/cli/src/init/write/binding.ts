@@ -96,6 +96,12 @@ export function bindingText(
       '[route]',
       ...(proposal.health.kind === 'tcp' ? ['protocol = "tcp"'] : []),
       `listen = { host = "127.0.0.1", port = ${place.port} }`,
+      ...(proposal.health.kind === 'tcp'
+        ? []
+        : [
+            '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then believed.',
+            'trusted_proxies = []',
+          ]),
     ].join('\n'),
   ]);
   return { text, missing: [...missing] };

@@ -200,7 +200,9 @@ test('F12: a gate opens for the observed process only: no other pid, listener or
   const plain = await bench.start(bench.sleep());
   assert.equal(codeOf(await bench.driver.openGate(plain, { epoch: 1 })), 'gate-stays-closed');
   unlinkSync(files.gate);
-  const impostor = createServer(() => assert.fail('the grant reached another process')).listen(files.gate);
+  const impostor = createServer((socket) =>
+    socket.on('data', () => assert.fail('the grant reached another process')),
+  ).listen(files.gate);
   await once(impostor, 'listening');
   assert.equal(codeOf(await bench.driver.openGate(handle, { epoch: 1 })), 'channel-foreign-listener');
   impostor.close();

@@ -6,12 +6,14 @@ import {
   openSync,
   readFileSync,
   readSync,
-  statSync,
+  realpathSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { systemTimers } from '@idunn/kernel';
+import { JOURNAL_MAGIC } from '../../no-follow.ts';
 import { isErrno } from '../proc.ts';
+import { beside, pinSource, type SourceFile } from './source-file.ts';
 
 /** A database in rollback mode is caught between two transactions: tried so often, with this pause. */
 const CATCHES = 2_000;
@@ -32,13 +34,13 @@ interface Head {
 const DATABASE_MAGIC = Buffer.from('SQLite format 3\0', 'latin1');
 
 /** A file of any name may be a database: its first bytes tell. */
-export const isDatabase = (file: string): boolean =>
+export const isDatabase = (file: SourceFile): boolean =>
   beginOf(file, DATABASE_MAGIC.length)?.equals(DATABASE_MAGIC) === true;
 
 /** Whether a database is in WAL mode. */
-export const isLogged = (file: string): boolean => headOf(file).wal;
+export const isLogged = (file: SourceFile): boolean => headOf(file).wal;
 
-function headOf(file: string): Head {
+function headOf(file: SourceFile): Head {
   const head = beginOf(file, 100) ?? Buffer.alloc(100);
   return { wal: head[18] === 2, changes: head.readUInt32BE(24) };
 }
@@ -47,8 +49,8 @@ function headOf(file: string): Head {
  * Copies the bytes between two transactions, or, where one stands open and nobody writes, together with its journal:
  * that is what a loss of power would leave, and SQLite rolls it back when the copy is opened.
  */
-export async function catchRolledBack(from: string, to: string): Promise<void> {
-  const journal = `${from}-journal`;
+export async function catchRolledBack(from: SourceFile, to: string): Promise<void> {
+  const journal = beside(from, '-journal');
   for (let caught = 0; caught < CATCHES; caught++) {
     if (!isHot(journal)) {
       const before = `${stampOf(from)} ${headOf(from).changes}`;
@@ -67,15 +69,17 @@ export async function catchRolledBack(from: string, to: string): Promise<void> {
     }
     await pause(CATCH_PAUSE_MS);
   }
-  throw new Error(`${from} is written without a pause, and is not in WAL mode: it could not be copied`);
+  throw new Error(
+    `${realpathSync(from.name)} is written without a pause, and is not in WAL mode: it could not be copied`,
+  );
 }
 
 /**
  * Copies a WAL database and its log, which together are what a loss of power would leave. The log may grow meanwhile: a
  * transaction that is not whole in it is left out. It may not begin anew, and the database may not change.
  */
-export async function catchLogged(from: string, to: string): Promise<void> {
-  const log = `${from}-wal`;
+export async function catchLogged(from: SourceFile, to: string): Promise<void> {
+  const log = beside(from, '-wal');
   for (let caught = 0; caught < CATCHES; caught++) {
     const begin = (): string => `${stampOf(from)} ${beginOf(log, LOG_HEAD_BYTES)?.toString('hex')}`;
     const before = begin();
@@ -86,7 +90,9 @@ export async function catchLogged(from: string, to: string): Promise<void> {
       return;
     }
   }
-  throw new Error(`${from} is held by its program alone (locking_mode=EXCLUSIVE) and written without a pause`);
+  throw new Error(
+    `${realpathSync(from.name)} is held by its program alone (locking_mode=EXCLUSIVE) and written without a pause`,
+  );
 }
 
 /** With the salt that changes whenever the log begins anew. */
@@ -96,45 +102,37 @@ const LOG_HEAD_BYTES = 32;
  * Takes a file's bytes as fast as can be, so that the moment between two transactions need not be long; a small file's
  * are written only once they have proved good. Nothing here waits for anything else of this process.
  */
-function take(from: string, to: string): () => void {
-  try {
-    const { size } = statSync(from);
-    if (size <= IN_MEMORY_BYTES) {
-      const bytes = readFileSync(from);
-      return () => writeFileSync(to, bytes, { mode: 0o600 });
-    }
-    copyFileSync(from, to, constants.COPYFILE_FICLONE);
-  } catch (error) {
-    // A journal that went meanwhile; the stamps tell.
-    if (!isErrno(error, 'ENOENT')) throw error;
+function take(from: SourceFile, to: string): () => void {
+  using file = pinSource(from);
+  // A journal that went meanwhile; the stamps tell.
+  if (file === null) return () => {};
+  if (file.status.size <= IN_MEMORY_BYTES) {
+    const bytes = readFileSync(file.path);
+    return () => writeFileSync(to, bytes, { mode: 0o600 });
   }
+  copyFileSync(file.path, to, constants.COPYFILE_FICLONE);
   return () => {};
 }
 
-/** The first bytes of a journal whose pages may be under way into the database; zeroed or gone after the commit. */
-const JOURNAL_MAGIC = Buffer.from('d9d505f920a163d7', 'hex');
-
-const isHot = (journal: string): boolean => beginOf(journal, JOURNAL_MAGIC.length)?.equals(JOURNAL_MAGIC) === true;
+/** Its pages may be under way into the database; its first bytes are zeroed or gone after the commit. */
+const isHot = (journal: SourceFile): boolean => beginOf(journal, JOURNAL_MAGIC.length)?.equals(JOURNAL_MAGIC) === true;
 
 /** `null` when the file is not there. */
-function beginOf(file: string, bytes: number): Buffer | null {
+function beginOf(from: SourceFile, bytes: number): Buffer | null {
+  using file = pinSource(from);
+  if (file === null) return null;
+  const descriptor = openSync(file.path, 'r');
   try {
-    const descriptor = openSync(file, 'r');
-    try {
-      const begin = Buffer.alloc(bytes);
-      readSync(descriptor, begin, 0, bytes, 0);
-      return begin;
-    } finally {
-      closeSync(descriptor);
-    }
-  } catch (error) {
-    if (isErrno(error, 'ENOENT')) return null;
-    throw error;
+    const begin = Buffer.alloc(bytes);
+    readSync(descriptor, begin, 0, bytes, 0);
+    return begin;
+  } finally {
+    closeSync(descriptor);
   }
 }
 
-function stampOf(file: string): string {
-  const status = lstatSync(file, { bigint: true, throwIfNoEntry: false });
+function stampOf(file: SourceFile): string {
+  const status = lstatSync(file.name, { bigint: true, throwIfNoEntry: false });
   return status === undefined ? 'missing' : [status.ino, status.size, status.mtimeNs, status.ctimeNs].join(':');
 }
 

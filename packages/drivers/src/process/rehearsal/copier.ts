@@ -1,6 +1,7 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { messageOf } from '../proc.ts';
+import { isErrno, messageOf } from '../proc.ts';
+import { isSqliteError } from './copy-database.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { copyState } from './copy-state.ts';
 
@@ -9,8 +10,15 @@ import { copyState } from './copy-state.ts';
  * authority's own process never opens a living database for this.
  */
 const orders = JSON.parse(await text(process.stdin)) as CopyOrders;
+if (typeof orders.as === 'object') {
+  // Here and not by `setpriv`: that user need not be able to read Idunn's installation.
+  const { uid, gid, stateGid } = orders.as;
+  process.setgroups?.(stateGid === null ? [] : [stateGid]);
+  process.setgid?.(gid);
+  process.setuid?.(uid);
+}
 const answer: CopyAnswer = await copyState(orders).catch((error: unknown) => ({
-  kind: 'failed',
+  kind: isErrno(error, 'EACCES') || isSqliteError(error, 'readonly', 'cantopen') ? 'denied' : 'failed',
   because: messageOf(error),
 }));
 writeSync(1, `${JSON.stringify(answer)}\n`);

@@ -1,4 +1,5 @@
 import type { StateStore } from '@idunn/release';
+import type { RunsAs } from '../user/words.ts';
 
 /** What the copier is told, in its environment's place on stdin: one JSON text, then silence until it has ended. */
 export interface CopyOrders {
@@ -8,6 +9,11 @@ export interface CopyOrders {
   readonly to: string;
   readonly stores: readonly StateStore[];
   readonly limitBytes: number;
+  /**
+   * Where the program has users of its own: the one that owns the state, whom the copier becomes before it reads. Or
+   * `root`, for a state that no user can read; the copier then reads nothing but what it has pinned.
+   */
+  readonly as?: RunsAs | 'root';
 }
 
 export type CopyAnswer =
@@ -15,4 +21,5 @@ export type CopyAnswer =
   /** Measured before anything was written. */
   | { readonly kind: 'too-large'; readonly bytes: number }
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }
-  | { readonly kind: 'failed'; readonly because: string };
+  /** `denied`: its user may not read all of the state. */
+  | { readonly kind: 'failed' | 'denied'; readonly because: string };

@@ -1,7 +1,8 @@
-import { mkdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { type ActivationFiles, activationFiles, isSegment } from '../activation-directory.ts';
 import { namesIn } from '../files.ts';
+import { removeTree } from '../user/tree.ts';
 
 const PREFIX = 'rehearsal-';
 
@@ -21,8 +22,10 @@ export interface Place {
 export class Places {
   readonly #directory: string;
   readonly #runtime: string;
+  readonly #copies: string;
 
-  constructor(directory: string, runtime: string) {
+  constructor(directory: string, runtime: string, copies: string = directory) {
+    this.#copies = copies;
     this.#directory = directory;
     this.#runtime = runtime;
   }
@@ -32,7 +35,7 @@ export class Places {
     const directory = join(this.#directory, id);
     const files = activationFiles(this.#runtime, id);
     const result = join(files.own, 'result.json');
-    return { id, directory, copy: join(directory, 'state'), log: join(directory, 'program.log'), files, result };
+    return { id, directory, copy: join(this.#copies, id, 'state'), log: join(directory, 'program.log'), files, result };
   }
 
   async begin({ directory }: Place): Promise<void> {
@@ -49,8 +52,6 @@ export class Places {
 }
 
 /** Removes all that a rehearsal made. Only when none of its processes is left. */
-export async function removePlace({ directory, files }: Place): Promise<void> {
-  // A process that just died may still be closing what it wrote.
-  for (const path of [files.directory, files.own, directory])
-    await rm(path, { recursive: true, force: true, maxRetries: 3 });
+export async function removePlace({ directory, copy, files }: Place): Promise<void> {
+  for (const path of [files.directory, files.own, dirname(copy), directory]) await removeTree(path);
 }

@@ -13,9 +13,9 @@ import { endAll } from '../others.ts';
 import { clearGroups, groupOf, handleOf, type Machine, startProgram } from '../start.ts';
 import { stopTree } from '../stop.ts';
 import { keptToCopy } from './exposure.ts';
+import { makeCopy } from './make-copy.ts';
 import { type Place, Places, removePlace } from './place.ts';
 import { readResult } from './result.ts';
-import { runCopier } from './run-copier.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
 import { stage } from './stage.ts';
 
@@ -48,7 +48,7 @@ export class Rehearsals {
     this.#site = site;
     this.#rehearsal = rehearsal;
     this.#findSandbox = rehearsal.sandbox ?? createSandboxFinder(() => findBubblewrap());
-    this.#places = new Places(rehearsal.directory, site.options.roots.runtime);
+    this.#places = new Places(rehearsal.directory, site.options.roots.runtime, rehearsal.copies);
   }
 
   async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<'passed'>> {
@@ -76,13 +76,12 @@ export class Rehearsals {
   }
 
   async #onCopy(request: RehearsalRequest, place: Place, signal: AbortSignal): Promise<Outcome<'passed'>> {
-    const { target, state, rehearsal } = request;
+    const { target, rehearsal } = request;
     const sandbox = await this.#findSandbox();
     const kept = sandbox.ok ? sandbox : await keptToCopy(request, sandbox.refusal.reason);
     if (!kept.ok) return kept;
-    const orders = { from: state.root, to: place.copy, stores: state.stores, limitBytes: rehearsal.copyLimitBytes };
     const { timers } = this.#site.options;
-    const copied = await runCopier(orders, { activation: place.id, timers, signal });
+    const copied = await makeCopy(request, place.copy, { activation: place.id, timers, signal });
     if (signal.aborted) return failed(request, WITHDRAWN);
     const named = `The state of ${target}`;
     switch (copied.kind) {
@@ -94,6 +93,7 @@ export class Rehearsals {
         const why = `${named} has ${copied.bytes} bytes; ${copied.freeBytes} are free where it would be copied.`;
         return refused(refusal('rehearsal-no-space', why));
       }
+      case 'denied':
       case 'failed':
         return failed(request, `its state could not be copied: ${copied.because}`);
       case 'copied':

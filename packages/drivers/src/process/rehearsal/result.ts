@@ -11,6 +11,7 @@ export interface RehearsalOrders {
   readonly cwd: string;
   readonly probe: ProbeWords;
   readonly endpoint: { readonly host: string; readonly port: number } | null;
+  readonly socket: string | null;
   readonly intervalMs: number;
   readonly probeTimeoutMs: number;
   readonly successes: number;

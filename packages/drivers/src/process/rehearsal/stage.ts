@@ -60,6 +60,7 @@ export async function stage(staging: Staging): Promise<Outcome<Staged>> {
     schema: 'idunn.rehearsal-orders/v1',
     probe: probe.value,
     endpoint: activation.endpoint,
+    socket: launch.endpoint?.socket === true ? place.files.endpoint : null,
     intervalMs: health.intervalMs,
     probeTimeoutMs: health.timeoutMs,
     successes: health.successes,

@@ -1,32 +1,26 @@
-import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { chmod, lstat } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { pin } from '@idunn/kernel/ownership';
 import { isErrno } from '../proc.ts';
 import { isClosed } from './modes.ts';
+import { giveEntries, setOwner, take } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
-/**
- * Hands what the authority has just written to the user it is for: every file first, a directory once nothing in it is
- * left to hand over.
- */
-export async function giveTo(directory: string, { uid, gid }: Pick<RunsAs, 'uid' | 'gid'>): Promise<void> {
-  for (const entry of await readdir(directory, { withFileTypes: true })) {
-    const path = join(directory, entry.name);
-    if (entry.isDirectory()) await giveTo(path, { uid, gid });
-    else await lchown(path, uid, gid);
-  }
-  await lchown(directory, uid, gid);
+/** Hands a private directory, and everything in it, to the user it is for. */
+export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid'>): Promise<void> {
+  await using top = await pin(directory);
+  if (top?.status.isDirectory() !== true) throw new Error(`${directory} is no directory`);
+  await take(top);
+  await giveEntries(top, owner);
+  await setOwner(top, owner, 0o700);
 }
 
 /** Takes a directory back before the authority deletes in it: its user cannot exchange anything under our hands. */
 export async function takeBack(directory: string): Promise<void> {
   if (process.geteuid?.() !== 0) return;
-  try {
-    await lchown(directory, 0, 0);
-    if ((await lstat(directory)).isDirectory()) await chmod(directory, 0o700);
-  } catch (error) {
-    if (!isErrno(error, 'ENOENT')) throw error;
-  }
+  await using top = await pin(directory);
+  if (top?.status.isDirectory() === true) await take(top);
 }
 
 /** A directory of ours that others pass through without seeing what is in it; only root has others. */

@@ -1,7 +1,7 @@
 import type { LeasePort } from '@idunn/authority';
 import { type Evidence, type Outcome, ok } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { closeState, letRead, openState } from './door.ts';
+import { closeState, letRead, openState, type Users } from './door.ts';
 import type { RunsAs } from './words.ts';
 
 /** Whom one activation's state is opened to. */
@@ -32,11 +32,15 @@ export class StateKeeper {
   }
 
   /** Before a program starts: nobody may write whose activation the row does not name (I1). */
-  async settle({ state, runs }: Opening, lives: (activation: string) => Promise<boolean>): Promise<Outcome<'settled'>> {
+  async settle(
+    { state, runs }: Opening,
+    lives: (activation: string) => Promise<boolean>,
+    users?: Users,
+  ): Promise<Outcome<'settled'>> {
     return this.#inTurn(state, async () => {
       const holder = await this.#holder(state);
       const held = holder.kind === 'seen' && holder.value !== null && (await lives(holder.value));
-      const done = held ? await letRead(state, runs) : await closeState(state, runs);
+      const done = held ? await letRead(state, runs) : await closeState(state, runs, users);
       return done.ok ? ok('settled') : done;
     });
   }

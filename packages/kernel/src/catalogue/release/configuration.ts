@@ -138,9 +138,23 @@ export const configurationErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'state-root-untrusted': {
+    reason: 'A user other than root could exchange the state root of a workload that has users of its own.',
+    remedy:
+      'Move the state below directories that belong to root and are writable by nobody else, such as /srv or /var/lib, and name it in the binding.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'fleet-untrusted': {
+    reason: 'A file or directory of the fleet belongs to another user, or another user may write it.',
+    remedy:
+      'Run Idunn as the user whose fleet it is. If it is yours, check what the files say, then give the named path to yourself or root (chown) and close it to others (chmod go-w).',
+    blame: 'user',
+    retry: 'retryable',
+  },
   'secret-unusable': {
-    reason: 'A secret file that the binding names is missing or can be read by others.',
-    remedy: 'Create the secret file and run chmod 600 on it.',
+    reason: 'A secret file that the binding names is missing or a link, or another user can read or exchange it.',
+    remedy: 'Create the secret file in a directory that no other user may write, and run chmod 600 on it.',
     blame: 'user',
     retry: 'retryable',
   },

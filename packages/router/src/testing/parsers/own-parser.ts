@@ -34,7 +34,7 @@ const DEAF: ClientEvents & BackendEvents = {
 };
 
 function clientOn(socket: MemorySocket, dispatch: ConnectionHost['dispatch']): ClientConnection {
-  return new ClientConnection(socket.socket, { dispatch, dateLine: () => '', faulted });
+  return new ClientConnection(socket.socket, { dispatch, isProxy: () => false, dateLine: () => '', faulted });
 }
 
 export function passRequests(pieces: readonly string[]): Passed {

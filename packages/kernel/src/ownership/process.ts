@@ -1,9 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/**
- * Whether exactly this process lives (F12). `unknown` when /proc cannot say: nothing is signed then, and nobody is
- * forgotten.
- */
+/** Whether exactly this process lives (F12); `unknown` when /proc cannot say, or it is a zombie. */
 export function lives(pid: number, startTime: string): 'yes' | 'no' | 'unknown' {
   let line: string;
   try {

@@ -27,11 +27,11 @@ async function begin(t: TestContext, text: string, env: Readonly<Record<string, 
 
 test('what its first process, a child or a carrier of its activation listens on is the program’s own', async (t) => {
   const alone = await begin(t, SERVER);
-  assert.deepEqual(await listenerOf({ pid: alone.pid, activation: 'act-1' }, alone.port), { kind: 'own' });
+  assert.equal((await listenerOf({ pid: alone.pid, activation: 'act-1' }, alone.port)).kind, 'own');
   const parent = await begin(t, PARENT(false));
-  assert.deepEqual(await listenerOf({ pid: parent.pid, activation: 'act-1' }, parent.port), { kind: 'own' });
+  assert.equal((await listenerOf({ pid: parent.pid, activation: 'act-1' }, parent.port)).kind, 'own');
   const carrier = await begin(t, PARENT(true), { IDUNN_ACTIVATION: 'act-1' });
-  assert.deepEqual(await listenerOf({ pid: alone.pid, activation: 'act-1' }, carrier.port), { kind: 'own' });
+  assert.equal((await listenerOf({ pid: alone.pid, activation: 'act-1' }, carrier.port)).kind, 'own');
 });
 
 test('I5, I7: what somebody else listens on proves nothing of a program, and is named', async (t) => {

@@ -1,0 +1,18 @@
+import type { DoctorCheck } from '@idunn/client';
+import type { Fleet } from '@idunn/release';
+
+/** Who can tell a service that a request came from somewhere else. */
+export function forwardedCheck({ bindings }: Fleet): DoctorCheck {
+  const check = 'forwarded headers';
+  const open = [...bindings.values()].flatMap(({ binding: { target, route } }) =>
+    route?.protocol === 'http' && route.trusted_proxies === undefined ? [target] : [],
+  );
+  if (open.length === 0)
+    return { check, verdict: 'good', detail: 'believed only from the proxies that the bindings name', remedy: null };
+  return {
+    check,
+    verdict: 'note',
+    detail: `every user of this machine can choose the client address, host and scheme told to ${open.join(', ')}`,
+    remedy: 'Set route.trusted_proxies in the binding, to [] or to the address of your proxy, and run idunn up.',
+  };
+}

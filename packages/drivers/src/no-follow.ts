@@ -1,0 +1,73 @@
+import { closeSync, openSync, readlinkSync, readSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { pathToFileURL } from 'node:url';
+import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
+
+/** Begins a rollback journal, and ends one that names a super-journal. */
+export const JOURNAL_MAGIC = Buffer.from('d9d505f920a163d7', 'hex');
+
+/**
+ * Pins a directory below a state root, through no symbolic link; `null` when it is not there. `make` is asked for each
+ * that is missing on the way.
+ */
+export function pinDirectory(
+  root: string,
+  path: string,
+  make?: (name: string) => SyncPinned | null,
+): SyncPinned | null {
+  let directory = pinSync(`${root}/.`);
+  for (const name of path.split('/').filter((segment) => segment !== '.')) {
+    using above = directory;
+    if (above === null) return null;
+    directory = pinSync(`${above.path}/${name}`) ?? make?.(`${above.path}/${name}`) ?? null;
+    if (directory?.status.isDirectory() === false) {
+      directory[Symbol.dispose]();
+      throw new Error(`${join(root, path)} is reached through a link, or is no directory`);
+    }
+  }
+  return directory;
+}
+
+/** Pins a plain file; `null` when it is not there. */
+export function pinFile(name: string): SyncPinned | null {
+  const file = pinSync(name);
+  if (file === null || file.status.isFile()) return file;
+  using other = file;
+  throw new Error(`${readlinkSync(other.path)} is no plain file`);
+}
+
+/**
+ * Opens a database in a pinned directory. SQLite takes no descriptor and resolves links by itself, so what it opened is
+ * held against what was pinned before it reads a page.
+ */
+export function openDatabase(name: string, timeoutMs: number): DatabaseSync {
+  using file = pinFile(name);
+  if (file === null) throw Object.assign(new Error(`${name} is not there`), { code: 'ENOENT' });
+  const path = readlinkSync(file.path);
+  for (const side of ['-wal', '-shm', '-journal']) {
+    using beside = pinFile(`${name}${side}`);
+    // As root SQLite gives these to the database's owner.
+    if (beside !== null && beside.status.nlink > 1) throw new Error(`${path}${side} has ${beside.status.nlink} links`);
+    if (beside !== null && side === '-journal' && namesSuperJournal(beside))
+      throw new Error(`${path}${side} names another file`);
+  }
+  const url = pathToFileURL(path);
+  url.searchParams.set('mode', 'rw');
+  const database = new DatabaseSync(url, { timeout: timeoutMs });
+  if (database.location() === path) return database;
+  database.close();
+  throw new Error(`${path} was exchanged while it was opened`);
+}
+
+/** SQLite deletes the file that such a journal names, wherever it lies. */
+function namesSuperJournal({ path, status }: SyncPinned): boolean {
+  const end = Buffer.alloc(JOURNAL_MAGIC.length);
+  const descriptor = openSync(path, 'r');
+  try {
+    readSync(descriptor, end, 0, end.length, Math.max(0, status.size - end.length));
+    return end.equals(JOURNAL_MAGIC);
+  } finally {
+    closeSync(descriptor);
+  }
+}

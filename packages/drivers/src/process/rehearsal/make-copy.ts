@@ -1,0 +1,36 @@
+import { stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { RehearsalRequest } from '@idunn/authority';
+import { makeDirectory } from '../files.ts';
+import { chooseUser } from '../user/choose.ts';
+import { giveTo, letPass, takeBack } from '../user/give.ts';
+import { removeTree } from '../user/tree.ts';
+import type { CopyAnswer } from './copy-orders.ts';
+import { type CopySite, runCopier } from './run-copier.ts';
+
+/**
+ * Has the state copied with the rights of the user that owns it. Root copies only what no user of the target can read:
+ * before the first grant, and while the program is down. The directory above the copy is ours alone afterwards.
+ */
+export async function makeCopy(
+  { state, launch, rehearsal }: RehearsalRequest,
+  to: string,
+  site: CopySite,
+): Promise<CopyAnswer> {
+  const orders = { from: state.root, to, stores: state.stores, limitBytes: rehearsal.copyLimitBytes };
+  const above = dirname(to);
+  await makeDirectory(above);
+  const runs = chooseUser(launch, state, []);
+  if (runs === null) return runCopier(orders, site);
+  const { uid } = await stat(state.root).catch(() => ({ uid: 0 }));
+  if (uid !== 0) {
+    const as = { ...runs, uid };
+    await letPass(dirname(above));
+    await giveTo(above, as);
+    const answer = await runCopier({ ...orders, as }, site);
+    await takeBack(above);
+    if (answer.kind !== 'denied') return answer;
+    await removeTree(to);
+  }
+  return runCopier({ ...orders, as: 'root' }, site);
+}

@@ -1,0 +1,50 @@
+import { libc, type Pinned } from '@idunn/kernel/ownership';
+
+/** A POSIX access list as Linux keeps it: a version, then entries of eight bytes, ordered by tag and id. */
+const ATTRIBUTE = 'system.posix_acl_access';
+const VERSION = Buffer.from([2, 0, 0, 0]);
+const ENTRY_BYTES = 8;
+const LARGEST_BYTES = 65_536;
+const TAG = { owner: 0x01, user: 0x02, group: 0x04, mask: 0x10, others: 0x20 } as const;
+const NO_ID = 0xffff_ffff;
+const [READ, PASS] = [4, 1];
+
+type Entry = readonly [tag: number, id: number, rights: number];
+
+/**
+ * Keeps the group from writing, and the user `denied` from everything unless it is the owner. With an access list
+ * `chmod` changes the mask and not the group's rights, and a member of the group never has the rights of others: so no
+ * mode undoes this. Other entries stay. False where the file system or the runtime has no access lists.
+ */
+export function limitAccess({ path, status }: Pinned, mode: number, denied: number | null): boolean {
+  const reads = status.isDirectory() ? READ | PASS : READ;
+  const ours: Entry[] = [
+    [TAG.owner, NO_ID, (mode >> 6) & 7],
+    [TAG.group, NO_ID, reads],
+    [TAG.mask, NO_ID, (mode >> 3) & 7],
+    [TAG.others, NO_ID, 0],
+  ];
+  if (denied !== null) ours.push([TAG.user, denied, 0]);
+  const kept = read(path).filter(([tag, id]) => !ours.some((entry) => entry[0] === tag && entry[1] === id));
+  const ordered = [...ours, ...kept].sort((one, other) => one[0] - other[0] || one[1] - other[1]);
+  const bytes = Buffer.concat([VERSION, ...ordered.map(encode)]);
+  return libc()?.setxattr(path, ATTRIBUTE, bytes, BigInt(bytes.length), 0) === 0;
+}
+
+function read(path: string): readonly Entry[] {
+  const bytes = Buffer.alloc(LARGEST_BYTES);
+  const length = Number(libc()?.getxattr(path, ATTRIBUTE, bytes, BigInt(bytes.length)) ?? 0);
+  const entries: Entry[] = [];
+  for (let at = VERSION.length; at < length; at += ENTRY_BYTES) {
+    entries.push([bytes.readUInt16LE(at), bytes.readUInt32LE(at + 4), bytes.readUInt16LE(at + 2)]);
+  }
+  return entries;
+}
+
+function encode([tag, id, rights]: Entry): Buffer {
+  const bytes = Buffer.alloc(ENTRY_BYTES);
+  bytes.writeUInt16LE(tag, 0);
+  bytes.writeUInt16LE(rights, 2);
+  bytes.writeUInt32LE(id, 4);
+  return bytes;
+}

@@ -1,0 +1,7 @@
+export { libc } from './libc.ts';
+export { type Listener, listenerOf, listeningOn, socketAmong } from './listener.ts';
+export { type Peer, peerOf } from './peer.ts';
+export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned } from './pin.ts';
+export { lives } from './process.ts';
+export { sharedRead } from './shared-read.ts';
+export { PathTrust, type Untrusted } from './trusted-path.ts';

@@ -1,0 +1,31 @@
+import type * as Ffi from 'node:ffi';
+
+const CALLS = {
+  getsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'buffer'], return: 'int32' },
+  getxattr: { arguments: ['string', 'string', 'buffer', 'uint64'], return: 'int64' },
+  setxattr: { arguments: ['string', 'string', 'buffer', 'uint64', 'int32'], return: 'int32' },
+} as const;
+
+interface Libc {
+  getsockopt(descriptor: number, level: number, name: number, value: Uint32Array, size: Uint32Array): number;
+  getxattr(path: string, name: string, value: Buffer, size: bigint): bigint;
+  setxattr(path: string, name: string, value: Buffer, size: bigint, flags: number): number;
+}
+
+let loaded: Libc | null | undefined;
+
+/** The calls that Node has no function for; `null` in a runtime without `node:ffi`. Each answers -1 when it fails. */
+export function libc(): Libc | null {
+  if (loaded !== undefined) return loaded;
+  // That the module is experimental is our choice, and no news for who reads the output.
+  const warn = process.emitWarning.bind(process);
+  process.emitWarning = () => undefined;
+  try {
+    // Its types say that it is always there.
+    const ffi = process.getBuiltinModule('node:ffi') as typeof Ffi | undefined;
+    loaded = ffi?.dlopen(null, CALLS).functions ?? null;
+    return loaded;
+  } finally {
+    process.emitWarning = warn;
+  }
+}

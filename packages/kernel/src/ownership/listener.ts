@@ -1,0 +1,146 @@
+import { open, readdir, readFile, readlink } from 'node:fs/promises';
+import { statFields } from './process.ts';
+import { sharedRead } from './shared-read.ts';
+
+/** A socket among the descriptors of a process. */
+export interface HeldSocket {
+  /** `/proc/PID/fd/N`. */
+  readonly descriptor: string;
+  /** What that link reads for as long as the socket is held. */
+  readonly socket: string;
+}
+
+/** Who takes the connections to a program's port. */
+export type Listener =
+  /** `held` is `null` where the kernel hides the program's descriptors, and only the socket's user is known. */
+  | { readonly kind: 'own'; readonly held: HeldSocket | null }
+  /** Somebody whom this program did not start; `who` in words. */
+  | { readonly kind: 'other'; readonly who: string }
+  /** /proc shows nobody. */
+  | { readonly kind: 'unknown' };
+
+/** The program that is to listen: its first process, and the activation that all its processes carry. */
+export interface Program {
+  readonly pid: number;
+  readonly activation: string;
+}
+
+/** A row of /proc/net/tcp or tcp6. */
+interface ListeningSocket {
+  readonly socket: string;
+  /** In hexadecimal, each four bytes in the machine's order. */
+  readonly address: string;
+  readonly port: number;
+  readonly uid: number;
+}
+
+/** Addresses that take a connection to 127.0.0.1, in the kernel's order: itself, then any; IPv4 before IPv6. */
+const TAKES_LOOPBACK = [/^0100007F$/, /^0{16}FFFF00000100007F$/, /^0{8}$/, /^0{16}(?:FFFF|0000)0{12}$/];
+/** A row whose fourth field says so is a socket that listens. */
+const LISTENS = '0A';
+/** Processes that lie between a program's first and the one that listens. */
+const ANCESTORS_LIMIT = 64;
+
+/**
+ * Whether the socket that listens on a port of 127.0.0.1 is the program's own: a port that was free when it was picked
+ * may be somebody else's by now (I5, I7). Own is what its first process or a descendant holds, or a process of its user
+ * that carries its activation or is in its control group.
+ */
+export async function listenerOf(program: Program, port: number): Promise<Listener> {
+  const onPort = await listeningOn(port);
+  const taken = TAKES_LOOPBACK.find((pattern) => onPort.some(({ address }) => pattern.test(address)));
+  if (taken === undefined) return { kind: 'unknown' };
+  const sockets = onPort.filter(({ address }) => taken.test(address));
+  const first = await socketAmong(program.pid, sockets);
+  if (first !== null) return { kind: 'own', held: first };
+  const uid = await userOf(program.pid);
+  // Only root starts processes of other users.
+  const foreign = uid === 0 ? undefined : sockets.find((socket) => socket.uid !== uid);
+  if (foreign !== undefined) return { kind: 'other', who: `a process of user ${foreign.uid}` };
+  let other: number | null = null;
+  for (const pid of await processesFrom(program.pid)) {
+    const held = await socketAmong(pid, sockets);
+    if (held === null) continue;
+    if (await belongs(pid, program)) return { kind: 'own', held };
+    other = pid;
+  }
+  if (other !== null) return { kind: 'other', who: `process ${other}, which is none of it` };
+  const isOfUser = sockets.every((socket) => socket.uid === uid);
+  return isOfUser && (await isHidden(program.pid)) ? { kind: 'own', held: null } : { kind: 'unknown' };
+}
+
+/** The sockets that listen on a port, at any address. */
+export const listeningOn = async (port: number): Promise<readonly ListeningSocket[]> =>
+  (await listening()).filter((socket) => socket.port === port);
+
+const listening = sharedRead(async () => (await Promise.all(['tcp', 'tcp6'].map(listeningIn))).flat());
+
+/** The kernel lists the listeners first; the connections behind them may be a hundred thousand. */
+async function listeningIn(table: string): Promise<readonly ListeningSocket[]> {
+  await using file = await open(`/proc/net/${table}`).catch(() => null);
+  const found: ListeningSocket[] = [];
+  for await (const row of file?.readLines({ autoClose: false }) ?? []) {
+    const [number, local = '', , state, , , , uid, , inode] = row.trim().split(/\s+/);
+    if (number === 'sl') continue;
+    if (state !== LISTENS) break;
+    const [address = '', port = ''] = local.split(':');
+    found.push({ socket: `socket:[${inode}]`, address, port: Number.parseInt(port, 16), uid: Number(uid) });
+  }
+  return found;
+}
+
+/** One of these sockets that the process holds. */
+export async function socketAmong(
+  pid: number,
+  sockets: readonly { readonly socket: string }[],
+): Promise<HeldSocket | null> {
+  if (sockets.length === 0) return null;
+  const numbers = (await readdir(`/proc/${pid}/fd`).catch(() => [])).map(Number);
+  // A listener is opened before its connections.
+  for (const number of numbers.sort((one, other) => one - other)) {
+    const descriptor = `/proc/${pid}/fd/${number}`;
+    const socket = await readlink(descriptor).catch(() => '');
+    if (sockets.some((one) => one.socket === socket)) return { descriptor, socket };
+  }
+  return null;
+}
+
+async function belongs(pid: number, program: Program): Promise<boolean> {
+  let above = pid;
+  for (let steps = 0; steps < ANCESTORS_LIMIT && above > 1; steps += 1) {
+    if (above === program.pid) return true;
+    above = await parentOf(above);
+  }
+  // Anybody can put an activation's id into their environment.
+  if ((await userOf(pid)) !== (await userOf(program.pid))) return false;
+  const environment = await text(`/proc/${pid}/environ`);
+  if (environment.split('\0').includes(`IDUNN_ACTIVATION=${program.activation}`)) return true;
+  const group = await text(`/proc/${program.pid}/cgroup`);
+  const isGrouped = group !== '' && group !== (await text('/proc/self/cgroup'));
+  return isGrouped && group === (await text(`/proc/${pid}/cgroup`));
+}
+
+/** A program that is not dumpable, or one of another user for a root without `CAP_SYS_PTRACE`. */
+const isHidden = (pid: number): Promise<boolean> =>
+  readlink(`/proc/${pid}/exe`).then(
+    () => false,
+    (error: NodeJS.ErrnoException) => error.code === 'EACCES',
+  );
+
+/** `NaN`, which equals nobody, of a process that is gone. */
+const userOf = async (pid: number): Promise<number> =>
+  Number(/^Uid:\s+(\d+)/m.exec(await text(`/proc/${pid}/status`))?.[1]);
+
+const parentOf = async (pid: number): Promise<number> => Number(statFields(await text(`/proc/${pid}/stat`))[1] ?? 0);
+
+/** Every process, first those that were started after this one: its children are among them. */
+async function processesFrom(first: number): Promise<readonly number[]> {
+  const pids = (await readdir('/proc'))
+    .map(Number)
+    .filter(Number.isInteger)
+    .sort((one, other) => one - other);
+  return [...pids.filter((pid) => pid > first), ...pids.filter((pid) => pid < first)];
+}
+
+/** Nothing of a process that is gone, or that is not for us to see. */
+const text = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');

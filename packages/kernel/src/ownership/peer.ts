@@ -1,0 +1,24 @@
+import type { Socket } from 'node:net';
+import { libc } from './libc.ts';
+
+/** What the kernel recorded of the process at the other end when it connected, or began to listen. */
+export interface Peer {
+  readonly pid: number;
+  readonly uid: number;
+}
+
+/** `SOL_SOCKET` and `SO_PEERCRED` of Linux. */
+const [SOCKET_LEVEL, PEER_CREDENTIALS] = [1, 17];
+
+/** The process at the other end of a Unix socket; `null` where the runtime cannot ask. */
+export function peerOf(socket: Socket): Peer | null {
+  const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null };
+  if (handle?.fd === undefined || handle.fd < 0) return null;
+  // `struct ucred`: pid, uid and gid.
+  const credentials = new Uint32Array(3);
+  const size = new Uint32Array([credentials.byteLength]);
+  if (libc()?.getsockopt(handle.fd, SOCKET_LEVEL, PEER_CREDENTIALS, credentials, size) !== 0) return null;
+  const [pid = 0, uid = 0] = credentials;
+  // Without a pid it is no such socket, or of a namespace that we do not see into.
+  return pid === 0 ? null : { pid, uid };
+}

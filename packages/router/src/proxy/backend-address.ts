@@ -1,0 +1,117 @@
+import { readlinkSync } from 'node:fs';
+import type { LookupFunction, Socket } from 'node:net';
+import type { Timers } from '@idunn/kernel';
+import { connectPinned, failConnect, type Listener, listenerOf, lives } from '@idunn/kernel/ownership';
+import type { MemberProcess, StagedMember } from '../model/snapshot.ts';
+import { BackendSocket, connectFailure } from './socket.ts';
+
+/** Why a member gets no requests. */
+export interface Absence {
+  readonly because: string;
+  /** Its process has ended: only another member can follow. */
+  readonly isFinal: boolean;
+}
+
+const ENDED: Absence = { because: 'its process has ended', isFinal: true };
+
+/**
+ * Where a member listens. A port is anybody's once its program lets go of it, so nothing is written to a connection
+ * unless the member's process held the listening socket before and after it was made (I2). That costs one `readlink`
+ * for each connection. A member whose process nobody named is connected to as it is.
+ */
+export class BackendAddress {
+  #member: StagedMember;
+  readonly #bootId: string;
+  readonly #timers: Timers;
+  #listener: Extract<Listener, { kind: 'own' }> | null = null;
+  #looking: Promise<Absence | null> | null = null;
+
+  constructor(member: StagedMember, bootId: string, timers: Timers) {
+    this.#member = member;
+    this.#bootId = bootId;
+    this.#timers = timers;
+  }
+
+  get member(): StagedMember {
+    return this.#member;
+  }
+
+  identify(process: MemberProcess): void {
+    this.#member = { ...this.#member, process };
+  }
+
+  /** What can be seen without looking for its listener. */
+  get ended(): Absence | null {
+    const { process } = this.#member;
+    if (process === undefined) return null;
+    return process === 'gone' || process.bootId !== this.#bootId || lives(process.pid, process.startTime) === 'no'
+      ? ENDED
+      : null;
+  }
+
+  /** Finds the member's listener; `null` when it can be connected to. Never rejects. */
+  look(): Promise<Absence | null> {
+    this.#looking ??= this.#find()
+      .catch((error: unknown) => ({ because: `its port cannot be looked at: ${String(error)}`, isFinal: false }))
+      .finally(() => {
+        this.#looking = null;
+      });
+    return this.#looking;
+  }
+
+  /** A connection under way. `absent` is told before it fails because the member does not listen. */
+  connect(absent: (absence: Absence) => void): Socket {
+    const { backend, process } = this.#member;
+    const socket = new BackendSocket(this.#timers);
+    if (process === undefined) return socket.connect(backend);
+    const fail = (absence: Absence): Error => {
+      absent(absence);
+      return connectFailure('ENOTOWN', absence.because);
+    };
+    socket.once('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'ECONNREFUSED') absent(this.#lost());
+    });
+    if (process !== 'gone' && process.socket !== undefined) {
+      return this.ended === null ? connectPinned(process.socket, socket) : failConnect(socket, fail(ENDED));
+    }
+    let before = this.#listener;
+    socket.check = () => (before !== null && this.#holds(before) ? null : fail(this.#lost()));
+    if (before !== null) return socket.connect(backend);
+    // Node waits for a name to be looked up, and keeps what is written meanwhile.
+    const lookup: LookupFunction = (_name, _options, found) =>
+      void this.look().then((absence) => {
+        before = this.#listener;
+        return found(absence === null ? null : fail(absence), backend.host, 4);
+      });
+    return socket.connect({ host: 'member', port: backend.port, family: 4, lookup });
+  }
+
+  async #find(): Promise<Absence | null> {
+    const { activation, backend, process } = this.#member;
+    if (typeof process !== 'object' || process.socket !== undefined || this.ended !== null) return this.ended;
+    const listener = await listenerOf({ pid: process.pid, activation }, backend.port);
+    // Again: the pid may have become another's meanwhile.
+    if (lives(process.pid, process.startTime) === 'no' || listener.kind === 'unknown') return this.#lost();
+    if (listener.kind === 'other') return { because: `its port belongs to ${listener.who}`, isFinal: false };
+    this.#listener = listener;
+    return null;
+  }
+
+  #lost(): Absence {
+    this.#listener = null;
+    return this.ended ?? { because: 'its process does not listen', isFinal: false };
+  }
+
+  #holds({ held }: Extract<Listener, { kind: 'own' }>): boolean {
+    const { process } = this.#member;
+    if (typeof process !== 'object') return false;
+    try {
+      if (held !== null && readlinkSync(held.descriptor) !== held.socket) return false;
+    } catch {
+      return false;
+    }
+    return (
+      held?.descriptor.startsWith(`/proc/${process.pid}/`) === true || lives(process.pid, process.startTime) === 'yes'
+    );
+  }
+}
