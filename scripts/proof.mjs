@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { installDependencies, OWN_NODE } from './lib/preparation.mjs';
 import { PROOF_RUNNER, proofNames } from './lib/proofs.mjs';
-import { ROOT } from './lib/root.mjs';
+import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 
 const words = process.argv.slice(2);
 const run = (program, args) => spawnSync(program, args, { cwd: ROOT, stdio: 'inherit' }).status ?? 1;
@@ -11,6 +11,8 @@ const prove = (args) => run(OWN_NODE, [...PROOF_RUNNER.slice(1), ...args]);
 
 installDependencies();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);
+process.exitCode ||= run(OWN_NODE, ['scripts/bundle-for-tests.mjs']);
+process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
 if (process.exitCode === 0) process.exitCode = words.includes('--all') ? await proveAll() : prove(words);
 
 async function proveAll() {

@@ -1,52 +1,63 @@
-import { constants, copyFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { rolldown } from 'rolldown';
-import { packageRoot, packagesOf } from './installed-packages.mjs';
+import { manifestOf, packageRoot, packagesOf } from './installed-packages.mjs';
 import { licencesOf } from './licences.mjs';
+import { PROGRAMS } from './programs.mjs';
 import { ROOT } from './root.mjs';
 
-const DIRECTORY = join(ROOT, 'dist');
-
-/**
- * Makes `dist/`, which is all that the package of this repository needs to run: the command in few files, so that it
- * starts quickly; beside it the packages as they are, for the programs and threads that are started by their path; and
- * this machine's kind of Node.
- */
+/** Makes `dist/`, which is all that the package of this repository needs to run: the bundles, and Node. */
 export async function bundleCommand() {
-  rmSync(DIRECTORY, { recursive: true, force: true });
-  const bundled = await bundle(DIRECTORY, (file) => `./${placeOf(file)}`);
-  const copied = packagesOf('@idunn/cli', ROOT);
-  for (const root of copied) copyPackage(root);
+  const directory = join(ROOT, 'dist');
+  const bundled = await bundleAll(directory);
   const node = packageRoot(`node-linux-${process.arch}`, ROOT);
-  for (const file of ['bin/node', 'package.json']) copy(join(node, file));
-  const foreign = [...new Set([...copied, ...bundled, node])].filter((root) => !isOurs(root));
-  writeFileSync(join(DIRECTORY, 'licences.txt'), licencesOf(foreign));
+  for (const file of ['bin/node', 'package.json'].map((name) => join(node, name))) {
+    copyFileSync(file, madePlace(directory, file), constants.COPYFILE_FICLONE);
+  }
+  writeFileSync(join(directory, 'licences.txt'), licencesOf([...new Set([...bundled, node])]));
 }
 
 /**
- * Bundles the command. A module of ours that looks beside itself goes on looking where `urlOf` says that it lies.
- * Answers the directories of the packages whose code went into the bundle.
+ * Bundles the command as `idunn.js`, and each program as one file at the path by which it is started: one file loads in
+ * a third of the time that its hundreds of modules take. Answers the directories of the packages that went into them.
  */
-export async function bundle(directory, urlOf) {
-  const atItsPlace = (code, id) => {
+export async function bundleAll(directory) {
+  rmSync(directory, { recursive: true, force: true });
+  for (const root of [...packagesOf('@idunn/cli', ROOT)].filter(isOurs)) {
+    const { name, version, type, exports, dependencies = {} } = manifestOf(root);
+    const ours = Object.entries(dependencies).filter(([dependency]) => dependency.startsWith('@idunn/'));
+    const manifest = { name, version, type, exports, dependencies: Object.fromEntries(ours) };
+    writeFileSync(madePlace(directory, join(root, 'package.json')), JSON.stringify(manifest));
+  }
+  const command = { entryFileNames: 'idunn.js', chunkFileNames: '[name]-[hash].js', dir: directory };
+  const programs = PROGRAMS.map((program) => join(ROOT, 'packages', `${program.replace('/', '/dist/')}.js`));
+  const modules = await Promise.all([
+    bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', command),
+    ...programs.map((file) =>
+      bundle(file, dirname(placeOf(file)), { file: madePlace(directory, file), codeSplitting: false }),
+    ),
+  ]);
+  return modules.flat().flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []);
+}
+
+/** A module of ours that looks beside itself goes on looking where it would lie. `place`: where the bundle does. */
+async function bundle(input, place, output) {
+  const transform = (code, id) => {
     if (!isOurs(id) || !code.includes('import.meta.url')) return null;
-    return code.replaceAll('import.meta.url', `new URL(${JSON.stringify(urlOf(id))}, import.meta.url).href`);
+    const path = JSON.stringify(`./${relative(place, placeOf(id))}`);
+    return code.replaceAll('import.meta.url', `new URL(${path}, import.meta.url).href`);
   };
   const build = await rolldown({
-    input: { idunn: join(ROOT, 'packages/cli/bin/idunn.mjs') },
+    input,
     platform: 'node',
-    treeshake: { moduleSideEffects: (id) => !id.includes('/@kubernetes/client-node/') },
-    plugins: [{ name: 'places', transform: atItsPlace }],
+    // Our modules only declare, so one of which nothing is used is left out with the schemas that it would build.
+    treeshake: { moduleSideEffects: (id) => id === input || !(isOurs(id) || id.includes('/@kubernetes/client-node/')) },
+    plugins: [{ name: 'places', transform }],
+    logLevel: 'warn',
   });
-  const { output } = await build.write({
-    dir: directory,
-    format: 'esm',
-    minify: 'dce-only',
-    chunkFileNames: '[name]-[hash].js',
-  });
+  const written = await build.write({ ...output, format: 'esm', minify: 'dce-only', comments: false });
   await build.close();
-  const modules = output.flatMap((chunk) => chunk.moduleIds ?? []);
-  return modules.flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []);
+  return written.output.flatMap((chunk) => chunk.moduleIds ?? []);
 }
 
 const isOurs = (file) => file.startsWith(join(ROOT, 'packages/'));
@@ -54,20 +65,8 @@ const isOurs = (file) => file.startsWith(join(ROOT, 'packages/'));
 /** Where a file of the repository lies in the package; one of a workspace as if it came from a registry. */
 const placeOf = (file) => relative(ROOT, file).replace(/^packages\//, 'node_modules/@idunn/');
 
-/** Copies what runs. */
-function copyPackage(root) {
-  for (const entry of readdirSync(root, { recursive: true, withFileTypes: true })) {
-    const file = join(entry.parentPath, entry.name);
-    if (entry.isFile() && isRun(relative(root, file))) copy(file);
-  }
-}
-
-const isRun = (path) =>
-  !/(?:^|\/)(?:node_modules|src|test|tests|testing|benchmarks?|examples?|docs?)\//.test(path) &&
-  /\.(?:[cm]?js|json|node|wasm)$/.test(path);
-
-function copy(file) {
-  const to = join(DIRECTORY, placeOf(file));
-  mkdirSync(dirname(to), { recursive: true });
-  copyFileSync(file, to, constants.COPYFILE_FICLONE);
+function madePlace(directory, file) {
+  const place = join(directory, placeOf(file));
+  mkdirSync(dirname(place), { recursive: true });
+  return place;
 }

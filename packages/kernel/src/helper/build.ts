@@ -1,14 +1,20 @@
-import { readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Digest, digestJson } from '../digest.ts';
 
 /**
  * Names the installed bytes of the packages whose front doors have these URLs, without reading them: another name means
- * that they were replaced.
+ * that they were replaced. A package that was bundled into its users has no files of its own.
  */
 export const installedBuild = (doors: readonly string[]): Digest =>
-  digestJson([process.version, ...doors.flatMap((door) => filesOf(dirname(fileURLToPath(door))))]);
+  digestJson([
+    process.version,
+    ...doors
+      .map((door) => dirname(fileURLToPath(door)))
+      .filter(existsSync)
+      .flatMap(filesOf),
+  ]);
 
 const filesOf = (directory: string): readonly (string | number)[][] =>
   readdirSync(directory, { recursive: true, withFileTypes: true })
