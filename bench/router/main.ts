@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { NO_RELEASE, RELEASE, releasedRouter } from '../../tests/router/lib/released.ts';
+import { NO_RELEASE, RELEASE, releasedRouter } from '../../tests/e2e/lib/released.ts';
 import { LOADS, type LoadName } from './loads.ts';
 import { type Contender, type Cost, costsOf, type Switching, switchingOf } from './measure.ts';
 import { isInstalled, ON_LOAD_CORE, residentMib, run } from './programs.ts';

@@ -34,6 +34,8 @@ export interface Proof {
   readonly name: string;
   /** The promise in one sentence. */
   readonly promise: string;
+  /** Why this machine cannot run it. It is then counted as skipped, never as held. */
+  readonly skip?: string | false;
   run(options: ProofRun): Promise<{ readonly figures: Figures; readonly claims: readonly Claim[] }>;
 }
 

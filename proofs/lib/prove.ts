@@ -3,6 +3,11 @@ import type { Proof } from './proof.ts';
 /** Runs a proof, tells a person how it goes, and prints its one JSON line last. Sets the exit code. */
 export async function prove(proof: Proof, quick: boolean): Promise<void> {
   console.error(`${proof.name}: ${proof.promise}`);
+  if (typeof proof.skip === 'string') {
+    console.log(JSON.stringify({ proof: proof.name, quick, held: false, skipped: proof.skip }));
+    process.exitCode = 1;
+    return;
+  }
   const begun = performance.now();
   const note = (text: string) =>
     console.error(`  ${((performance.now() - begun) / 1000).toFixed(1).padStart(6)} s  ${text}`);

@@ -69,6 +69,12 @@ async function runCheck(tally, name, argv) {
     tally.passed += 1;
     return;
   }
+  const skipped = /^\{"proof":.*"skipped":"(.*)"\}$/m.exec(result.stdout)?.[1];
+  if (skipped !== undefined) {
+    tally.skipped += 1;
+    console.log(`skipped ${name}: ${skipped}`);
+    return;
+  }
   tally.failed += 1;
   tell(name, result);
 }

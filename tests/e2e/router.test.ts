@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pairIn } from '../router/lib/certificates.ts';
 import { askOn, sessionWith } from '../router/lib/http2-client.ts';
-import { NO_RELEASE, releasedRouter } from '../router/lib/released.ts';
 import { gone, rig, value } from '../router/lib/rig.ts';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
+import { NO_RELEASE, releasedRouter } from './lib/released.ts';
 
 /** As a gRPC server: only HTTP/2, and no page. */
 const SERVER = `require('node:http2').createServer((request, response) => {

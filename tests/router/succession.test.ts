@@ -10,10 +10,10 @@ import { connect as connectSecurely } from 'node:tls';
 import type { RouterDriver } from '@idunn/drivers';
 import { routerProgram } from '@idunn/router';
 import { ask, contractOf } from '@idunn/router/testing';
+import { NO_RELEASE, releasedRouter } from '../e2e/lib/released.ts';
 import { FOR_A, FOR_B, pairIn, type TestPair } from './lib/certificates.ts';
 import { askOn, sessionWith } from './lib/http2-client.ts';
 import { startLoad } from './lib/load.ts';
-import { NO_RELEASE, releasedRouter } from './lib/released.ts';
 import { eventually, gone, type Rig, rig, value } from './lib/rig.ts';
 import { startStreamBackend } from './lib/tcp-backend.ts';
 

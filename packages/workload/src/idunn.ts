@@ -185,7 +185,7 @@ export class Idunn {
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : endpoint.port;
     this.listening({ host: endpoint.host, port });
-    return { host: endpoint.host, port };
+    return { host: endpoint.host, port, ...(typeof socket === 'string' ? { path: socket } : {}) };
   }
 
   /** Says where the program listens, when it opened its endpoint by itself. */

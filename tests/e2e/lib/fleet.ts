@@ -12,7 +12,7 @@ import { OWN_USERS, separate } from './users.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 /** The programs as a user runs them: what was built, found through the command. */
-const IDUNN = process.env['IDUNN_E2E_COMMAND'] ?? join(ROOT, 'packages/cli/bin/idunn.mjs');
+export const IDUNN = process.env['IDUNN_E2E_COMMAND'] ?? join(ROOT, 'packages/cli/bin/idunn.mjs');
 const NODE = join(ROOT, 'node_modules/.bin/node');
 
 export interface Ran {
@@ -41,6 +41,8 @@ export interface Fleet {
   /** The stable address of ghostlight. */
   readonly url: string;
   readonly client: Client;
+  /** The `idunn` that it is run by; this checkout's until another is put here. */
+  command: string;
   /** Runs the command to its end. */
   idunn(...words: readonly string[]): Promise<Ran>;
   /** `up --json`, with its exit code and its last line. */
@@ -84,9 +86,10 @@ export async function makeFleet(t: Scope): Promise<Fleet> {
     repository,
     url: `http://127.0.0.1:${ports.from}`,
     client,
-    idunn: (...words) => run(directory, words),
+    command: IDUNN,
+    idunn: (...words) => run(fleet, words),
     async up(...words) {
-      const { code, out, err } = await run(directory, ['up', ...words, '--json']);
+      const { code, out, err } = await run(fleet, ['up', ...words, '--json']);
       const last = out.trimEnd().split('\n').at(-1) ?? '';
       if (last === '') throw new Error(`up said nothing, exit ${code}: ${err}`);
       return { code, outcome: JSON.parse(last) as Outcome };
@@ -144,10 +147,10 @@ async function lastLog(file: string): Promise<string> {
   return (await readFile(file, 'utf8')).split('\n').slice(-25).join('\n');
 }
 
-function run(directory: string, words: readonly string[]): Promise<Ran> {
+function run({ command, directory }: Fleet, words: readonly string[]): Promise<Ran> {
   return new Promise((resolve) => {
     const options = { maxBuffer: 64 * 1024 * 1024, encoding: 'utf8' } as const;
-    execFile(NODE, [IDUNN, '--fleet', directory, ...words], options, (error, out, err) => {
+    execFile(NODE, [command, '--fleet', directory, ...words], options, (error, out, err) => {
       const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 255;
       resolve({ code, out, err });
     });

@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test';
 import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
 import { catalogue } from '@idunn/kernel';
 import { QUEUE_LIMIT } from './notifier.ts';
-import { createNotifiers } from './notifiers.ts';
+import { checkSecrets, createNotifiers } from './notifiers.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const notice = (n: number, state: IncidentEvent['state'], more: Partial<IncidentEvent> = {}): IncidentEvent => ({
@@ -160,4 +160,17 @@ test('a certificate that runs out is told to the way that asked for it, and then
     state: 'opened',
     ...about,
   });
+});
+
+test('F30: credentials travel over https or loopback only', async () => {
+  const isExposed = async (webhook: string, more = {}) => {
+    const checked = await checkSecrets([{ id: 'pager', webhook, ...more }], 0);
+    return !checked.ok && checked.refusal.code === 'notifier-token-exposed';
+  };
+  const token = { token_file: '/nowhere' };
+  for (const host of ['pager.example', '127.0.0.1.example', '192.0.2.1'])
+    assert.ok(await isExposed(`http://${host}`, token));
+  for (const host of ['localhost', '127.0.0.9:81', '[::1]']) assert.ok(!(await isExposed(`http://${host}`, token)));
+  assert.ok(await isExposed('http://user:password@pager.example'));
+  assert.ok(!(await isExposed('https://pager.example', token)) && !(await isExposed('http://pager.example')));
 });

@@ -83,6 +83,8 @@ const DURABLE_ANSWER_MS = 15_000;
 const OBSERVE_MS = 5_000;
 /** The start of a program, at most, and what it waits for. */
 const SUCCEED_MS = 20_000;
+/** So many fit into one line of the control socket. */
+const IDENTIFIED_AT_ONCE = 1_000;
 const ROUTER = { name: 'router', unreachable: 'router-unreachable', lost: 'router-answer-lost' } as const;
 
 export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
@@ -129,11 +131,12 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
 
   /** Tells the processes of the members that a router of an earlier build has left. */
   async function identify(): Promise<void> {
-    const unidentified = link.hello?.unidentified ?? [];
-    if (processOf === undefined || unidentified.length === 0) return;
-    const processes: Record<string, MemberProcess> = {};
-    for (const activation of unidentified) processes[activation] = await processOf(activation);
-    await link.call('identify', { processes }, DURABLE_ANSWER_MS);
+    if (processOf === undefined) return;
+    for (const left = [...(link.hello?.unidentified ?? [])]; left.length > 0; ) {
+      const processes: Record<string, MemberProcess> = {};
+      for (const activation of left.splice(0, IDENTIFIED_AT_ONCE)) processes[activation] = await processOf(activation);
+      await link.call('identify', { processes }, DURABLE_ANSWER_MS);
+    }
   }
 
   /** A router of an earlier build, which serves until it can be replaced, refuses a field that it does not know. */

@@ -15,6 +15,8 @@ export interface StoreLocation {
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
+  /** From `listen`: the Unix socket that serves in the port's place. `net.connect` takes the whole as it is. */
+  readonly path?: string;
 }
 
 /** A key of the other side. */

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  chmodSync,
   existsSync,
+  linkSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -21,6 +23,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { systemTimers } from '@idunn/kernel';
 import type { StateStore } from '@idunn/release';
+import type { CopyOrders } from './copy-orders.ts';
 import { runCopier } from './run-copier.ts';
 
 const db: StateStore = { id: 'db', kind: 'sqlite', path: 'data/app.db' };
@@ -56,11 +59,11 @@ class Place {
     return child;
   }
 
-  async copy(stores: readonly StateStore[] = [db], limitBytes = 1e9) {
+  async copy(stores: readonly StateStore[] = [db], limitBytes = 1e9, more: Partial<CopyOrders> = {}) {
     this.#copies += 1;
     const to = join(this.#root, `copy-${this.#copies}`);
     const signal = new AbortController().signal;
-    const orders = { from: this.from, to, stores, limitBytes };
+    const orders = { from: this.from, to, stores, limitBytes, ...more };
     const answer = await runCopier(orders, { activation: 'none', timers: systemTimers, signal });
     return { to, answer };
   }
@@ -184,4 +187,28 @@ test('a state without a store yet is copied as nothing', async (t) => {
   const { to, answer } = await place.copy([db, files]);
   assert.deepEqual(answer, { kind: 'copied', bytes: 0 });
   assert.deepEqual(readdirSync(to), ['data']);
+});
+
+test('no store, and nothing beside a database, is read through a link', async (t) => {
+  const place = new Place(t);
+  symlinkSync('data', join(place.from, 'uploads'));
+  writeFileSync(join(place.from, 'secret'), 'secret');
+  writeFileSync(place.file, 'SQLite format 3\0 and no database');
+  symlinkSync('../secret', `${place.file}-wal`);
+  for (const store of [files, { ...db, path: 'uploads/app.db' }, { ...files, path: 'data' }]) {
+    assert.match(JSON.stringify((await place.copy([store])).answer), /"failed".*(through a link|no plain file)/);
+  }
+});
+
+test('the copier reads with its user’s rights, and as root no hard link', {
+  skip: process.getuid?.() !== 0,
+}, async (t) => {
+  const place = new Place(t);
+  const [stores, as] = [[{ ...files, path: 'data' }], { uid: 64_901, gid: 64_800, stateGid: null }];
+  chmodSync(join(place.from, '..'), 0o777);
+  assert.equal(statSync((await place.copy(stores, 1e9, { as })).to).uid, as.uid);
+  writeFileSync(join(place.from, 'secret'), 'secret', { mode: 0o600 });
+  linkSync(join(place.from, 'secret'), join(place.from, 'data/linked'));
+  assert.equal((await place.copy(stores, 1e9, { as })).answer.kind, 'denied');
+  assert.match(JSON.stringify((await place.copy(stores, 1e9, { as: 'root' })).answer), /linked has 2 links/);
 });

@@ -1,6 +1,17 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { chmodSync, linkSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { seen, unknown } from '@idunn/kernel';
@@ -9,8 +20,9 @@ import { activationFiles } from '../activation-directory.ts';
 import { Bench, codeOf, must } from '../testing/bench.ts';
 import { logged } from '../testing/logs.ts';
 import { chooseUser } from './choose.ts';
-import { closeState, openState } from './door.ts';
+import { closeState, letRead, openState } from './door.ts';
 import { type Holder, StateKeeper } from './keeper.ts';
+import { removeTree } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
 /** Numbers that nobody has; only root can run as them. */
@@ -181,4 +193,68 @@ test('I1: a state closes when its activation ends, unless the row names another;
   holder = unknown('damaged');
   assert.equal(must(await keeper.end(opening)), 'closed');
   assert.equal(owner(), 0);
+});
+
+const may = ({ uid, gid }: RunsAs, script: string, cwd: string): boolean =>
+  spawnSync('sh', ['-ec', script], { uid, gid, cwd }).status === 0;
+
+const WRITES = [': >planted', ': >db/planted', ': >>db/world.db', ': >uploads/deep/planted', ': >>uploads/deep/file'];
+
+for (const incumbent of ['lives', 'is being restarted']) {
+  test(`I1: whatever modes an incumbent that ${incumbent} sets, only who is granted writes`, { skip }, async (t) => {
+    const { state } = bench(t);
+    const writes = (runs: RunsAs) => WRITES.filter((script) => may(runs, script, state.root));
+    if (incumbent !== 'lives') must(await closeState(state, two, 'two-users'));
+    must(await openState(state, one));
+    if (incumbent === 'lives') must(await letRead(state, two));
+    assert.ok(may(one, 'chmod -R 777 .', state.root));
+    assert.deepEqual(writes(two), []);
+    assert.ok(may(two, 'cat db/world.db', state.root), 'the candidate reads its database');
+    must(await openState(state, two));
+    assert.ok(may(two, 'chmod 777 . db db/world.db', state.root));
+    assert.deepEqual([writes(one), writes(two)], [[], WRITES]);
+  });
+}
+
+test('a state root that another user could exchange is neither opened nor closed', { skip }, async (t) => {
+  const { state } = bench(t);
+  chownSync(join(state.root, '..'), ONE, GROUP);
+  for (const act of [openState, closeState, letRead]) assert.equal(codeOf(await act(state, one)), 'state-not-opened');
+  assert.deepEqual(kept(state.root).slice(0, 2), [0, 0]);
+});
+
+test('a program that keeps exchanging a directory for a link leads no handover out of its state', {
+  skip,
+}, async (t) => {
+  const { state } = bench(t);
+  const [outside, cwd] = [join(state.root, '../outside'), join(state.root, 'uploads/deep')];
+  for (const directory of [outside, join(cwd, 'a')]) {
+    mkdirSync(directory);
+    writeFileSync(join(directory, 'file'), '');
+  }
+  symlinkSync(outside, join(cwd, 'b'));
+  must(await openState(state, one));
+  const exchanges = `const fs = require('node:fs'); fs.writeSync(1, '.');
+for (;;) for (const [from, to] of ['ac', 'ba', 'cb'])
+  try { if (!fs.existsSync(to)) fs.renameSync(from, to); } catch {}`;
+  const program = spawn(process.execPath, ['-e', exchanges], { uid: ONE, gid: GROUP, cwd });
+  try {
+    await once(program.stdout, 'data');
+    for (let turn = 0; turn < 100; turn++) must(await openState(state, turn % 2 === 0 ? two : one));
+    await removeTree(state.root);
+  } finally {
+    program.kill('SIGKILL');
+  }
+  assert.deepEqual([kept(outside)[0], kept(join(outside, 'file'))[0], existsSync(state.root)], [0, 0, false]);
+});
+
+test('names that are no UTF-8 are given, and a tree of any depth is removed', { skip }, async (t) => {
+  const { state } = bench(t);
+  const name = Buffer.from(`${state.root}/uploads/caf\xe9`, 'latin1');
+  writeFileSync(name, '');
+  must(await openState(state, one));
+  assert.equal(statSync(name).uid, ONE);
+  mkdirSync(join(state.root, 'd/'.repeat(600)), { recursive: true });
+  await removeTree(state.root);
+  assert.ok(!existsSync(state.root));
 });

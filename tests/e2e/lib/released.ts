@@ -1,0 +1,55 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+
+const ROOT = join(import.meta.dirname, '../../..');
+export const RELEASE = 'a3f8b42';
+
+/** Why the release cannot be had; `false` when it can. */
+export const NO_RELEASE: string | false =
+  spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: ROOT }).status !== 0 &&
+  `this clone has no commit ${RELEASE}; git fetch --unshallow brings it`;
+
+/** Puts the sources of the released router below a directory; answers the program by argv. */
+export function releasedRouter(parent: string): readonly [string, ...string[]] {
+  const directory = join(parent, 'released');
+  mkdirSync(join(directory, 'node_modules/@idunn'), { recursive: true });
+  const archive = join(directory, 'sources.tar');
+  execFileSync('git', ['archive', '-o', archive, RELEASE, 'packages/kernel', 'packages/drivers'], { cwd: ROOT });
+  execFileSync('tar', ['-xf', archive], { cwd: directory });
+  symlinkSync(join(directory, 'packages/kernel'), join(directory, 'node_modules/@idunn/kernel'));
+  for (const name of ['zod', 'canonicalize']) {
+    symlinkSync(join(ROOT, 'node_modules', name), join(directory, 'node_modules', name));
+  }
+  return [process.execPath, '--conditions=source', join(directory, 'packages/drivers/src/router/main.ts')];
+}
+
+/** Builds the whole release over this checkout's dependencies, once; answers its directory. */
+export function builtRelease(): string {
+  const built = join(ROOT, '.released', RELEASE);
+  if (existsSync(built)) return built;
+  mkdirSync(join(ROOT, '.released'), { recursive: true });
+  const draft = mkdtempSync(`${built}-`);
+  chmodSync(draft, 0o755);
+  try {
+    const archive = join(draft, 'sources.tar');
+    execFileSync('git', ['archive', '-o', archive, RELEASE, 'packages', 'tsconfig.base.json'], { cwd: ROOT });
+    execFileSync('tar', ['-xf', archive, '--exclude=*.test.ts'], { cwd: draft });
+    mkdirSync(join(draft, 'node_modules/@idunn'), { recursive: true });
+    for (const name of readdirSync(join(draft, 'packages'))) {
+      symlinkSync(`../../packages/${name}`, join(draft, 'node_modules/@idunn', name));
+    }
+    const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
+    execFileSync(
+      process.execPath,
+      [compiler, '-b', '--noCheck', 'packages/cli', 'packages/daemon', 'packages/workload'],
+      { cwd: draft },
+    );
+    if (!existsSync(built)) renameSync(draft, built);
+    return built;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
+}
+
+export const releasedCommand = (): string => join(builtRelease(), 'packages/cli/bin/idunn.mjs');
