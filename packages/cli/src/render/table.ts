@@ -1,6 +1,7 @@
-import { stripVTControlCharacters } from 'node:util';
+import measure from 'fast-string-truncated-width';
 
-export const widthOf = (text: string): number => stripVTControlCharacters(text).length;
+/** The columns that a text takes in a terminal: none for a colour or an accent, two for an ideograph or an emoji. */
+export const widthOf = (text: string): number => measure(text).width;
 
 export const pad = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - widthOf(text)));
 
@@ -16,17 +17,10 @@ export function table(rows: readonly (readonly string[])[]): string[] {
 }
 
 const ESCAPE = '\u001b';
-/** One sign, or what sets a colour. */
-const PIECES = new RegExp(`${ESCAPE}\\[[\\d;]*m|.`, 'gsu');
+const COLOURS = new RegExp(`${ESCAPE}\\[[\\d;]*m`, 'g');
 
-/** Cuts a line to the terminal's width; the colours that it carries stay, and end where they ended. */
+/** Cuts a line to the terminal's width. The colour codes of the rest stay, so that every colour ends. */
 export function fit(line: string, columns: number): string {
-  if (widthOf(line) <= columns) return line;
-  let left = Math.max(0, columns - 1);
-  const pieces = (line.match(PIECES) ?? []).map((piece) => {
-    if (piece.startsWith(ESCAPE)) return piece;
-    left -= 1;
-    return left === 0 ? `${piece}…` : left > 0 ? piece : '';
-  });
-  return pieces.join('');
+  const { truncated, index } = measure(line, { limit: columns, ellipsisWidth: 1 });
+  return truncated ? `${line.slice(0, index)}…${line.slice(index).match(COLOURS)?.join('') ?? ''}` : line;
 }
