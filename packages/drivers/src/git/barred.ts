@@ -1,7 +1,7 @@
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { lacks, MAY } from '../process/user/modes.ts';
+import { lacks, MAY } from '../user/modes.ts';
 import type { Account } from './reader.ts';
 
 /** What git reads in a repository to give its objects out. */

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { userWords } from '../process/user/words.ts';
+import { userWords } from '../user/words.ts';
 import type { Account } from './reader.ts';
 
 /** What the reader is shown behind a directory that it cannot enter. */

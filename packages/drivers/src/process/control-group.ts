@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, watch, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { absent, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
-import { isErrno, messageOf } from './proc.ts';
+import { isErrno, messageOf } from '../errors.ts';
 
 /** A mounted control group hierarchy and where this process stands in it. */
 export interface Hierarchy {

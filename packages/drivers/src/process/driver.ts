@@ -15,34 +15,34 @@ import { type Digest, type Evidence, type Outcome, ok, seen, unknown } from '@id
 import type { Activation, ObservedRuntime } from '@idunn/readiness';
 import type { LaunchContract } from '@idunn/release';
 import type { MemberProcess } from '@idunn/router';
-import { type ActivationFiles, activationFiles, isSegment } from './activation-directory.ts';
-import { isAttended } from './attended.ts';
+import { type ActivationFiles, activationFiles, isSegment } from '../activations/activation-directory.ts';
+import { isAttended } from '../activations/attended.ts';
+import { keptPorts } from '../activations/kept-ports.ts';
+import { redactorFor, tailOf } from '../activations/log-file.ts';
+import { LogKeeper, scrubLogs } from '../activations/log-keeper.ts';
+import { forgetOldLogs } from '../activations/log-retention.ts';
+import { Mint, readActivation } from '../activations/mint.ts';
+import { Ports } from '../activations/ports.ts';
+import { markGone, removeActivation } from '../activations/retire.ts';
+import { secretsChanged } from '../activations/secrets.ts';
+import { isDirectory } from '../files.ts';
+import { StateAccess, type StateUser } from '../user/keeper.ts';
 import { carriersOf } from './carriers.ts';
 import { findGroupRoom, parseHierarchies } from './control-group.ts';
 import { digestBook } from './digest-book.ts';
 import { FileDigests } from './file-digests.ts';
-import { isDirectory } from './files.ts';
 import { findProcess } from './find.ts';
 import { openGate } from './gate/open-gate.ts';
 import { ownStandpoint } from './identity.ts';
-import { keptPorts } from './kept-ports.ts';
 import { Launches } from './launches.ts';
 import { findPrlimit } from './limits.ts';
-import { redactorFor, tailOf } from './log-file.ts';
-import { LogKeeper, scrubLogs } from './log-keeper.ts';
-import { forgetOldLogs } from './log-retention.ts';
-import { Mint, readActivation } from './mint.ts';
 import { observeProcess } from './observe.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { endAll, insideTree, type OthersEnded } from './others.ts';
-import { Ports } from './ports.ts';
 import { Rehearsals } from './rehearsal/rehearsals.ts';
-import { markGone, removeActivation } from './retire.ts';
-import { secretsChanged } from './secrets.ts';
-import { clearGroups, groupOf, handleOf, type Machine, runsAs, type StartSite, startProgram } from './start.ts';
+import { clearGroups, groupOf, handleOf, type ProcessHost, runsAs, type StartSite, startProgram } from './start.ts';
 import { stopTree } from './stop.ts';
 import { readProcess, readTicket, type Ticket } from './ticket.ts';
-import { type Opening, StateKeeper } from './user/keeper.ts';
 import { DeathWatch } from './watch.ts';
 
 const REPAIR_MS = 5_000;
@@ -109,14 +109,14 @@ export function createProcessDriver(options: ProcessDriverOptions): ProcessDrive
 
 class LinuxProcesses implements ProcessDriver {
   readonly #options: ProcessDriverOptions;
-  readonly #machine: Machine;
+  readonly #machine: ProcessHost;
   readonly #ports: Ports;
   readonly #launches: Launches;
   readonly #mint: Mint;
   readonly #deaths: DeathWatch;
   readonly #logs: LogKeeper;
   readonly #rehearsals: Rehearsals | null;
-  readonly #states: StateKeeper | null;
+  readonly #states: StateAccess | null;
   readonly #digests: FileDigests;
   /** How children of this daemon ended, until they are retired. */
   readonly #ends = new Map<string, Promise<Exit>>();
@@ -137,7 +137,7 @@ class LinuxProcesses implements ProcessDriver {
     this.#deaths = new DeathWatch(from, options.timers, options.repairMs ?? REPAIR_MS);
     this.#logs = new LogKeeper(options.timers, options.logLookMs ?? LOG_LOOK_MS);
     this.#rehearsals = this.#makeRehearsals();
-    this.#states = options.lease === undefined ? null : new StateKeeper(options.lease);
+    this.#states = options.lease === undefined ? null : new StateAccess(options.lease);
   }
 
   mint(request: MintRequest): Promise<Outcome<Activation>> {
@@ -390,7 +390,7 @@ class LinuxProcesses implements ProcessDriver {
     }
   }
 
-  async #opening(activation: string): Promise<Opening | null> {
+  async #opening(activation: string): Promise<StateUser | null> {
     const ticket = this.#ticket(activation);
     if (ticket?.runs === undefined || ticket.state === undefined) return null;
     return { activation, state: ticket.state, runs: ticket.runs };

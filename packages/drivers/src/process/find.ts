@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { RuntimeIdentity } from '@idunn/readiness';
-import type { ActivationFiles } from './activation-directory.ts';
+import type { ActivationFiles } from '../activations/activation-directory.ts';
+import { isDirectory } from '../files.ts';
 import { carriersOf } from './carriers.ts';
 import { type Hierarchy, members, populated } from './control-group.ts';
-import { isDirectory } from './files.ts';
 import { identify, type Standpoint, vital } from './identity.ts';
 import { readStat } from './proc.ts';
 import { readProcess, readTicket, type Ticket } from './ticket.ts';
@@ -20,7 +20,7 @@ export interface Search {
 }
 
 /** What was found: the process that was started, and whether anybody of its tree can be left. */
-export interface Found {
+export interface FoundProcess {
   readonly identity: RuntimeIdentity;
   /** `ended`: the started process is gone, but its tree is not. */
   readonly main: 'alive' | 'ended';
@@ -30,7 +30,7 @@ export interface Found {
  * Looks for an activation's process: by the recorded identity, by its control group, by the public activation id in the
  * environment. `absent` is a proof that nobody can be left (I10); what cannot be proven is unknown.
  */
-export async function findProcess(search: Search): Promise<Evidence<Found>> {
+export async function findProcess(search: Search): Promise<Evidence<FoundProcess>> {
   const ticket = readTicket(search.files);
   if (ticket === null) return findWithoutTicket(search);
   if (ticket === 'damaged') return byEnvironment(search, null, 'its ticket cannot be read');
@@ -50,7 +50,7 @@ export async function findProcess(search: Search): Promise<Evidence<Found>> {
  * Without a ticket nothing was ever spawned, as long as the directory itself is there to say so; what was retired and
  * seen gone is gone.
  */
-async function findWithoutTicket(search: Search): Promise<Evidence<Found>> {
+async function findWithoutTicket(search: Search): Promise<Evidence<FoundProcess>> {
   if (isDirectory(search.files.own) || existsSync(search.files.gone)) return absent;
   if (search.expectedGroup !== null) {
     const found = await inGroup(search, search.expectedGroup, null);
@@ -60,7 +60,11 @@ async function findWithoutTicket(search: Search): Promise<Evidence<Found>> {
   return byEnvironment(search, null, `its directory ${search.files.own} is missing`);
 }
 
-async function inGroup(search: Search, group: string, recorded: RuntimeIdentity | null): Promise<Evidence<Found>> {
+async function inGroup(
+  search: Search,
+  group: string,
+  recorded: RuntimeIdentity | null,
+): Promise<Evidence<FoundProcess>> {
   if (search.unified === null) return unknown('the control group hierarchy is not mounted any more');
   const directory = join(search.unified.mount, group);
   const living = populated(directory);
@@ -75,13 +79,13 @@ async function inGroup(search: Search, group: string, recorded: RuntimeIdentity 
 }
 
 /** Environments find; they never prove absence, because a program may have overwritten its own. */
-async function byEnvironment(search: Search, ticket: Ticket | null, because: string): Promise<Evidence<Found>> {
+async function byEnvironment(search: Search, ticket: Ticket | null, because: string): Promise<Evidence<FoundProcess>> {
   const found = eldest(await carriersOf(search.activation, search.from));
   if (found !== null) return found;
   return ticket?.singleProcess === true ? absent : unknown(because);
 }
 
-function eldest(identities: readonly RuntimeIdentity[]): Evidence<Found> | null {
+function eldest(identities: readonly RuntimeIdentity[]): Evidence<FoundProcess> | null {
   const [first] = identities.toSorted((a, b) => {
     const byStart = BigInt(a.startTime) - BigInt(b.startTime);
     // Within one clock tick a parent still comes before its child.

@@ -1,6 +1,7 @@
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { RuntimeIdentity } from '@idunn/readiness';
-import { hasOtherThreads, isErrno, messageOf, ownPidNamespace, readStat } from './proc.ts';
+import { isErrno, messageOf } from '../errors.ts';
+import { hasOtherThreads, ownPidNamespace, readStat } from './proc.ts';
 
 /** Where an identity is judged from: absence in /proc counts only on the same boot and in the same pid namespace. */
 export interface Standpoint {

@@ -1,5 +1,5 @@
+export type { ObserverEndpoint } from '../activations/launch-document.ts';
 export { delegatedGroup } from './delegated-group.ts';
 export { createProcessDriver, type ProcessDriver } from './driver.ts';
-export type { ObserverEndpoint } from './launch-document.ts';
 export type { ProcessDriverOptions } from './options.ts';
 export { createSandboxFinder, type FindSandbox } from './rehearsal/sandbox.ts';

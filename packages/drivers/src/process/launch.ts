@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, constants, mkdirSync, openSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
-import type { ActivationFiles } from './activation-directory.ts';
+import type { ActivationFiles } from '../activations/activation-directory.ts';
+import type { LaunchWords } from '../activations/launch-words.ts';
+import { isErrno, messageOf } from '../errors.ts';
 import { bornInside, type Hierarchy } from './control-group.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
-import type { LaunchWords } from './launch-words.ts';
-import { isErrno, messageOf } from './proc.ts';
 import { notStartable } from './program-file.ts';
 
 export interface Birth {

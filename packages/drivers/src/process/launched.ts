@@ -1,7 +1,7 @@
 import { type Digest, digestJson, type Outcome, ok } from '@idunn/kernel';
+import type { LaunchWords } from '../activations/launch-words.ts';
 import { runsSealed } from './becomes.ts';
 import type { FileDigests } from './file-digests.ts';
-import type { LaunchWords } from './launch-words.ts';
 import { type Argv, executedWords } from './program-file.ts';
 import type { Ticket } from './ticket.ts';
 

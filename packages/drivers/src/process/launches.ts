@@ -1,5 +1,5 @@
 import { type Evidence, seen, unknown } from '@idunn/kernel';
-import { filesNamed, isSegment, keptNames } from './activation-directory.ts';
+import { filesNamed, isSegment, keptNames } from '../activations/activation-directory.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
 /** The launches that are kept, by their tickets. A ticket never changes, so that of each is read once. */

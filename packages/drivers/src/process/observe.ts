@@ -2,12 +2,12 @@ import { readlink, stat } from 'node:fs/promises';
 import type { WorkloadHandle } from '@idunn/authority';
 import { absent, type Digest, digestJson, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { ActivationFiles } from './activation-directory.ts';
+import type { ActivationFiles } from '../activations/activation-directory.ts';
+import { messageOf } from '../errors.ts';
 import type { FileDigests } from './file-digests.ts';
-import { standingOf } from './gate/standing.ts';
+import { gateStateOf } from './gate/standing.ts';
 import { type Standpoint, vital } from './identity.ts';
 import { asLaunched } from './launched.ts';
-import { messageOf } from './proc.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
 /** What `env`, `nice` and their like stay at most on the way from a start script to its program, in milliseconds. */
@@ -54,7 +54,7 @@ async function look(
 ): Promise<Evidence<ObservedRuntime>> {
   try {
     const executablePath = `/proc/${identity.pid}/exe`;
-    const before = await standingOf(identity.pid, ticket, files);
+    const before = await gateStateOf(identity.pid, ticket, files);
     if (before.kind !== 'seen') return before;
     const { standing, words } = before.value;
     const entryPath = standing === 'waiting' && ticket.gate !== undefined ? ticket.gate.launcher.entry : ticket.entry;
@@ -75,7 +75,7 @@ async function look(
           );
     if (runs === 'becoming') return unknown('its start script has not ended in exec yet');
     // A launcher and its program may share one executable: whose it was is told by an argv that stayed.
-    const after = await standingOf(identity.pid, ticket, files);
+    const after = await gateStateOf(identity.pid, ticket, files);
     if (after.kind !== 'seen') return after;
     if (digestJson(after.value.words) !== digestJson(words))
       return unknown('it became another program while it was observed');

@@ -1,6 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
 import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
-import type { ObserverEndpoint } from './launch-document.ts';
+import type { ObserverEndpoint } from '../activations/launch-document.ts';
 import type { FindSandbox } from './rehearsal/sandbox.ts';
 
 /** What the process driver is made of. Paths are absolute and belong to this machine. */

@@ -4,7 +4,7 @@ import type { RuntimeIdentity } from '@idunn/readiness';
 import { members } from './control-group.ts';
 import { identify, type Standpoint, signal, vital } from './identity.ts';
 import { processIds, readStat } from './proc.ts';
-import type { Machine } from './start.ts';
+import type { ProcessHost } from './start.ts';
 
 /** What came of processes that should not be. */
 export interface OthersEnded {
@@ -35,7 +35,7 @@ export async function endAll(
 }
 
 /** Whether a process belongs to the tree of another: by its control group, or where it has none by its parents. */
-export function insideTree(identity: RuntimeIdentity, room: Machine['room']): (pid: number) => boolean {
+export function insideTree(identity: RuntimeIdentity, room: ProcessHost['room']): (pid: number) => boolean {
   if (identity.controlGroup === null || room === null) return (pid) => descendsFrom(pid, identity.pid);
   const inside = new Set(members(join(room.hierarchy.mount, identity.controlGroup)));
   return (pid) => inside.has(pid);

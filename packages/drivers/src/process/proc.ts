@@ -1,6 +1,7 @@
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
+import { isErrno, messageOf } from '../errors.ts';
 
 /** What one read of /proc/PID/stat told. */
 export interface ProcessStat {
@@ -86,8 +87,3 @@ export const ticksSinceBoot = (): bigint =>
 
 /** The pid namespace that this process lives in, such as `pid:[4026531836]`. */
 export const ownPidNamespace = (): string => readlinkSync('/proc/self/ns/pid');
-
-export const isErrno = (error: unknown, ...codes: readonly string[]): boolean =>
-  error instanceof Error && 'code' in error && codes.includes(String(error.code));
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -2,7 +2,7 @@ import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isExecutable } from '../bubblewrap/find.ts';
-import { messageOf } from './proc.ts';
+import { messageOf } from '../errors.ts';
 
 export type Argv = readonly [string, ...string[]];
 

@@ -3,8 +3,8 @@ import { existsSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { digestBytes, digestJson, ok } from '@idunn/kernel';
-import { activationFiles } from './activation-directory.ts';
-import { createPrivate, readIfThere } from './files.ts';
+import { activationFiles } from '../activations/activation-directory.ts';
+import { createPrivate, readIfThere } from '../files.ts';
 import { Bench, codeOf, must, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';
 

@@ -2,26 +2,26 @@ import { join } from 'node:path';
 import type { LaunchRequest, WorkloadHandle } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
-import { type ActivationFiles, isSegment } from './activation-directory.ts';
+import { type ActivationFiles, isSegment } from '../activations/activation-directory.ts';
+import { type LaunchWords, launchWords } from '../activations/launch-words.ts';
+import { readOwnIfThere } from '../files.ts';
+import { ownerOf } from '../user/give.ts';
+import { type RunsAs, userWords } from '../user/words.ts';
 import { type Hierarchy, makeGroup, removeGroup } from './control-group.ts';
 import type { FileDigests } from './file-digests.ts';
-import { readOwnIfThere } from './files.ts';
 import { findProcess } from './find.ts';
 import { type LauncherBirth, orderLauncher } from './gate/launcher-birth.ts';
-import { whenStanding } from './gate/open-gate.ts';
+import { whenGateStateKnown } from './gate/open-gate.ts';
 import { identify, type Standpoint } from './identity.ts';
 import { ALIVE_DESCRIPTOR, ALIVE_PAST_LAUNCHER, type Birth, giveBirth, whenExeced } from './launch.ts';
-import { type LaunchWords, launchWords } from './launch-words.ts';
 import { marksOf } from './launched.ts';
 import { dropLimits, holdLimits, type LimitPlan } from './limits.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { executedWords, notStartable } from './program-file.ts';
 import { readTicket, recordProcess, type Ticket, takeTicket } from './ticket.ts';
-import { ownerOf } from './user/give.ts';
-import { type RunsAs, userWords } from './user/words.ts';
 
 /** What this machine offers, found once. */
-export interface Machine {
+export interface ProcessHost {
   readonly from: Standpoint;
   readonly hierarchies: readonly Hierarchy[];
   /** Where the fleet's groups are made; `null` where none can be. */
@@ -31,7 +31,7 @@ export interface Machine {
 
 export interface StartSite {
   readonly options: ProcessDriverOptions;
-  readonly machine: Machine;
+  readonly machine: ProcessHost;
   readonly files: ActivationFiles;
   readonly log: string;
   /** Absent where nobody will observe what runs. */
@@ -128,7 +128,7 @@ async function startFirst(
     // A launcher that ends on the way to its gate is as dead as any other: its death is what is told.
     launcher === null
       ? whenExeced(child.value.pid, [wrapper, become], timers)
-      : whenStanding(handle, { files, from: machine.from, timers }),
+      : whenGateStateKnown(handle, { files, from: machine.from, timers }),
   ]);
   return ok(handle);
 }
@@ -137,7 +137,7 @@ async function startFirst(
 function prepareGroups(
   launch: LaunchContract,
   activation: string,
-  machine: Machine,
+  machine: ProcessHost,
   group: string | null,
   fleet: string,
 ): Outcome<LimitPlan> {
@@ -155,13 +155,13 @@ function prepareGroups(
 }
 
 /** Removes the groups of an activation that are empty. */
-export function clearGroups(activation: string, machine: Machine, group: string | null, fleet: string): void {
+export function clearGroups(activation: string, machine: ProcessHost, group: string | null, fleet: string): void {
   if (machine.room !== null && group !== null) removeGroup(join(machine.room.hierarchy.mount, group));
   dropLimits({ hierarchies: machine.hierarchies, name: legacyName(fleet, activation) });
 }
 
 /** Where an activation's group would be; `null` where none can be made. */
-export const groupOf = ({ room }: Machine, activation: string): string | null =>
+export const groupOf = ({ room }: ProcessHost, activation: string): string | null =>
   room === null ? null : join(room.path, activation);
 
 const legacyName = (fleet: string, activation: string): string => join(`idunn-${fleet}`, activation);

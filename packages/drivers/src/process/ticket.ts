@@ -2,8 +2,8 @@ import { DIGEST_PATTERN, type Digest } from '@idunn/kernel';
 import type { RuntimeIdentity } from '@idunn/readiness';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
-import type { ActivationFiles } from './activation-directory.ts';
-import { createPrivate, placePrivate, readOwnIfThere } from './files.ts';
+import type { ActivationFiles } from '../activations/activation-directory.ts';
+import { createPrivate, placePrivate, readOwnIfThere } from '../files.ts';
 
 const digest = z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value));
 

@@ -1,8 +1,8 @@
 import type { WorkloadEvent, WorkloadHandle } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
+import { isErrno } from '../errors.ts';
 import { watchPipe } from './death-pipe.ts';
 import { type Standpoint, vital } from './identity.ts';
-import { isErrno } from './proc.ts';
 
 /** A process whose pipe ended is looked at again after these waits; it may still be on its way out. */
 const AFTER_END_MS = [1, 2, 4, 8, 16, 32, 64] as const;

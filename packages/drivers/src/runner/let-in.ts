@@ -6,8 +6,8 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { HostNativeGrant } from '@idunn/release';
 import { giveToSteps, letThrough, showToSteps } from '../bubblewrap/ownership.ts';
 import { type Opening, openingWords } from '../git/opening.ts';
-import { isClosed } from '../process/user/modes.ts';
-import { userWords } from '../process/user/words.ts';
+import { isClosed } from '../user/modes.ts';
+import { userWords } from '../user/words.ts';
 import type { StepSite } from './confinement.ts';
 import type { StepUser } from './step-user.ts';
 

@@ -26,7 +26,7 @@ import {
 } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
-import { isErrno } from '../process/proc.ts';
+import { isErrno } from '../errors.ts';
 import { leaseCarriers, OWN_FILES } from './lease-carriers.ts';
 
 const CLAIM_FILE = `${OWN_FILES}claim.json`;

@@ -8,7 +8,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { WorkloadHandle } from '@idunn/authority';
 import { digestBytes, digestJson } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
-import { type ActivationFiles, activationFiles } from '../activation-directory.ts';
+import { type ActivationFiles, activationFiles } from '../../activations/activation-directory.ts';
 import { FileDigests } from '../file-digests.ts';
 import { ownStandpoint } from '../identity.ts';
 import { observeProcess } from '../observe.ts';

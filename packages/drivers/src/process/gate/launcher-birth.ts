@@ -1,12 +1,12 @@
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ActivationFiles } from '../../activations/activation-directory.ts';
+import type { LaunchWords } from '../../activations/launch-words.ts';
+import { placePrivate } from '../../files.ts';
 import { leaseFileOf } from '../../sqlite-lease/lease-carriers.ts';
-import type { ActivationFiles } from '../activation-directory.ts';
-import { placePrivate } from '../files.ts';
-import type { LaunchWords } from '../launch-words.ts';
+import type { RunsAs } from '../../user/words.ts';
 import type { Ticket } from '../ticket.ts';
-import type { RunsAs } from '../user/words.ts';
 import type { GateOrders } from './orders.ts';
 
 /** The launcher's file: source or built, as this one is. */

@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { WorkloadHandle } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import type { ActivationFiles } from '../../activations/activation-directory.ts';
 import { reach } from '../../channel/reach.ts';
-import type { ActivationFiles } from '../activation-directory.ts';
+import { messageOf } from '../../errors.ts';
 import { type Standpoint, vital } from '../identity.ts';
-import { messageOf } from '../proc.ts';
 import { readTicket } from '../ticket.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateRefusal } from './orders.ts';
-import { openedFor, type Standing, standingOf } from './standing.ts';
+import { type GateState, gateStateOf, openedFor } from './standing.ts';
 
 /** How long a launcher may take to listen, and to become the program once it has its grant, in milliseconds. */
 const GATE_MS = 10_000;
@@ -26,14 +26,14 @@ export interface GateSite {
  * launcher that was told of a grant which its lease row does not name goes on waiting.
  */
 export async function openGate(handle: WorkloadHandle, epoch: number, site: GateSite): Promise<Outcome<'open'>> {
-  const before = await whenStanding(handle, site);
+  const before = await whenGateStateKnown(handle, site);
   if (!before.ok) return before;
   if (before.value === 'waiting') {
     const told = await tell(handle, epoch, site);
     // Somebody else's grant may have opened it meanwhile.
     if (!told.ok && !existsSync(site.files.opened)) return told;
   }
-  const after = await whenStanding(handle, site);
+  const after = await whenGateStateKnown(handle, site);
   if (!after.ok) return after;
   if (after.value === 'waiting') return closed(handle, 'its launcher goes on waiting');
   const opened = await openedFor(site.files);
@@ -43,7 +43,7 @@ export async function openGate(handle: WorkloadHandle, epoch: number, site: Gate
 }
 
 /** Who stands in the process of a gated start, as soon as that can be told. */
-export async function whenStanding(handle: WorkloadHandle, site: GateSite): Promise<Outcome<Standing>> {
+export async function whenGateStateKnown(handle: WorkloadHandle, site: GateSite): Promise<Outcome<GateState>> {
   const { activation, identity } = handle;
   const ticket = readTicket(site.files);
   if (ticket === null || ticket === 'damaged') return closed(handle, 'its ticket cannot be read');
@@ -53,7 +53,7 @@ export async function whenStanding(handle: WorkloadHandle, site: GateSite): Prom
     if (alive.kind === 'absent') {
       return refused(refusal('gate-process-gone', `Process ${identity.pid} of ${activation} is gone.`));
     }
-    const stands = await standingOf(identity.pid, ticket, site.files).catch(() => null);
+    const stands = await gateStateOf(identity.pid, ticket, site.files).catch(() => null);
     if (alive.kind === 'seen' && stands?.kind === 'seen') return ok(stands.value.standing);
     if (waitedMs >= GATE_MS) return closed(handle, 'it cannot be told what runs there');
     await new Promise<void>((resolve) => void site.timers.after(LOOK_MS, resolve));

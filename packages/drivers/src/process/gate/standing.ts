@@ -1,25 +1,25 @@
 import { existsSync } from 'node:fs';
 import { digestJson, type Evidence, seen, unknown } from '@idunn/kernel';
 import { z } from 'zod';
-import type { ActivationFiles } from '../activation-directory.ts';
-import { readIfThere } from '../files.ts';
+import type { ActivationFiles } from '../../activations/activation-directory.ts';
+import { readIfThere } from '../../files.ts';
+import { SETPRIV } from '../../user/words.ts';
 import { readArgv } from '../proc.ts';
 import type { Ticket } from '../ticket.ts';
-import { SETPRIV } from '../user/words.ts';
 
 /** Who stands in the process of a gated start. */
-export type Standing = 'waiting' | 'program';
+export type GateState = 'waiting' | 'program';
 
 /**
  * Who stands in a process, by its argv and by what the launcher makes at its gate. Before it listens, and between its
  * record and the last exec, nobody can say, and that is unknown (I10). An argv is read whole from one image of the
  * process, never from two.
  */
-export async function standingOf(
+export async function gateStateOf(
   pid: number,
   ticket: Ticket,
   files: ActivationFiles,
-): Promise<Evidence<{ readonly standing: Standing; readonly words: readonly string[] }>> {
+): Promise<Evidence<{ readonly standing: GateState; readonly words: readonly string[] }>> {
   const words = await readArgv(pid);
   if (words.length === 0 || words[0] === SETPRIV) return unknown(BECOMING);
   const argv = digestJson(words);

@@ -11,8 +11,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { systemTimers } from '@idunn/kernel';
+import { isErrno } from '../../errors.ts';
 import { JOURNAL_MAGIC } from '../../no-follow.ts';
-import { isErrno } from '../proc.ts';
 import { beside, pinSource, type SourceFile } from './source-file.ts';
 
 /** A database in rollback mode is caught between two transactions: tried so often, with this pause. */

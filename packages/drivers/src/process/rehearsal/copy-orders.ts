@@ -1,5 +1,5 @@
 import type { StateStore } from '@idunn/release';
-import type { RunsAs } from '../user/words.ts';
+import type { RunsAs } from '../../user/words.ts';
 
 /** What the copier is told, in its environment's place on stdin: one JSON text, then silence until it has ended. */
 export interface CopyOrders {

@@ -14,7 +14,7 @@ import {
 import { dirname, isAbsolute, join } from 'node:path';
 import { resultCodeOf } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
-import { isErrno } from '../proc.ts';
+import { isErrno } from '../../errors.ts';
 import { isDatabase } from './catch-bytes.ts';
 import { copyDatabase } from './copy-database.ts';
 import type { CopyOrders } from './copy-orders.ts';

@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { namesPath, wayToState } from '@idunn/release';
-import { gatherSecrets } from '../secrets.ts';
+import { gatherSecrets } from '../../activations/secrets.ts';
 
 /** I7: without a sandbox a program is tried only where everything that it is given leads to the copy. */
 export async function keptToCopy(

@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { RehearsalRequest } from '@idunn/authority';
-import { makeDirectory } from '../files.ts';
-import { chooseUser } from '../user/choose.ts';
-import { giveTo, letPass, takeBack } from '../user/give.ts';
-import { removeTree } from '../user/tree.ts';
+import { makeDirectory } from '../../files.ts';
+import { chooseUser } from '../../user/choose.ts';
+import { giveTo, letPass, takeBack } from '../../user/give.ts';
+import { removeTree } from '../../user/tree.ts';
 import type { CopyAnswer } from './copy-orders.ts';
 import { type CopySite, runCopier } from './run-copier.ts';
 

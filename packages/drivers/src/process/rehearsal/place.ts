@@ -1,13 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type ActivationFiles, activationFiles, isSegment } from '../activation-directory.ts';
-import { namesIn } from '../files.ts';
-import { removeTree } from '../user/tree.ts';
+import { type ActivationFiles, activationFiles, isSegment } from '../../activations/activation-directory.ts';
+import { namesIn } from '../../files.ts';
+import { removeTree } from '../../user/tree.ts';
 
 const PREFIX = 'rehearsal-';
 
 /** Everything that one rehearsal makes on disk. */
-export interface Place {
+export interface RehearsalPaths {
   /** The id that its processes carry; names its directory and its activation directory. */
   readonly id: string;
   readonly directory: string;
@@ -19,7 +19,7 @@ export interface Place {
 }
 
 /** Where rehearsals are made: the directory of each is there before anything else of it is, and goes last. */
-export class Places {
+export class RehearsalDirectories {
   readonly #directory: string;
   readonly #runtime: string;
   readonly #copies: string;
@@ -30,7 +30,7 @@ export class Places {
     this.#runtime = runtime;
   }
 
-  of(name: string): Place {
+  of(name: string): RehearsalPaths {
     const id = `${PREFIX}${name}`;
     const directory = join(this.#directory, id);
     const files = activationFiles(this.#runtime, id);
@@ -38,12 +38,12 @@ export class Places {
     return { id, directory, copy: join(this.#copies, id, 'state'), log: join(directory, 'program.log'), files, result };
   }
 
-  async begin({ directory }: Place): Promise<void> {
+  async begin({ directory }: RehearsalPaths): Promise<void> {
     await mkdir(directory, { recursive: true, mode: 0o700 });
   }
 
   /** Every place that was begun and not ended. */
-  async all(): Promise<readonly Place[]> {
+  async all(): Promise<readonly RehearsalPaths[]> {
     const names = await namesIn(this.#directory);
     return names
       .filter((name) => name.startsWith(PREFIX) && isSegment(name))
@@ -52,6 +52,6 @@ export class Places {
 }
 
 /** Removes all that a rehearsal made. Only when none of its processes is left. */
-export async function removePlace({ directory, copy, files }: Place): Promise<void> {
+export async function removePlace({ directory, copy, files }: RehearsalPaths): Promise<void> {
   for (const path of [files.directory, files.own, dirname(copy), directory]) await removeTree(path);
 }

@@ -3,18 +3,18 @@ import { realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
+import { redactorFor, tailOf } from '../../activations/log-file.ts';
+import type { LogKeeper } from '../../activations/log-keeper.ts';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { carriersOf } from '../carriers.ts';
 import { findProcess } from '../find.ts';
-import { redactorFor, tailOf } from '../log-file.ts';
-import type { LogKeeper } from '../log-keeper.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { endAll } from '../others.ts';
-import { clearGroups, groupOf, handleOf, type Machine, startProgram } from '../start.ts';
+import { clearGroups, groupOf, handleOf, type ProcessHost, startProgram } from '../start.ts';
 import { stopTree } from '../stop.ts';
 import { keptToCopy } from './exposure.ts';
 import { makeCopy } from './make-copy.ts';
-import { type Place, Places, removePlace } from './place.ts';
+import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
 import { readResult } from './result.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
 import { stage } from './stage.ts';
@@ -28,7 +28,7 @@ const LAST_LINES = 20;
 
 export interface RehearsalSite {
   readonly options: ProcessDriverOptions;
-  readonly machine: Machine;
+  readonly machine: ProcessHost;
   readonly logs: LogKeeper;
   /** A port that no activation was promised, until it is returned. */
   readonly borrowPort: (id: string, endpoint: LaunchContract['endpoint']) => Promise<Outcome<number | null>>;
@@ -39,7 +39,7 @@ export interface RehearsalSite {
 export class Rehearsals {
   readonly #site: RehearsalSite;
   readonly #rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>;
-  readonly #places: Places;
+  readonly #places: RehearsalDirectories;
   /** Ids of this daemon's own; any other place was left by one that died. */
   readonly #running = new Set<string>();
   readonly #findSandbox: FindSandbox;
@@ -48,7 +48,7 @@ export class Rehearsals {
     this.#site = site;
     this.#rehearsal = rehearsal;
     this.#findSandbox = rehearsal.sandbox ?? createSandboxFinder(() => findBubblewrap());
-    this.#places = new Places(rehearsal.directory, site.options.roots.runtime, rehearsal.copies);
+    this.#places = new RehearsalDirectories(rehearsal.directory, site.options.roots.runtime, rehearsal.copies);
   }
 
   async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<'passed'>> {
@@ -75,7 +75,7 @@ export class Rehearsals {
     return left;
   }
 
-  async #onCopy(request: RehearsalRequest, place: Place, signal: AbortSignal): Promise<Outcome<'passed'>> {
+  async #onCopy(request: RehearsalRequest, place: RehearsalPaths, signal: AbortSignal): Promise<Outcome<'passed'>> {
     const { target, rehearsal } = request;
     const sandbox = await this.#findSandbox();
     const kept = sandbox.ok ? sandbox : await keptToCopy(request, sandbox.refusal.reason);
@@ -103,7 +103,7 @@ export class Rehearsals {
 
   async #play(
     request: RehearsalRequest,
-    place: Place,
+    place: RehearsalPaths,
     sandbox: string | null,
     signal: AbortSignal,
   ): Promise<Outcome<'passed'>> {
@@ -149,7 +149,7 @@ export class Rehearsals {
   }
 
   /** What the rehearser said, with what the program said last: secrets never among it (F5, F7, F30). */
-  async #verdict(request: RehearsalRequest, place: Place): Promise<Outcome<'passed'>> {
+  async #verdict(request: RehearsalRequest, place: RehearsalPaths): Promise<Outcome<'passed'>> {
     const result = await readResult(place.result);
     if (result?.passed === true) return ok('passed');
     const redactor = await redactorFor(place.files.keptSecrets);
@@ -163,7 +163,7 @@ export class Rehearsals {
   }
 
   /** Ends every process that carries the place's id, then removes it. Answers why not, with the place left as it is. */
-  async #end(place: Place): Promise<string | null> {
+  async #end(place: RehearsalPaths): Promise<string | null> {
     const { options, machine, returnPort } = this.#site;
     const { from } = machine;
     const { killMs = KILL_MS, timers, fleet } = options;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { readIfThere } from '../files.ts';
-import type { ProbeWords } from '../probe-words.ts';
+import type { ProbeWords } from '../../activations/probe-words.ts';
+import { readIfThere } from '../../files.ts';
 
 /** What the rehearser is told. */
 export interface RehearsalOrders {

@@ -3,15 +3,15 @@ import type { LaunchRequest, RehearsalRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import type { LaunchContract } from '@idunn/release';
-import { makeDirectory, makeFifo, placePrivate } from '../files.ts';
-import type { LaunchWords } from '../launch-words.ts';
+import type { LaunchWords } from '../../activations/launch-words.ts';
+import { probeWords } from '../../activations/probe-words.ts';
+import { type GatheredSecret, gatherSecrets } from '../../activations/secrets.ts';
+import { makeDirectory, makeFifo, placePrivate } from '../../files.ts';
+import { chooseUser } from '../../user/choose.ts';
+import { giveTo } from '../../user/give.ts';
+import { type RunsAs, userWords } from '../../user/words.ts';
 import { openFilesWords } from '../limits.ts';
-import { probeWords } from '../probe-words.ts';
-import { type GatheredSecret, gatherSecrets } from '../secrets.ts';
-import { chooseUser } from '../user/choose.ts';
-import { giveTo } from '../user/give.ts';
-import { type RunsAs, userWords } from '../user/words.ts';
-import type { Place } from './place.ts';
+import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
 import { sandboxWords } from './sandbox.ts';
 
@@ -20,7 +20,7 @@ const REHEARSER = { processes: 32, memoryBytes: 268_435_456 } as const;
 
 export interface Staging {
   readonly request: RehearsalRequest;
-  readonly place: Place;
+  readonly place: RehearsalPaths;
   readonly port: number | null;
   /** `bwrap`, or `null`: the program then sees its copy under the copy's own path, and the network. */
   readonly sandbox: string | null;
@@ -30,7 +30,7 @@ export interface Staging {
 }
 
 /** A rehearsal that is ready to be started as one launch of its own. */
-export interface Staged {
+export interface StagedRehearsal {
   readonly launch: LaunchRequest;
   /** Puts the rehearser, and the sandbox around both, in the program's place. */
   readonly dress: (words: LaunchWords) => Promise<LaunchWords>;
@@ -40,7 +40,7 @@ export interface Staged {
  * Makes an activation directory without keys or documents, for the program alone: nothing that it says counts. The
  * secrets are the real ones.
  */
-export async function stage(staging: Staging): Promise<Outcome<Staged>> {
+export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>> {
   const { request, place, sandbox } = staging;
   const { launch, health, target, release } = request;
   const wrapper = openFilesWords(launch.limits, staging.prlimit);
@@ -85,7 +85,11 @@ const activationOf = ({ request: { target, release, launch }, place, port }: Sta
   endpoint: launch.endpoint === null || port === null ? null : { host: launch.endpoint.host, port },
 });
 
-async function furnish({ files, copy }: Place, secrets: readonly GatheredSecret[], runs: RunsAs | null): Promise<void> {
+async function furnish(
+  { files, copy }: RehearsalPaths,
+  secrets: readonly GatheredSecret[],
+  runs: RunsAs | null,
+): Promise<void> {
   for (const directory of [files.secrets, files.keptSecrets]) {
     await makeDirectory(directory);
     for (const { name, bytes } of secrets) await placePrivate(join(directory, name), bytes);

@@ -1,9 +1,9 @@
 import { type FSWatcher, watch } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
 import type { Timers } from '@idunn/kernel';
-import { unlinkIfThere } from './files.ts';
+import { isErrno } from '../errors.ts';
+import { unlinkIfThere } from '../files.ts';
 import { type LogLimits, logFiles, type Redactor, rotateIfLarge } from './log-file.ts';
-import { isErrno } from './proc.ts';
 
 interface Kept {
   readonly limits: LogLimits;

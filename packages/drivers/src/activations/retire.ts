@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
+import { createPrivate, DRAFT, isDirectory, makeDirectory, namesIn, removeEmpty, unlinkIfThere } from '../files.ts';
+import { takeBack } from '../user/give.ts';
 import { type ActivationFiles, isSegment } from './activation-directory.ts';
-import { createPrivate, DRAFT, isDirectory, makeDirectory, namesIn, removeEmpty, unlinkIfThere } from './files.ts';
-import { takeBack } from './user/give.ts';
 
 /** Marks that are kept: each matters from its retirement until the records have gone on, which takes moments. */
 const MARKS_LIMIT = 1_000;

@@ -1,8 +1,8 @@
 import type { MintRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Probe } from '@idunn/release';
+import { type RunsAs, userWords } from '../user/words.ts';
 import { fillWord, type LaunchSite, launchWords } from './launch-words.ts';
-import { type RunsAs, userWords } from './user/words.ts';
 
 /** A probe for one activation: a command in the program's own environment and directory, every slot filled. */
 export type ProbeWords =

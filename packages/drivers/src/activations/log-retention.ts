@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { unlinkIfThere } from './files.ts';
-import { isErrno } from './proc.ts';
+import { isErrno } from '../errors.ts';
+import { unlinkIfThere } from '../files.ts';
 
 /** Ended activations of one target whose logs are kept: what a person asks about after a bad week (F7). */
 export const KEPT_LOGS = 50;

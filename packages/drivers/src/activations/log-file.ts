@@ -12,8 +12,8 @@ import {
 } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { namesIn } from './files.ts';
-import { isErrno } from './proc.ts';
+import { isErrno } from '../errors.ts';
+import { namesIn } from '../files.ts';
 import { textsOf } from './secret-texts.ts';
 
 /** How much of a log is looked at for its last lines, in bytes. */

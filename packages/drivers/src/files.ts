@@ -4,7 +4,7 @@ import { lstatSync } from 'node:fs';
 import { link, lstat, mkdir, open, readdir, rename, rmdir, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { readPlainFile, readPlainFileSync } from '@idunn/kernel';
-import { isErrno } from './proc.ts';
+import { isErrno } from './errors.ts';
 
 /** How the name of a file ends that is still written; one that stays belonged to a daemon that died. */
 export const DRAFT = '.draft';

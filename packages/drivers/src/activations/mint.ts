@@ -19,16 +19,16 @@ import {
 } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { z } from 'zod';
+import { makeDirectory, makeFifo, namesIn, placePrivate, readIfThere } from '../files.ts';
+import type { ProcessDriverOptions } from '../process/options.ts';
+import { chooseUser } from '../user/choose.ts';
+import { checkPassable, giveTo, letPass, takeBack } from '../user/give.ts';
+import type { RunsAs } from '../user/words.ts';
 import { type ActivationFiles, activationFiles, checkSocketPath } from './activation-directory.ts';
-import { makeDirectory, makeFifo, namesIn, placePrivate, readIfThere } from './files.ts';
 import { activationStatement, launchDocument, type Minted } from './launch-document.ts';
-import type { ProcessDriverOptions } from './options.ts';
 import type { Ports } from './ports.ts';
 import { probeWords } from './probe-words.ts';
 import { type GatheredSecret, gatherSecrets } from './secrets.ts';
-import { chooseUser } from './user/choose.ts';
-import { checkPassable, giveTo, letPass, takeBack } from './user/give.ts';
-import type { RunsAs } from './user/words.ts';
 
 const statementSchema = z.strictObject({
   header: headerSchema,

@@ -4,9 +4,9 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Envelope, publicKeyOf, signedBy, verificationKey } from '@idunn/kernel';
+import { Bench, codeOf, must } from '../process/testing/bench.ts';
 import { activationFiles } from './activation-directory.ts';
 import { presenceEveryMs } from './launch-document.ts';
-import { Bench, codeOf, must } from './testing/bench.ts';
 
 const tokenSecret = (bench: Bench) => [{ name: 'token', file: join(bench.root, 'token') }];
 

@@ -16,12 +16,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { seen, unknown } from '@idunn/kernel';
 import type { LaunchContract, StateContract } from '@idunn/release';
-import { activationFiles } from '../activation-directory.ts';
-import { Bench, codeOf, must } from '../testing/bench.ts';
-import { logged } from '../testing/logs.ts';
+import { activationFiles } from '../activations/activation-directory.ts';
+import { Bench, codeOf, must } from '../process/testing/bench.ts';
+import { logged } from '../process/testing/logs.ts';
 import { chooseUser } from './choose.ts';
 import { closeState, letRead, openState } from './door.ts';
-import { type Holder, StateKeeper } from './keeper.ts';
+import { type NamedWriter, StateAccess } from './keeper.ts';
 import { removeTree } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
@@ -163,8 +163,8 @@ test('I1: a state closes when its activation ends, unless the row names another;
   skip,
 }, async (t) => {
   const { state } = bench(t);
-  let holder: Holder = seen('act-a');
-  const keeper = new StateKeeper({
+  let holder: NamedWriter = seen('act-a');
+  const keeper = new StateAccess({
     read: async () =>
       holder.kind === 'seen'
         ? seen({

@@ -1,8 +1,8 @@
+import { readOwnIfThere } from '../files.ts';
+import { type Standpoint, vital } from '../process/identity.ts';
+import { readProcess, readTicket } from '../process/ticket.ts';
 import { filesNamed, keptNames } from './activation-directory.ts';
-import { readOwnIfThere } from './files.ts';
-import { type Standpoint, vital } from './identity.ts';
 import { saidIn } from './mint.ts';
-import { readProcess, readTicket } from './ticket.ts';
 
 /**
  * Ports that daemons before this one promised, by activation: of those that were not started yet, as a spare, and of

@@ -2,7 +2,7 @@ import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { PathTrust, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
-import { LEASE_FILE } from '../../sqlite-lease/lease-carriers.ts';
+import { LEASE_FILE } from '../sqlite-lease/lease-carriers.ts';
 
 /** What SQLite keeps beside a database. */
 const SIDE_FILES = ['', '-wal', '-shm', '-journal'];

@@ -5,20 +5,20 @@ import { closeState, letRead, openState, type Users } from './door.ts';
 import type { RunsAs } from './words.ts';
 
 /** Whom one activation's state is opened to. */
-export interface Opening {
+export interface StateUser {
   readonly activation: string;
   readonly state: StateContract;
   readonly runs: RunsAs;
 }
 
 /** Whom the row names; `unknown` where it cannot be read. */
-export type Holder = Evidence<string | null>;
+export type NamedWriter = Evidence<string | null>;
 
 /**
  * Opens and closes states, one step at a time for each state. The lease row says to whom: nothing else is remembered,
  * so that a crash between the row and the files leaves them with root, and a repeat puts them right.
  */
-export class StateKeeper {
+export class StateAccess {
   readonly #lease: Pick<LeasePort, 'read'>;
   readonly #turns = new Map<string, Promise<unknown>>();
 
@@ -27,13 +27,13 @@ export class StateKeeper {
   }
 
   /** For whom the row names: called once it does. */
-  open({ state, runs }: Opening): Promise<Outcome<'open'>> {
+  open({ state, runs }: StateUser): Promise<Outcome<'open'>> {
     return this.#inTurn(state, () => openState(state, runs));
   }
 
   /** Before a program starts: nobody may write whose activation the row does not name (I1). */
   async settle(
-    { state, runs }: Opening,
+    { state, runs }: StateUser,
     lives: (activation: string) => Promise<boolean>,
     users?: Users,
   ): Promise<Outcome<'settled'>> {
@@ -46,7 +46,7 @@ export class StateKeeper {
   }
 
   /** Once an activation is gone: its state closes, unless it is somebody else's by now. */
-  end({ activation, state, runs }: Opening): Promise<Outcome<'closed' | 'kept'>> {
+  end({ activation, state, runs }: StateUser): Promise<Outcome<'closed' | 'kept'>> {
     return this.#inTurn(state, async () => {
       const holder = await this.#holder(state);
       const others = holder.kind === 'seen' && holder.value !== null && holder.value !== activation;
@@ -54,7 +54,7 @@ export class StateKeeper {
     });
   }
 
-  async #holder(state: StateContract): Promise<Holder> {
+  async #holder(state: StateContract): Promise<NamedWriter> {
     const rows = await this.#lease.read(state);
     if (rows.kind !== 'seen') return rows;
     const names = new Set(Object.values(rows.value).map(({ activation }) => activation));

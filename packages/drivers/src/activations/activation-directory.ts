@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { namesIn } from './files.ts';
+import { namesIn } from '../files.ts';
 
 /** `sun_path` of a Unix socket holds 108 bytes, the closing zero among them. */
 export const SOCKET_PATH_LIMIT_BYTES = 107;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import type { LaunchContract } from '@idunn/release';
+import { isErrno } from '../errors.ts';
 import { isSegment } from './activation-directory.ts';
-import { isErrno } from './proc.ts';
 
 /** Largest file of one secret, in bytes. */
 export const SECRET_LIMIT_BYTES = 65_536;

@@ -2,7 +2,7 @@ import { chmod, lstat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pin } from '@idunn/kernel/ownership';
-import { isErrno } from '../proc.ts';
+import { isErrno } from '../errors.ts';
 import { isClosed } from './modes.ts';
 import { giveEntries, setOwner, take } from './tree.ts';
 import type { RunsAs } from './words.ts';

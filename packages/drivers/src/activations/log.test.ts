@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Bench } from '../process/testing/bench.ts';
+import { logged } from '../process/testing/logs.ts';
 import { redactorFor, rotateIfLarge, tailOf } from './log-file.ts';
 import { forgetOldLogs, KEPT_LOGS } from './log-retention.ts';
-import { Bench } from './testing/bench.ts';
-import { logged } from './testing/logs.ts';
 
 test('F30: a printed secret is in no tail, and leaves the log when the activation is retired', async (t) => {
   const bench = new Bench(t);

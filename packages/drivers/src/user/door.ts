@@ -2,7 +2,7 @@ import { chmod, lstat } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Pinned } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
-import { messageOf } from '../proc.ts';
+import { messageOf } from '../errors.ts';
 import { limitAccess } from './access-list.ts';
 import { type StatePart, walkState } from './state-walk.ts';
 import { entriesOf, giveEntries, setOwner } from './tree.ts';

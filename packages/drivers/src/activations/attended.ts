@@ -1,7 +1,7 @@
 import { type Header, headerSchema, openEnvelope, type SigningKey, verificationKeyOf } from '@idunn/kernel';
 import { z } from 'zod';
+import { readIfThere } from '../files.ts';
 import type { ActivationFiles } from './activation-directory.ts';
-import { readIfThere } from './files.ts';
 
 const launchSchema = z.looseObject({ header: headerSchema, attended: z.looseObject({}).optional() });
 
