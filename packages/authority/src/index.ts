@@ -1,17 +1,30 @@
 export { uidOf } from '@idunn/release';
-export { decideContinuity } from './decisions/continuity.ts';
-export type { ContinuityDecision } from './decisions/continuity-decision.ts';
-export type { ContinuityEvidence } from './decisions/continuity-evidence.ts';
 export { decide } from './decisions/decide.ts';
-export type { Decision, Persist, Wait } from './decisions/decision.ts';
-export type { Effect, EffectKind } from './decisions/effects.ts';
-export type { DeployEvidence, Slot } from './decisions/evidence.ts';
+export { decideContinuity } from './decisions/restart/continuity.ts';
+export type { ContinuityDecision } from './decisions/restart/continuity-decision.ts';
+export type { ContinuityEvidence } from './decisions/restart/continuity-evidence.ts';
+export type { Decision, Persist, Wait } from './decisions/steps/decision.ts';
+export type { Effect, EffectKind } from './decisions/steps/effects.ts';
+export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } from './decisions/steps/evidence.ts';
 export type * from './engine/api.ts';
 export { createEngine } from './engine/create-engine.ts';
-export { type Memory, type Setting, type Step, Stepper } from './engine/stepper.ts';
+export {
+  type Memory,
+  Stepper,
+  type StepperResult,
+  type StepperResult as Step,
+  type StepperSetting,
+  type StepperSetting as Setting,
+} from './engine/stepper.ts';
 export { INCIDENT_CODES, type IncidentCode } from './model/incident-code.ts';
 export * from './model/phase.ts';
-export { PHASE_TABLE, type PhaseRow, phaseRow, type Reading } from './model/phase-table.ts';
+export {
+  type EvidenceSource,
+  type EvidenceSource as Reading,
+  PHASE_TABLE,
+  type PhaseRow,
+  phaseRow,
+} from './model/phase-table.ts';
 export type * from './ports/channel-port.ts';
 export type * from './ports/engine-ports.ts';
 export type * from './ports/freeze-port.ts';

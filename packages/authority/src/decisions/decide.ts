@@ -1,18 +1,18 @@
 import type { TransactionRecord } from '../records/transaction.ts';
-import { decideExpected, decideLaunching, issue } from './candidate.ts';
-import { decideAborting, decideDraining } from './clearing.ts';
-import { type Decision, enter, persist } from './decision.ts';
-import type { DeployEvidence } from './evidence.ts';
-import { fencedAfterAll } from './fenced-after-all.ts';
-import { isOver } from './freeze.ts';
-import { decideHandover } from './handover.ts';
-import { decideMaterialized, decidePlanned, decideSealed } from './preparing.ts';
-import { decideRestart } from './restarting.ts';
-import { decideContinuing, decideRestoring } from './restoring.ts';
-import { decideReturning } from './returning.ts';
-import { decideTakeover } from './takeover.ts';
-import { decideWarming } from './warming.ts';
-import { decideWithdrawn } from './withdrawing.ts';
+import { decideExpected, decideLaunching, issue } from './candidate/candidate.ts';
+import { decideMaterialized, decidePlanned, decideSealed } from './candidate/preparing.ts';
+import { decideWarming } from './candidate/warming.ts';
+import { decideHandover } from './handover/handover.ts';
+import { isOver } from './operator/freeze.ts';
+import { decideRestart } from './operator/restarting.ts';
+import { decideTakeover } from './operator/takeover.ts';
+import { decideWithdrawn } from './operator/withdrawing.ts';
+import { decideAborting, decideDraining } from './recovery/clearing.ts';
+import { fencedAfterAll } from './recovery/fenced-after-all.ts';
+import { decideReturning } from './recovery/returning.ts';
+import { decideContinuing, decideRestoring } from './restart/restoring.ts';
+import { type Decision, enter, persist } from './steps/decision.ts';
+import type { DeployEvidence } from './steps/evidence.ts';
 
 /**
  * The next step of a transaction. Pure: the same record and evidence always give the same step; it cannot act and

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, seen, unknown } from '@idunn/kernel';
-import { bodyOf } from '../records/body.ts';
 import { noContinuity } from '../records/continuity.ts';
+import { replicaOf } from '../records/replica.ts';
 import type { DeployState, TransactionRecord } from '../records/transaction.ts';
 import {
   alive,
@@ -22,11 +22,11 @@ import {
   transaction,
   word,
 } from '../testing/samples.ts';
-import { decideContinuity } from './continuity.ts';
 import { decide } from './decide.ts';
-import type { Decision } from './decision.ts';
-import type { Effect } from './effects.ts';
-import type { DeployEvidence } from './evidence.ts';
+import { decideContinuity } from './restart/continuity.ts';
+import type { Decision } from './steps/decision.ts';
+import type { Effect } from './steps/effects.ts';
+import type { DeployEvidence } from './steps/evidence.ts';
 
 /** What befalls a deployment, by the rows of its table: up to `warming`, from the fence on, from `fence-cleared` on. */
 const { subject } = NEW;
@@ -79,7 +79,7 @@ test('I9: up to warming, the incumbent dies: the deployment goes on, and continu
     assert.equal(struck.kind, calm.kind, phase);
     assert.ok(struck.kind !== 'persist' || struck.state.phase !== 'aborting', phase);
   }
-  const restart = decideContinuity(vigil({ head: transaction({ phase: 'materialized', plan: subject.plan }) }));
+  const restart = decideContinuity(restarts({ head: transaction({ phase: 'materialized', plan: subject.plan }) }));
   assert.ok(restart.kind === 'persist' && restart.begin !== null);
 });
 
@@ -105,8 +105,8 @@ test('I6: from the fence to route-observed, at the deadline: it returns if it ma
   assert.equal(stateOf(step(transaction(HANDOVER), late)).phase, 'returning');
   const other = buildOf('new', 'events-v2');
   const launch = launchOf(other, 'act-new', 12);
-  const { passage } = HANDOVER;
-  const barred = transaction({ ...HANDOVER, passage: { ...passage, successor: { subject: other.subject, launch } } });
+  const { passage: handover } = HANDOVER;
+  const barred = transaction({ ...HANDOVER, passage: { ...handover, successor: { subject: other.subject, launch } } });
   const known = {
     plans: { [OLD.subject.plan]: OLD.plan, [other.subject.plan]: other.plan },
     incarnations: { [OLD.subject.incarnation]: OLD, [other.subject.incarnation]: other },
@@ -140,9 +140,11 @@ test('I6: from the fence to route-observed, the machine reboots: whom the lease 
   assert.equal(unread.kind, 'wait', 'I10: without the row nobody is relaunched');
 });
 
-const ADMITTED = bodyOf(subject, CANDIDATE, 5, true);
+const ADMITTED = replicaOf(subject, CANDIDATE, 5, true);
 const admitted = { ...ADMITTED, transaction: 'tx-1', admittedAt: NOW, runningSince: NOW };
-const vigil = (more: Partial<Parameters<typeof decideContinuity>[0]> = {}): Parameters<typeof decideContinuity>[0] => ({
+const restarts = (
+  more: Partial<Parameters<typeof decideContinuity>[0]> = {},
+): Parameters<typeof decideContinuity>[0] => ({
   now: NOW,
   fresh: { activation: 'act-fresh', transaction: 'tx-fresh' },
   target: { ...TARGET, queue: [] },
@@ -163,7 +165,7 @@ const vigil = (more: Partial<Parameters<typeof decideContinuity>[0]> = {}): Para
   ...more,
 });
 const cause = (more: Partial<Parameters<typeof decideContinuity>[0]>): string | null => {
-  const decision = decideContinuity(vigil(more));
+  const decision = decideContinuity(restarts(more));
   const request = decision.kind === 'persist' ? decision.begin?.transaction.request : undefined;
   return request?.kind === 'continuity' ? request.cause : null;
 };
@@ -196,6 +198,6 @@ test('I9: from fence-cleared on, the machine reboots: what is admitted comes bac
   const target = { ...TARGET, admitted, queue: [] };
   const now = { ...laterBy(1_000), bootId: 'boot-2' };
   assert.equal(cause({ target, plan: NEW.plan, now }), 'rebooted');
-  const decision = decideContinuity(vigil({ target, plan: NEW.plan, now }));
+  const decision = decideContinuity(restarts({ target, plan: NEW.plan, now }));
   assert.equal(decision.kind === 'persist' ? decision.record.streak : null, 0);
 });

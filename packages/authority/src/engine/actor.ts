@@ -1,7 +1,7 @@
 import { type Mutation, moment, ok, StoreFault } from '@idunn/kernel';
-import type { Concern } from '../decisions/continuity-decision.ts';
-import type { Act, Persist, Wait } from '../decisions/decision.ts';
-import { effectKey } from '../decisions/effects.ts';
+import type { Concern } from '../decisions/restart/continuity-decision.ts';
+import type { Act, Persist, Wait } from '../decisions/steps/decision.ts';
+import { effectKey } from '../decisions/steps/effects.ts';
 import { hiddenBy, type IncidentCode } from '../model/incident-code.ts';
 import { keyOf } from '../records/kinds.ts';
 import type { TargetRecord } from '../records/target.ts';
@@ -12,13 +12,13 @@ import type { EngineCore } from './core.ts';
 import { FirstWrites } from './first-writes.ts';
 import { gather } from './gather.ts';
 import type { Causes } from './incident-book.ts';
-import { type Held, put } from './journal.ts';
-import { begun, Lane } from './lane.ts';
+import { put, type Versioned } from './journal.ts';
 import { perform } from './perform.ts';
+import { launchIn } from './read-evidence.ts';
 import { changesTheWorld, moveInReadings, wantsMore } from './readings.ts';
+import { RestartController } from './restart-controller.ts';
 import { Teller } from './teller.ts';
-import { Vigil } from './vigil.ts';
-import { launchIn } from './witness.ts';
+import { begun, TransactionRun } from './transaction-run.ts';
 
 /** Steps that one wake may take before the actor yields to others; nothing legitimate needs as many. */
 const STEPS_PER_WAKE = 256;
@@ -32,9 +32,9 @@ const STORE_PAUSE_MS = 500;
 export class TargetActor {
   readonly target: string;
   readonly #core: EngineCore;
-  record: Held<TargetRecord> | null = null;
-  readonly lanes = new Map<string, Lane>();
-  readonly vigil: Vigil;
+  record: Versioned<TargetRecord> | null = null;
+  readonly runs = new Map<string, TransactionRun>();
+  readonly restarts: RestartController;
   readonly #teller: Teller;
   readonly #firstWrites = new FirstWrites();
   /** What is amiss beside what transactions and continuity say. */
@@ -47,14 +47,14 @@ export class TargetActor {
   constructor(core: EngineCore, target: string) {
     this.#core = core;
     this.target = target;
-    this.vigil = new Vigil(core, this);
+    this.restarts = new RestartController(core, this);
     this.#teller = new Teller(core, target);
   }
 
   /** The transaction at the head of the queue. */
   get head(): TransactionRecord | null {
     const id = this.record?.value.queue[0];
-    return id === undefined ? null : (this.lanes.get(id)?.tx ?? null);
+    return id === undefined ? null : (this.runs.get(id)?.tx ?? null);
   }
 
   /**
@@ -63,7 +63,7 @@ export class TargetActor {
    */
   get standing(): TargetRecord['admitted'] {
     const { admitted = null, stranded = null, takenBy = null, restart = null } = this.record?.value ?? {};
-    if (stranded !== null || takenBy !== null || restart !== null || this.vigil.isGone) return null;
+    if (stranded !== null || takenBy !== null || restart !== null || this.restarts.isGone) return null;
     return admitted?.handle.identity.bootId === this.#core.ports.clock.bootId ? admitted : null;
   }
 
@@ -72,10 +72,10 @@ export class TargetActor {
     return isAtDoor(this.head);
   }
 
-  /** A restart has begun: its lane is there at once, from the records as they were written. */
-  began(record: Held<TargetRecord>, transaction: Held<TransactionRecord>): void {
+  /** A restart has begun: its run is there at once, from the records as they were written. */
+  began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void {
     this.record = record;
-    this.lanes.set(transaction.value.id, new Lane(transaction.value, transaction.generation));
+    this.runs.set(transaction.value.id, new TransactionRun(transaction.value, transaction.generation));
     this.#teller.began(transaction.value);
     this.#again();
   }
@@ -84,7 +84,7 @@ export class TargetActor {
   wake(): void {
     this.#awake = true;
     if (this.#turning !== null || this.#core.stopped) return;
-    this.#turning = this.#run().finally(() => {
+    this.#turning = this.#loop().finally(() => {
       this.#turning = null;
       if (this.#awake) this.wake();
     });
@@ -96,23 +96,23 @@ export class TargetActor {
     this.wake();
   }
 
-  doubt(): void {
-    for (const lane of this.lanes.values()) lane.doubt();
-    this.vigil.doubt();
+  dropReadings(): void {
+    for (const run of this.runs.values()) run.dropReadings();
+    this.restarts.dropReadings();
     this.wake();
   }
 
   /** A lease connection has closed. */
   closed(activation: string): void {
-    for (const lane of this.lanes.values()) lane.forgetChannel(activation);
-    this.doubt();
+    for (const run of this.runs.values()) run.forgetChannel(activation);
+    this.dropReadings();
   }
 
   /** A link is back. */
   linked(): void {
-    for (const lane of this.lanes.values()) lane.forgetRefusals();
-    this.vigil.linked();
-    this.doubt();
+    for (const run of this.runs.values()) run.forgetRefusals();
+    this.restarts.linked();
+    this.dropReadings();
   }
 
   /** The first write under an epoch, as the program signed it. */
@@ -127,30 +127,30 @@ export class TargetActor {
 
   /** The proxy has no open request towards an incarnation that left: its drain need not be asked again (F25). */
   drained(incarnation: string): void {
-    for (const lane of this.lanes.values()) {
+    for (const run of this.runs.values()) {
       const key = `open-requests ${incarnation}`;
-      const known = lane.answers.get(key);
-      if (known !== undefined) lane.remember(key, { ...known, outcome: ok(0) });
+      const known = run.answers.get(key);
+      if (known !== undefined) run.remember(key, { ...known, outcome: ok(0) });
     }
     this.wake();
   }
 
   /** Death is to arrive as an event for every process that a transaction launched before this engine began. */
   watchLaunches(): void {
-    for (const { tx } of this.lanes.values()) {
+    for (const { tx } of this.runs.values()) {
       const launch = launchIn(tx);
       if (launch?.step === 'observed' || launch?.step === 'current') this.#core.ports.workload.watch(launch.handle);
     }
   }
 
   abortAll(): void {
-    for (const lane of this.lanes.values()) lane.abort();
-    this.vigil.stop();
+    for (const run of this.runs.values()) run.abort();
+    this.restarts.stop();
   }
 
   /** What a person should look at, from what is known now. */
   causes(): Causes {
-    return causesOf(this.#faults, this.#concerns, this.lanes.values());
+    return causesOf(this.#faults, this.#concerns, this.runs.values());
   }
 
   concerned(concerns: readonly Concern[]): void {
@@ -162,14 +162,14 @@ export class TargetActor {
     this.#core.incidents.report(this.target, causes, 'work', hiddenBy(causes.keys()));
   }
 
-  async #run(): Promise<void> {
+  async #loop(): Promise<void> {
     for (let steps = 0; this.#awake && steps < STEPS_PER_WAKE && !this.#core.stopped; steps += 1) {
       this.#awake = false;
       try {
         if (this.#stale) await this.load();
-        if (!this.#stale && isAtDoor(this.head)) await this.vigil.turn();
-        for (const lane of this.#inOrder()) await this.#turn(lane);
-        if (!this.#stale) await this.vigil.turn();
+        if (!this.#stale && isAtDoor(this.head)) await this.restarts.turn();
+        for (const run of this.#inOrder()) await this.#turn(run);
+        if (!this.#stale) await this.restarts.turn();
         this.#faults.clear();
         this.#report();
       } catch (fault) {
@@ -192,67 +192,67 @@ export class TargetActor {
   }
 
   /**
-   * The records as they are now, or as they were just read with all others; lanes keep their memory, records that
+   * The records as they are now, or as they were just read with all others; runs keep their memory, records that
    * changed are taken anew.
    */
-  async load(known?: Held<TargetRecord>): Promise<void> {
+  async load(known?: Versioned<TargetRecord>): Promise<void> {
     this.#stale = false;
     this.record = known ?? (await this.#core.journal.read('target', this.target));
     const target = this.record?.value;
     if (target === undefined) return;
     const wanted = atWork(target);
-    for (const [id, lane] of this.lanes) if (!wanted.includes(id)) await this.#missed(lane);
+    for (const [id, run] of this.runs) if (!wanted.includes(id)) await this.#missed(run);
     for (const id of wanted) {
       const held = await this.#core.journal.read('transaction', id);
       if (held === null) throw new Error(`the transaction ${id} of ${this.target} is not recorded`);
-      const lane = this.lanes.get(id);
-      if (lane === undefined) this.lanes.set(id, new Lane(held.value, held.generation));
-      else if (lane.generation !== held.generation) {
-        this.#teller.missed(lane, held.value);
-        lane.tx = held.value;
-        lane.generation = held.generation;
-        lane.doubt();
+      const run = this.runs.get(id);
+      if (run === undefined) this.runs.set(id, new TransactionRun(held.value, held.generation));
+      else if (run.generation !== held.generation) {
+        this.#teller.missed(run, held.value);
+        run.tx = held.value;
+        run.generation = held.generation;
+        run.dropReadings();
       }
     }
   }
 
   /** A transaction that has left, which a lost answer of the store told nobody. */
-  async #missed(lane: Lane): Promise<void> {
-    const held = await this.#core.journal.read('transaction', lane.tx.id);
-    if (held !== null) this.#teller.missed(lane, held.value);
-    this.#drop(lane.tx.id);
+  async #missed(run: TransactionRun): Promise<void> {
+    const held = await this.#core.journal.read('transaction', run.tx.id);
+    if (held !== null) this.#teller.missed(run, held.value);
+    this.#drop(run.tx.id);
     this.#core.concluded(this.target);
   }
 
   #drop(id: string): void {
-    this.lanes.get(id)?.abort();
-    this.lanes.delete(id);
+    this.runs.get(id)?.abort();
+    this.runs.delete(id);
   }
 
-  #inOrder(): readonly Lane[] {
+  #inOrder(): readonly TransactionRun[] {
     const target = this.record?.value;
     if (target === undefined) return [];
     return atWork(target)
-      .map((id) => this.lanes.get(id))
-      .filter((lane) => lane !== undefined);
+      .map((id) => this.runs.get(id))
+      .filter((run) => run !== undefined);
   }
 
-  async #turn(lane: Lane): Promise<void> {
-    if (lane.tx.ended || lane.busy) return;
+  async #turn(run: TransactionRun): Promise<void> {
+    if (run.tx.ended || run.busy) return;
     // An observer that is back is told first what stands, so that what disagrees shows before the graph changes (I4).
-    if (isAtDoor(lane.tx) && this.vigil.acting) return;
+    if (isAtDoor(run.tx) && this.restarts.acting) return;
     if (this.record === null) return;
-    const evidence = await gather(this.#core, lane, this.record.value, this.#firstWrites.shown);
+    const evidence = await gather(this.#core, run, this.record.value, this.#firstWrites.shown);
     if (this.#core.stopped || this.#stale) return this.#again();
-    const decision = this.#core.decide(lane.tx, evidence);
-    this.#teller.reached(lane, decision, evidence.now);
+    const decision = this.#core.decide(run.tx, evidence);
+    this.#teller.reached(run, decision, evidence.now);
     switch (decision.kind) {
       case 'persist':
-        return this.#persist(lane, decision);
+        return this.#persist(run, decision);
       case 'act':
-        return this.#act(lane, decision);
+        return this.#act(run, decision);
       case 'wait':
-        return this.#wait(lane, decision);
+        return this.#wait(run, decision);
     }
   }
 
@@ -260,13 +260,13 @@ export class TargetActor {
     this.#awake = true;
   }
 
-  async #persist(lane: Lane, decision: Persist): Promise<void> {
+  async #persist(run: TransactionRun, decision: Persist): Promise<void> {
     const record = this.record;
     if (record === null) return;
     const now = moment(this.#core.ports.clock);
-    const applied = applyPersist(lane.tx, record.value, decision, now);
+    const applied = applyPersist(run.tx, record.value, decision, now);
     const mutations: Mutation[] = [
-      put('transaction', lane.tx.id, applied.tx, lane.generation),
+      put('transaction', run.tx.id, applied.tx, run.generation),
       put('target', this.target, applied.target, record.generation),
       ...(decision.extra ?? []).map(({ kind, id, value }) => ({
         ...put(kind, id, null),
@@ -280,17 +280,17 @@ export class TargetActor {
       this.#stale = true;
       return this.#again();
     }
-    const before = lane.tx;
-    if (wantsMore(before, applied.tx)) lane.doubt();
+    const before = run.tx;
+    if (wantsMore(before, applied.tx)) run.dropReadings();
     // Whoever owned the target moved what others had read of it.
-    if (applied.target.takenBy !== record.value.takenBy) this.#doubtOthers(lane);
-    lane.tx = applied.tx;
-    lane.generation = result.generations[0] ?? lane.generation;
+    if (applied.target.takenBy !== record.value.takenBy) this.#dropOtherReadings(run);
+    run.tx = applied.tx;
+    run.generation = result.generations[0] ?? run.generation;
     this.record = { value: applied.target, generation: result.generations[1] ?? record.generation };
-    this.#teller.waits(lane, null, now);
-    if (before.state.phase !== applied.tx.state.phase) lane.abandonLong();
-    this.#teller.persisted(lane, before, decision, now);
-    if (applied.tx.ended) this.#drop(lane.tx.id);
+    this.#teller.waits(run, null, now);
+    if (before.state.phase !== applied.tx.state.phase) run.abandonLong();
+    this.#teller.persisted(run, before, decision, now);
+    if (applied.tx.ended) this.#drop(run.tx.id);
     if (decision.leaves !== undefined) {
       this.#stale = true;
       this.#core.concluded(this.target);
@@ -298,28 +298,28 @@ export class TargetActor {
     this.#again();
   }
 
-  #doubtOthers(lane: Lane): void {
-    for (const other of this.lanes.values()) if (other !== lane) other.doubt();
+  #dropOtherReadings(run: TransactionRun): void {
+    for (const other of this.runs.values()) if (other !== run) other.dropReadings();
   }
 
-  #act(lane: Lane, { effect, beside = [] }: Act): void {
+  #act(run: TransactionRun, { effect, beside = [] }: Act): void {
     for (const each of [effect, ...beside]) {
       const key = effectKey(each);
-      if (lane.running.has(key)) continue;
-      lane.running.set(key, begun(each));
-      void this.carryOut(lane, key);
+      if (run.running.has(key)) continue;
+      run.running.set(key, begun(each));
+      void this.carryOut(run, key);
     }
-    if (!lane.busy) this.#again();
+    if (!run.busy) this.#again();
   }
 
-  /** Carries out an effect that was begun; what came of it is remembered unless the lane has given it up. */
-  async carryOut(lane: Lane, key: string): Promise<void> {
-    const now = lane.running.get(key);
+  /** Carries out an effect that was begun; what came of it is remembered unless the run has given it up. */
+  async carryOut(run: TransactionRun, key: string): Promise<void> {
+    const now = run.running.get(key);
     if (now === undefined) return;
     const { effect, abort } = now;
-    const attempts = (lane.answers.get(key)?.attempts ?? 0) + 1;
+    const attempts = (run.answers.get(key)?.attempts ?? 0) + 1;
     const { ports, library } = this.#core;
-    const progress = (note: { step: string; text: string }): void => this.#teller.progress(lane.tx.id, note);
+    const progress = (note: { step: string; text: string }): void => this.#teller.progress(run.tx.id, note);
     const context = {
       ports,
       library,
@@ -329,23 +329,23 @@ export class TargetActor {
       takenPorts: this.#core.takenPorts,
     };
     const outcome = await this.#core.building(effect.kind, () => perform(context, effect));
-    if (this.#core.stopped || lane.running.get(key) !== now) return;
-    lane.running.delete(key);
-    lane.remember(key, { effect, outcome, atMs: ports.clock.monotonicMs(), attempts });
-    if (changesTheWorld(effect, { outcome })) lane.doubt();
-    else if (effect.kind === 'swap') moveInReadings(lane, effect);
+    if (this.#core.stopped || run.running.get(key) !== now) return;
+    run.running.delete(key);
+    run.remember(key, { effect, outcome, atMs: ports.clock.monotonicMs(), attempts });
+    if (changesTheWorld(effect, { outcome })) run.dropReadings();
+    else if (effect.kind === 'swap') moveInReadings(run, effect);
     this.wake();
   }
 
-  #wait(lane: Lane, decision: Wait): void {
-    this.#teller.waits(lane, decision, moment(this.#core.ports.clock));
-    lane.clearTimer();
+  #wait(run: TransactionRun, decision: Wait): void {
+    this.#teller.waits(run, decision, moment(this.#core.ports.clock));
+    run.clearTimer();
     const due = [decision.wakeAtMs, decision.untilMs].filter((atMs) => atMs !== null);
     if (due.length === 0) return;
     const delayMs = Math.max(1, Math.min(...due) - this.#core.ports.clock.monotonicMs());
-    lane.cancelTimer = this.#core.ports.timers.after(delayMs, () => {
-      lane.cancelTimer = null;
-      lane.doubt();
+    run.cancelTimer = this.#core.ports.timers.after(delayMs, () => {
+      run.cancelTimer = null;
+      run.dropReadings();
       this.wake();
     });
   }
@@ -354,6 +354,6 @@ export class TargetActor {
 /** Built, and about to change the graph. */
 const isAtDoor = (tx: TransactionRecord | null): boolean => tx?.state.phase === 'sealed' && tx.state.subject !== null;
 
-/** What has a lane: the restart that is under way, the head of the queue, and what still drains. */
+/** What has a run: the restart that is under way, the head of the queue, and what still drains. */
 const atWork = ({ restart, queue, draining }: TargetRecord): readonly string[] =>
   [restart, queue[0], ...draining].filter((id) => id !== undefined && id !== null);

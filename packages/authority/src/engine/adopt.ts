@@ -1,10 +1,10 @@
-import { onDuty } from '../decisions/continuity-evidence.ts';
-import type { Body } from '../records/body.ts';
+import { onDuty } from '../decisions/restart/continuity-evidence.ts';
 import type { ContinuityRecord } from '../records/continuity.ts';
+import type { Replica } from '../records/replica.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
-import type { Held } from './journal.ts';
+import type { Versioned } from './journal.ts';
 import { look } from './look.ts';
 
 /** Processes that are looked at at once. */
@@ -13,18 +13,18 @@ const LOOKS_AT_ONCE = 64;
 const ADOPT_MS = 5_000;
 
 /** A target as an engine that begins finds it, by its records. */
-export interface Found {
+export interface FoundTarget {
   readonly actor: TargetActor;
-  readonly target: Held<TargetRecord>;
-  readonly continuity: Held<ContinuityRecord> | null;
+  readonly target: Versioned<TargetRecord>;
+  readonly continuity: Versioned<ContinuityRecord> | null;
 }
 
 /** Takes targets up from their records, and what runs of them; then each goes on by itself. */
-export async function takeUp(core: EngineCore, found: readonly Found[]): Promise<void> {
+export async function takeUp(core: EngineCore, found: readonly FoundTarget[]): Promise<void> {
   await Promise.all(
     found.map(async ({ actor, target, continuity }) => {
       await actor.load(target);
-      actor.vigil.load(continuity);
+      actor.restarts.load(continuity);
     }),
   );
   await adopt(
@@ -45,22 +45,22 @@ export async function takeUp(core: EngineCore, found: readonly Found[]): Promise
 async function adopt(core: EngineCore, actors: readonly TargetActor[]): Promise<void> {
   const patience = Promise.withResolvers<void>();
   const withdraw = core.ports.timers.after(ADOPT_MS, patience.resolve);
-  const standing = actors.flatMap((actor) => bodiesOf(actor).map((body) => ({ actor, body }))).values();
+  const standing = actors.flatMap((actor) => bodiesOf(actor).map((replica) => ({ actor, body: replica }))).values();
   const oneByOne = async (): Promise<void> => {
-    for (const { actor, body } of standing) await adoptOne(core, actor, body);
+    for (const { actor, body: replica } of standing) await adoptOne(core, actor, replica);
   };
   await Promise.race([Promise.all(Array.from({ length: LOOKS_AT_ONCE }, oneByOne)), patience.promise]);
   withdraw();
 }
 
-async function adoptOne({ ports }: EngineCore, actor: TargetActor, body: Body): Promise<void> {
+async function adoptOne({ ports }: EngineCore, actor: TargetActor, replica: Replica): Promise<void> {
   const target = actor.record?.value;
-  const isOnDuty = target !== undefined && body === onDuty(target);
-  const process = isOnDuty ? await actor.vigil.look(body) : await look(ports, body);
+  const isOnDuty = target !== undefined && replica === onDuty(target);
+  const process = isOnDuty ? await actor.restarts.look(replica) : await look(ports, replica);
   // One that cannot be had now is opened by the deployment that needs it.
-  if (process.kind === 'seen' && body.epoch !== null) void ports.channel.open(body.handle).catch(() => undefined);
+  if (process.kind === 'seen' && replica.epoch !== null) void ports.channel.open(replica.handle).catch(() => undefined);
 }
 
-function bodiesOf({ record }: TargetActor): readonly Body[] {
-  return [record?.value.stranded ?? null, record?.value.admitted ?? null].filter((body) => body !== null);
+function bodiesOf({ record }: TargetActor): readonly Replica[] {
+  return [record?.value.stranded ?? null, record?.value.admitted ?? null].filter((replica) => replica !== null);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { persist } from '../decisions/decision.ts';
+import { persist } from '../decisions/steps/decision.ts';
 import { laterBy, NOW, TARGET, transaction } from '../testing/samples.ts';
 import { applyPersist } from './apply.ts';
 

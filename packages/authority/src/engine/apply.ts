@@ -1,10 +1,10 @@
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
-import type { Entered, Persist } from '../decisions/decision.ts';
+import type { Entered, Persist } from '../decisions/steps/decision.ts';
 import { DRAINING_LIMIT, RETAINED_LIMIT, type TargetRecord } from '../records/target.ts';
 import { FREEZE_LOG_LIMIT, PHASE_LOG_LIMIT, type TransactionRecord } from '../records/transaction.ts';
 
 /** What a decision makes durable, worked out before anything is written. */
-export interface Applied {
+export interface AppliedDecision {
   readonly tx: TransactionRecord;
   readonly target: TargetRecord;
   readonly history: readonly HistoryDraft[];
@@ -17,7 +17,12 @@ export const spanMs = (from: Moment, to: Moment): number =>
 const rounded = (ms: number): number => Math.round(ms * 10) / 10;
 
 /** The next records and history of one decision. Pure. */
-export function applyPersist(tx: TransactionRecord, target: TargetRecord, decision: Persist, now: Moment): Applied {
+export function applyPersist(
+  tx: TransactionRecord,
+  target: TargetRecord,
+  decision: Persist,
+  now: Moment,
+): AppliedDecision {
   const begunAt = tx.begunAt ?? (decision.state.phase === 'queued' ? null : now);
   const queuedMs = tx.begunAt === null && begunAt !== null ? spanMs(tx.intakeAt, begunAt) : 0;
   const thawedMs = decision.clock === 'thaw' && tx.clock.frozenSince !== null ? spanMs(tx.clock.frozenSince, now) : 0;

@@ -1,17 +1,17 @@
-import type { Concern } from '../decisions/continuity-decision.ts';
+import type { Concern } from '../decisions/restart/continuity-decision.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { Causes } from './incident-book.ts';
-import type { Lane } from './lane.ts';
+import type { TransactionRun } from './transaction-run.ts';
 
 /** What a person should look at of one target: faults of ours, what continuity is concerned about, what is stuck. */
 export function causesOf(
   faults: ReadonlyMap<IncidentCode, string>,
   concerns: readonly Concern[],
-  lanes: Iterable<Pick<Lane, 'tx' | 'waiting'>>,
+  runs: Iterable<Pick<TransactionRun, 'tx' | 'waiting'>>,
 ): Causes {
   const causes = new Map(faults);
   for (const { code, detail } of concerns) causes.set(code, detail);
-  for (const { tx, waiting } of lanes) {
+  for (const { tx, waiting } of runs) {
     if (waiting?.wait.incident !== undefined) {
       causes.set(waiting.wait.incident, `${tx.id} waits on ${waiting.wait.what}`);
     }

@@ -1,20 +1,20 @@
-import type { decideContinuity } from '../decisions/continuity.ts';
 import type { decide } from '../decisions/decide.ts';
-import type { EffectKind } from '../decisions/effects.ts';
-import type { DeployEvidence } from '../decisions/evidence.ts';
+import type { decideContinuity } from '../decisions/restart/continuity.ts';
+import type { EffectKind } from '../decisions/steps/effects.ts';
+import type { DeployEvidence } from '../decisions/steps/evidence.ts';
 import type { EnginePorts } from '../ports/engine-ports.ts';
 import type { EngineEvent } from './api.ts';
 import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
-import type { WitnessContext } from './witness.ts';
+import type { ReaderContext } from './read-evidence.ts';
 
 /** What every actor shares. */
 export interface EngineCore {
   readonly ports: EnginePorts;
   readonly journal: Journal;
   readonly library: Library;
-  readonly witness: WitnessContext;
+  readonly reader: ReaderContext;
   readonly incidents: IncidentBook;
   readonly stopped: boolean;
   readonly decide: typeof decide;

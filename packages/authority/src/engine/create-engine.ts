@@ -1,6 +1,6 @@
 import { moment, type Outcome, ok } from '@idunn/kernel';
-import { decideContinuity as decideContinuityStep } from '../decisions/continuity.ts';
 import { decide as decideStep } from '../decisions/decide.ts';
+import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
 import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
 import type { ObserverPort } from '../ports/observer-port.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
@@ -58,7 +58,7 @@ export function createEngine(
       (fault) => core.fault(fault, 'incidents'),
       options.notifies ?? false,
     ),
-    witness: { ports, options, journal, linkDown: () => linkDown, standing: () => verdicts.standing() },
+    reader: { ports, options, journal, linkDown: () => linkDown, standing: () => verdicts.standing() },
     get stopped() {
       return stopped;
     },
@@ -132,7 +132,7 @@ export function createEngine(
 
   ports.workload.subscribe((event) => {
     if (stopped) return;
-    actors.get(event.target)?.doubt();
+    actors.get(event.target)?.dropReadings();
   });
   ports.channel.subscribe((event) => {
     if (stopped) return;
@@ -150,7 +150,7 @@ export function createEngine(
     if (kind === 'certificates' || kind === 'faults' || (kind === 'link' && event.state === 'up')) routes.look();
     for (const actor of actors.values()) {
       if (event.kind === 'link' && event.state === 'up') actor.linked();
-      else if (event.kind === 'link') actor.doubt();
+      else if (event.kind === 'link') actor.dropReadings();
       else if (event.kind === 'drained') actor.drained(event.incarnation);
     }
   });
@@ -219,8 +219,8 @@ export function createEngine(
     async transaction(id) {
       const held = await journal.read('transaction', id);
       if (held === null) return null;
-      const lane = actors.get(held.value.target)?.lanes.get(id);
-      return transactionView(held.value, lane?.waiting ?? null, moment(ports.clock));
+      const run = actors.get(held.value.target)?.runs.get(id);
+      return transactionView(held.value, run?.waiting ?? null, moment(ports.clock));
     },
 
     incidents: () => core.incidents.all(),
@@ -248,9 +248,9 @@ export function createEngine(
 const targetIn = (incarnation: string): string => incarnation.slice(0, incarnation.lastIndexOf('@'));
 
 /** Ports of what lives, is about to, or may be named by a route still: no two launches of a fleet share one. */
-const portsOf = ({ record, lanes }: TargetActor): readonly number[] => {
+const portsOf = ({ record, runs }: TargetActor): readonly number[] => {
   const living = [record?.value.admitted, record?.value.stranded];
-  return [...new Set([...living, ...[...lanes.values()].map(({ tx }) => tx.state)].flatMap(portsIn))];
+  return [...new Set([...living, ...[...runs.values()].map(({ tx }) => tx.state)].flatMap(portsIn))];
 };
 
 /** What was found in a part of a record; parts are replaced, never changed. */
@@ -268,4 +268,4 @@ function portsIn(part: unknown): readonly number[] {
 }
 
 const builds = (actor: TargetActor): boolean =>
-  [...actor.lanes.values()].some(({ tx }) => tx.state.phase === 'materialized' || tx.state.phase === 'sealed');
+  [...actor.runs.values()].some(({ tx }) => tx.state.phase === 'materialized' || tx.state.phase === 'sealed');

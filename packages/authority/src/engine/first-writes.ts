@@ -1,4 +1,4 @@
-import type { Marks } from '../decisions/evidence.ts';
+import type { Marks } from '../decisions/steps/evidence.ts';
 
 /** First writes that are remembered; only those of the handover at hand are looked at. */
 const FIRST_WRITES_LIMIT = 32;

@@ -144,19 +144,19 @@ for (const how of LOST) {
 test('I10: what a part cannot say now neither opens nor closes anything, also not for the next daemon', async () => {
   const { daemon, pass, told } = incidentBench();
   const code = 'route-certificate-unusable';
-  const doubt = new Set<IncidentCode>([code]);
+  const dropReadings = new Set<IncidentCode>([code]);
   const first = daemon();
   await first.begin();
-  first.book.report('app', WELL, 'route', doubt);
+  first.book.report('app', WELL, 'route', dropReadings);
   await pass(5_000);
   assert.deepEqual(told, []);
   first.book.report('app', amiss(code), 'route');
   await pass(2_000);
-  first.book.report('app', WELL, 'route', doubt);
+  first.book.report('app', WELL, 'route', dropReadings);
   await pass(10_000);
   const second = daemon();
   await second.begin();
-  second.book.report('app', WELL, 'route', doubt);
+  second.book.report('app', WELL, 'route', dropReadings);
   await pass(10_000);
   assert.deepEqual(told, [`opened ${code}`]);
   second.book.report('app', WELL, 'route');

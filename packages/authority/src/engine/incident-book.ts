@@ -21,7 +21,7 @@ export type Causes = ReadonlyMap<IncidentCode, string>;
  * Who looks at what of a target: its actor, the stops on it, its route, the observer's verdicts; and of
  * the whole fleet, the links to the programs beside the daemon.
  */
-export type Part = 'work' | 'stops' | 'route' | 'verdicts' | 'links';
+export type IncidentSource = 'work' | 'stops' | 'route' | 'verdicts' | 'links';
 
 /** What one part of the engine says of a target. */
 interface Said {
@@ -52,7 +52,7 @@ export class IncidentBook {
   /** Over, and its end was not taken by everybody who is told; by id, which is the record's key too. */
   readonly #closed = new Map<string, Kept>();
   /** What each part of the engine says is amiss, by target. */
-  readonly #parts = new Map<string, Map<Part, Said>>();
+  readonly #parts = new Map<string, Map<IncidentSource, Said>>();
   /** When a cause was first seen to differ from what is recorded, monotonic milliseconds. */
   readonly #since = new Map<string, { readonly atMs: number; readonly at: Moment }>();
   readonly #outage = new StoreOutage();
@@ -114,7 +114,7 @@ export class IncidentBook {
   report(
     target: string,
     causes: Causes,
-    part: Part = 'work',
+    part: IncidentSource = 'work',
     unsure: ReadonlySet<IncidentCode> = NOTHING.unsure,
   ): void {
     const parts = this.#parts.get(target);

@@ -5,7 +5,7 @@ import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../
 import { QUEUE_LIMIT, type TargetRecord } from '../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../records/transaction.ts';
 import type { Command, OperationReceipt, Requester } from './api.ts';
-import { type Held, type Journal, put } from './journal.ts';
+import { type Journal, put, type Versioned } from './journal.ts';
 
 /** Races with the engine's own progress that one intake sits out before it gives the command back. */
 export const INTAKE_ATTEMPTS = 32;
@@ -72,7 +72,7 @@ async function accept(
   { ports, options, journal }: IntakeContext,
   command: Command,
   target: TargetRecord,
-  held: { readonly target: Held<TargetRecord> | null; readonly receipts: Held<ReceiptsRecord> | null },
+  held: { readonly target: Versioned<TargetRecord> | null; readonly receipts: Versioned<ReceiptsRecord> | null },
 ): Promise<Outcome<OperationReceipt> | 'conflict'> {
   const now = moment(ports.clock);
   const { actor, tenant } = command;
@@ -155,7 +155,7 @@ async function aheadOf(journal: Journal, target: TargetRecord): Promise<Operatio
 
 /** The first answer to a repeat of exactly this request by exactly this requester; anything else is a conflict. */
 export function repeated(
-  { value, generation }: Held<OperationRecord>,
+  { value, generation }: Versioned<OperationRecord>,
   asked: Requester & { readonly target: string; readonly request: OperationRecord['request'] },
 ): Outcome<OperationReceipt> {
   // Whoever reaches the operator's socket may repeat what was asked for there: their names tell, they do not part.

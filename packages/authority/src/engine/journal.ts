@@ -10,7 +10,7 @@ import {
 import { type KindName, keyOf, type RecordOf } from '../records/kinds.ts';
 
 /** A record as it was read, with the generation that a change must find. */
-export interface Held<T> {
+export interface Versioned<T> {
   readonly value: T;
   readonly generation: number;
 }
@@ -23,15 +23,15 @@ export class Journal {
     this.#store = store;
   }
 
-  async read<K extends KindName>(kind: K, id: string): Promise<Held<RecordOf<K>> | null> {
+  async read<K extends KindName>(kind: K, id: string): Promise<Versioned<RecordOf<K>> | null> {
     const stored = await this.#store.get(keyOf(kind, id));
     return stored === null ? null : { value: stored.value as unknown as RecordOf<K>, generation: stored.generation };
   }
 
   /** Every record of a kind, read in pages. */
-  async all<K extends KindName>(kind: K): Promise<readonly Held<RecordOf<K>>[]> {
+  async all<K extends KindName>(kind: K): Promise<readonly Versioned<RecordOf<K>>[]> {
     const { space } = keyOf(kind, '');
-    const found: Held<RecordOf<K>>[] = [];
+    const found: Versioned<RecordOf<K>>[] = [];
     for (let after: string | undefined; ; ) {
       const page = await this.#store.list(space, kind, after === undefined ? { limit: PAGE } : { limit: PAGE, after });
       found.push(...page.map(({ value, generation }) => ({ value: value as unknown as RecordOf<K>, generation })));

@@ -1,6 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
-import type { IncarnationRecord } from '../records/content.ts';
+import type { SealedIncarnationRecord } from '../records/content.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { Journal } from './journal.ts';
@@ -14,7 +14,7 @@ export class Library {
   readonly #plans = new Map<Digest, Plan>();
   /** Several ask for a plan at the same time when an engine begins. */
   readonly #reading = new Map<Digest, Promise<Plan | null>>();
-  readonly #incarnations = new Map<string, IncarnationRecord>();
+  readonly #incarnations = new Map<string, SealedIncarnationRecord>();
   /** By the state that names them: a record never changes, the next one is another. */
   readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
 
@@ -42,7 +42,7 @@ export class Library {
     return read.value.plan;
   }
 
-  async incarnation(key: string): Promise<IncarnationRecord | null> {
+  async incarnation(key: string): Promise<SealedIncarnationRecord | null> {
     const known = this.#incarnations.get(key);
     if (known !== undefined) return known;
     const read = await this.#journal.read('incarnation', key);
@@ -65,7 +65,7 @@ export class Library {
 
   async #fill(roots: readonly unknown[]): Promise<Shelf & { readonly whole: boolean }> {
     const plans: Record<Digest, Plan> = {};
-    const incarnations: Record<string, IncarnationRecord> = {};
+    const incarnations: Record<string, SealedIncarnationRecord> = {};
     const named = referencesIn(roots);
     let whole = true;
     for (const digest of named.plans) {
@@ -84,7 +84,7 @@ export class Library {
 
 export interface Shelf {
   readonly plans: Readonly<Record<Digest, Plan>>;
-  readonly incarnations: Readonly<Record<string, IncarnationRecord>>;
+  readonly incarnations: Readonly<Record<string, SealedIncarnationRecord>>;
 }
 
 function remember<K, V>(map: Map<K, V>, key: K, value: V): void {

@@ -1,7 +1,7 @@
 import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Plan, type StateContract, startKindOf } from '@idunn/release';
-import type { AnswerTo, Effect, EffectKind, EffectOf } from '../decisions/effects.ts';
-import { standsAlone } from '../decisions/manner.ts';
+import { standsAlone } from '../decisions/checks/strategy.ts';
+import type { Effect, EffectKind, EffectOf, EffectResult } from '../decisions/steps/effects.ts';
 import type { ChannelPort } from '../ports/channel-port.ts';
 import type { EnginePorts } from '../ports/engine-ports.ts';
 import type { LeasePort, LeaseRows } from '../ports/lease-port.ts';
@@ -198,7 +198,7 @@ async function handle(
 }
 
 /** A private run on a copy of the state; all of its time is the program's. */
-async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<AnswerTo<'rehearse'>>> {
+async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
   const { ports, target, signal } = context;
   const { subject } = effect;
   const { launch, state, health, rehearsal } = await planOf(context, subject);
@@ -266,7 +266,7 @@ async function lease(
 }
 
 /** The row is made durable and then read; the route is read by itself meanwhile (I3). */
-async function confirm(context: Performing, effect: EffectOf<'confirm'>): Promise<Outcome<AnswerTo<'confirm'>>> {
+async function confirm(context: Performing, effect: EffectOf<'confirm'>): Promise<Outcome<EffectResult<'confirm'>>> {
   const { state, route } = await planOf(context, effect);
   const { lease: port, route: router } = context.ports;
   const [rows, served, report] = await Promise.all([
@@ -289,7 +289,7 @@ async function durableRows(port: LeasePort, state: StateContract): Promise<Outco
 async function autopsy(
   { ports, target }: Performing,
   { activation, word }: EffectOf<'autopsy'>,
-): Promise<AnswerTo<'autopsy'>> {
+): Promise<EffectResult<'autopsy'>> {
   return {
     exit: await ports.workload.lastExit(activation),
     log: await ports.workload.logTail(target, activation, LAST_LINES),

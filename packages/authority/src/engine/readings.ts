@@ -1,10 +1,10 @@
 import type { Plan } from '@idunn/release';
-import type { Answered, AnswerTo, Effect } from '../decisions/effects.ts';
-import type { DeployEvidence } from '../decisions/evidence.ts';
+import type { Effect, EffectAnswer, EffectResult } from '../decisions/steps/effects.ts';
+import type { DeployEvidence } from '../decisions/steps/evidence.ts';
 import type { SwapAnswer } from '../ports/lease-port.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
-import type { Lane } from './lane.ts';
-import { launchIn, readingsOf } from './witness.ts';
+import { launchIn, readingsOf } from './read-evidence.ts';
+import type { TransactionRun } from './transaction-run.ts';
 
 /**
  * Whether the next phase wants what was not read for the one before. The readings of `warming` are those that the
@@ -25,11 +25,11 @@ const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean 
   launchIn(before)?.step === 'issued' && launchIn(next)?.step === 'minted';
 
 /** The plan of the state, or in `planned` the one that was just compiled. */
-export function planAtHand(lane: Lane, plans: DeployEvidence['plans']): Plan | null {
-  const { state } = lane.tx;
+export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
+  const { state } = run.tx;
   if (state.phase === 'planned') {
-    const answer = lane.answers.get('plan');
-    return answer?.outcome.ok === true ? (answer.outcome.value as AnswerTo<'plan'>).plan : null;
+    const answer = run.answers.get('plan');
+    return answer?.outcome.ok === true ? (answer.outcome.value as EffectResult<'plan'>).plan : null;
   }
   if ('plan' in state) return plans[state.plan] ?? null;
   if ('passage' in state && state.passage !== null) return plans[state.passage.successor.subject.plan] ?? null;
@@ -55,7 +55,7 @@ const QUIET: ReadonlySet<Effect['kind']> = new Set([
 ]);
 
 /** Whether what was read before may no longer hold. An uncertain answer always means that (F8). */
-export function changesTheWorld(effect: Effect, { outcome }: Pick<Answered, 'outcome'>): boolean {
+export function changesTheWorld(effect: Effect, { outcome }: Pick<EffectAnswer, 'outcome'>): boolean {
   if (!outcome.ok) return true;
   if (effect.kind === 'swap') return (outcome.value as SwapAnswer).kind !== 'swapped';
   // Nothing older can be published any more: only what is read from now on says whether it was.
@@ -64,13 +64,13 @@ export function changesTheWorld(effect: Effect, { outcome }: Pick<Answered, 'out
 }
 
 /** Our own committed move is what the rows read; they are read again by themselves before the fence clears. */
-export function moveInReadings(lane: Lane, effect: Extract<Effect, { kind: 'swap' }>): void {
-  const readings = lane.readings;
-  if (readings === null || readings.rows.kind !== 'seen') return lane.doubt();
+export function moveInReadings(run: TransactionRun, effect: Extract<Effect, { kind: 'swap' }>): void {
+  const readings = run.readings;
+  if (readings === null || readings.rows.kind !== 'seen') return run.dropReadings();
   const { to } = effect.move;
   const rows = Object.entries(readings.rows.value).map(([store, row]) => [
     store,
     { ...row, ...to, release: effect.release, stateSchema: effect.stateSchema },
   ]);
-  lane.readings = { ...readings, rows: { kind: 'seen', value: Object.fromEntries(rows) } };
+  run.readings = { ...readings, rows: { kind: 'seen', value: Object.fromEntries(rows) } };
 }

@@ -1,4 +1,4 @@
-import { certificateIncidents } from '../decisions/certificates.ts';
+import { certificateIncidents } from '../decisions/checks/certificates.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';

@@ -1,5 +1,5 @@
 import type { Moment } from '@idunn/kernel';
-import type { Entered, Wait } from '../decisions/decision.ts';
+import type { Entered, Wait } from '../decisions/steps/decision.ts';
 import type { BackPhase, Phase } from '../model/phase.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TransactionEvent, TransactionView, WaitNote } from './api.ts';
@@ -60,7 +60,7 @@ export function transactionView(
   waiting: { readonly wait: Wait; readonly since: Moment } | null,
   now: Moment,
 ): TransactionView {
-  const { incarnation, revision } = subjectIn(tx) ?? { incarnation: null, revision: null };
+  const { incarnation, revision } = deployableIn(tx) ?? { incarnation: null, revision: null };
   return {
     id: tx.id,
     kind: kindOf(tx),
@@ -87,7 +87,7 @@ export function transactionView(
   };
 }
 
-function subjectIn({ state }: TransactionRecord) {
+function deployableIn({ state }: TransactionRecord) {
   if ('candidate' in state) return state.candidate.subject;
   if ('passage' in state) return state.passage.successor.subject;
   if ('admitted' in state) return state.admitted;

@@ -1,6 +1,6 @@
 import type { Outcome } from '@idunn/kernel';
-import { decideContinuity } from '../decisions/continuity.ts';
 import { decide } from '../decisions/decide.ts';
+import { decideContinuity } from '../decisions/restart/continuity.ts';
 import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
 import { TargetActor } from './actor.ts';
 import { takeUp } from './adopt.ts';
@@ -9,20 +9,22 @@ import type { EngineCore } from './core.ts';
 import { IncidentBook } from './incident-book.ts';
 import { takeIn } from './intake.ts';
 import { Journal } from './journal.ts';
-import { Lane, type LaneMemory } from './lane.ts';
 import { Library } from './library.ts';
-import type { VigilMemory } from './vigil.ts';
+import type { RestartMemory } from './restart-controller.ts';
+import { type RunMemory, TransactionRun } from './transaction-run.ts';
 
 /** What an engine process knows of one target beside the records, as plain values. A crash takes it. */
 export interface Memory {
-  readonly lanes: Readonly<Record<string, LaneMemory>>;
-  readonly vigil: VigilMemory;
+  /** The transaction runs, by id. The released API fixes the name of this field and of the next. */
+  readonly lanes: Readonly<Record<string, RunMemory>>;
+  /** The restart controller. */
+  readonly vigil: RestartMemory;
   /** Something happened that it has not yet decided about. */
   readonly due: boolean;
 }
 
 /** One target over its ports. The decisions are replaceable for the simulator's broken variants only. */
-export interface Setting {
+export interface StepperSetting {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly target: string;
@@ -30,7 +32,7 @@ export interface Setting {
   readonly decideContinuity?: typeof decideContinuity | undefined;
 }
 
-export interface Step {
+export interface StepperResult {
   readonly memory: Memory;
   readonly told: readonly EngineEvent[];
   readonly faults: readonly unknown[];
@@ -63,7 +65,7 @@ export class Stepper {
   readonly #faults: unknown[] = [];
   readonly #core: EngineCore;
 
-  private constructor(setting: Setting) {
+  private constructor(setting: StepperSetting) {
     const { options } = setting;
     let hasWritten = false;
     const { store } = setting.ports;
@@ -87,7 +89,7 @@ export class Stepper {
       journal,
       library: new Library(journal),
       incidents: new IncidentBook(ports, journal, emit, fault, false),
-      witness: { ports, options, journal, linkDown: () => false, standing: async () => [] },
+      reader: { ports, options, journal, linkDown: () => false, standing: async () => [] },
       get stopped() {
         return hasWritten;
       },
@@ -108,12 +110,12 @@ export class Stepper {
   }
 
   /** Takes a command in, as an engine that runs does. */
-  static submit({ ports, options }: Setting, command: Command): Promise<Outcome<OperationReceipt>> {
+  static submit({ ports, options }: StepperSetting, command: Command): Promise<Outcome<OperationReceipt>> {
     return takeIn({ ports, options, journal: new Journal(ports.store) }, command);
   }
 
   /** A new engine over what is durable; `null` where nothing of the target is. */
-  static async takeOver(setting: Setting): Promise<Step | null> {
+  static async takeOver(setting: StepperSetting): Promise<StepperResult | null> {
     const stepper = new Stepper(setting);
     const { target } = setting;
     const held = await stepper.#journal.read('target', target);
@@ -124,52 +126,57 @@ export class Stepper {
   }
 
   /** Reads, decides and follows: up to the first durable write, or until there is nothing to decide. */
-  static async decide(setting: Setting, memory: Memory): Promise<Step> {
+  static async decide(setting: StepperSetting, memory: Memory): Promise<StepperResult> {
     const stepper = await Stepper.#recalled(setting, memory);
     await stepper.#actor.decides();
     return stepper.#step();
   }
 
-  /** Carries out one effect that was begun, by its key: of the lane of a transaction, or of continuity. */
-  static async carryOut(setting: Setting, memory: Memory, lane: string | null, key: string): Promise<Step> {
+  /** Carries out one effect that was begun, by its key: of the run of a transaction, or of continuity. */
+  static async carryOut(
+    setting: StepperSetting,
+    memory: Memory,
+    run: string | null,
+    key: string,
+  ): Promise<StepperResult> {
     const stepper = await Stepper.#recalled(setting, memory);
     const actor = stepper.#actor;
-    if (lane === null) await actor.vigil.carryOut(key);
+    if (run === null) await actor.restarts.carryOut(key);
     else {
-      const held = actor.lanes.get(lane);
+      const held = actor.runs.get(run);
       if (held !== undefined) await actor.carryOut(held, key);
     }
     return stepper.#step();
   }
 
   /** The driver tells of a death, and its lease connection closes. */
-  static async tellDeath(setting: Setting, memory: Memory, activation: string): Promise<Step> {
+  static async tellDeath(setting: StepperSetting, memory: Memory, activation: string): Promise<StepperResult> {
     const stepper = await Stepper.#recalled(setting, memory);
-    stepper.#actor.doubt();
+    stepper.#actor.dropReadings();
     stepper.#actor.closed(activation);
     return stepper.#step();
   }
 
-  static async #recalled(setting: Setting, memory: Memory): Promise<Stepper> {
+  static async #recalled(setting: StepperSetting, memory: Memory): Promise<Stepper> {
     const stepper = new Stepper(setting);
     const actor = stepper.#actor;
     for (const [id, known] of Object.entries(memory.lanes)) {
       const held = await stepper.#journal.read('transaction', id);
       if (held === null) throw new Error(`the transaction ${id} is not recorded`);
-      const lane = new Lane(held.value, held.generation);
-      lane.recall(known);
-      actor.lanes.set(id, lane);
+      const run = new TransactionRun(held.value, held.generation);
+      run.recall(known);
+      actor.runs.set(id, run);
     }
-    actor.vigil.recall(memory.vigil);
+    actor.restarts.recall(memory.vigil);
     actor.due = memory.due;
     return stepper;
   }
 
-  #step(): Step {
-    const { lanes, vigil, due } = this.#actor;
+  #step(): StepperResult {
+    const { runs, restarts, due } = this.#actor;
     const memory: Memory = {
-      lanes: Object.fromEntries([...lanes].map(([id, lane]) => [id, lane.memory])),
-      vigil: vigil.memory,
+      lanes: Object.fromEntries([...runs].map(([id, run]) => [id, run.memory])),
+      vigil: restarts.memory,
       due,
     };
     return { memory, told: this.#told, faults: this.#faults };

@@ -6,7 +6,7 @@ import { stopChange } from '../stops/change.ts';
 import { unreadableStop } from '../stops/port.ts';
 import { type StopKind, WHOLE_FLEET } from '../stops/record.ts';
 import type { EngineCore } from './core.ts';
-import { type Held, put } from './journal.ts';
+import { put, type Versioned } from './journal.ts';
 
 /** Files that change together are looked at together; a hand that writes one in place is given time to end. */
 const SETTLE_MS = 100;
@@ -28,7 +28,7 @@ export class StopBook {
   /** The target whose stops changed, or all of them. */
   readonly #changed: (target: string) => void;
   /** As they are recorded; `null`: to be read anew. */
-  #seen: Map<string, Held<StopSeen>> | null = null;
+  #seen: Map<string, Versioned<StopSeen>> | null = null;
   #reported: ReadonlySet<string> = new Set();
   #cancelTimer: (() => void) | null = null;
   #unwatch: (() => void) | null = null;
@@ -85,7 +85,7 @@ export class StopBook {
   }
 
   /** One compare-and-swap: what was seen, and that it was. */
-  async #record(seen: Map<string, Held<StopSeen>>, stop: StandingStop): Promise<void> {
+  async #record(seen: Map<string, Versioned<StopSeen>>, stop: StandingStop): Promise<void> {
     const id = idOf(stop);
     const held = seen.get(id);
     const change = stopChange(held?.value ?? null, stop, moment(this.#core.ports.clock));

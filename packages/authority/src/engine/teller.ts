@@ -1,11 +1,11 @@
 import { type Moment, moment } from '@idunn/kernel';
-import type { Decision, Persist, Wait } from '../decisions/decision.ts';
+import type { Decision, Persist, Wait } from '../decisions/steps/decision.ts';
 import type { Phase } from '../model/phase.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TransactionEvent } from './api.ts';
 import type { EngineCore } from './core.ts';
-import type { Lane } from './lane.ts';
 import { isoAt, noteOf, phaseEvents } from './show.ts';
+import type { TransactionRun } from './transaction-run.ts';
 
 const HANDOVER: readonly Phase[] = [
   'incumbent-fenced',
@@ -36,30 +36,30 @@ export class Teller {
   }
 
   /** Phases of the handover are shown as they are seen to hold, and recorded after the hot path. */
-  reached(lane: Lane, decision: Decision, now: Moment): void {
+  reached(run: TransactionRun, decision: Decision, now: Moment): void {
     const { reached } = decision;
-    if (reached === undefined || lane.tx.state.phase === 'returning') return;
+    if (reached === undefined || run.tx.state.phase === 'returning') return;
     const from = HANDOVER.indexOf(reached);
     for (const phase of HANDOVER.slice(0, from + 1)) {
-      if (lane.reached[phase] !== undefined) continue;
-      lane.reached[phase] = now.monotonicMs;
+      if (run.reached[phase] !== undefined) continue;
+      run.reached[phase] = now.monotonicMs;
       if (phase !== 'incumbent-fenced') {
-        this.#emit(lane.tx.id, now, { event: 'phase', phase, tookMs: null, note: null });
+        this.#emit(run.tx.id, now, { event: 'phase', phase, tookMs: null, note: null });
       }
     }
   }
 
   /** What was made durable; `before` is the record that it took the place of. */
-  persisted(lane: Lane, before: TransactionRecord, decision: Persist, now: Moment): void {
-    const shown = Object.keys(lane.reached);
-    for (const event of phaseEvents(before, lane.tx, decision.entered, shown)) this.#emit(lane.tx.id, now, event);
-    if (decision.result !== undefined && lane.tx.result !== null) {
-      this.#emit(lane.tx.id, now, { event: 'outcome', ...lane.tx.result });
+  persisted(run: TransactionRun, before: TransactionRecord, decision: Persist, now: Moment): void {
+    const shown = Object.keys(run.reached);
+    for (const event of phaseEvents(before, run.tx, decision.entered, shown)) this.#emit(run.tx.id, now, event);
+    if (decision.result !== undefined && run.tx.result !== null) {
+      this.#emit(run.tx.id, now, { event: 'outcome', ...run.tx.result });
     }
   }
 
   /** An outcome that turned out to be durable: the answer to its commit was lost (F27). */
-  missed({ tx }: Lane, { id, result }: TransactionRecord): void {
+  missed({ tx }: TransactionRun, { id, result }: TransactionRecord): void {
     if (tx.result !== null || result === null) return;
     this.#emit(id, moment(this.#core.ports.clock), { event: 'outcome', ...result });
   }
@@ -68,16 +68,16 @@ export class Teller {
     this.#emit(transaction, moment(this.#core.ports.clock), { event: 'progress', ...note });
   }
 
-  /** What a lane waits on, `null` when it goes on; told once, and kept with its begin. */
-  waits(lane: Lane, decision: Wait | null, now: Moment): void {
-    const before = lane.waiting;
-    if (decision === null) lane.clearTimer();
+  /** What a run waits on, `null` when it goes on; told once, and kept with its begin. */
+  waits(run: TransactionRun, decision: Wait | null, now: Moment): void {
+    const before = run.waiting;
+    if (decision === null) run.clearTimer();
     if (before?.wait.what === decision?.what) {
-      if (before !== null && decision !== null) lane.waiting = { wait: decision, since: before.since };
+      if (before !== null && decision !== null) run.waiting = { wait: decision, since: before.since };
       return;
     }
-    lane.waiting = decision === null ? null : { wait: decision, since: now };
-    this.#emit(lane.tx.id, now, { event: 'wait', wait: lane.waiting === null ? null : noteOf(lane.waiting, now) });
+    run.waiting = decision === null ? null : { wait: decision, since: now };
+    this.#emit(run.tx.id, now, { event: 'wait', wait: run.waiting === null ? null : noteOf(run.waiting, now) });
   }
 
   #emit(

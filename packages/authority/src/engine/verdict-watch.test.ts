@@ -22,7 +22,7 @@ function bench(standing: LinkStanding) {
       observerFor: () => ({ read: () => absent }),
     },
     library: { planAtHand: () => OLD.plan },
-    witness: { options: { observerTarget: null } },
+    reader: { options: { observerTarget: null } },
     incidents: { report: (_: string, causes: ReadonlyMap<string, string>) => shown.push(...causes.keys()) },
     stopped: false,
     fault: (fault: unknown) => assert.fail(String(fault)),

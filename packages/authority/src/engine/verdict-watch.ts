@@ -1,4 +1,4 @@
-import { decideDisclosure, type Standing, verdictOf, verdictUntilMs } from '../decisions/disclosure.ts';
+import { decideDisclosure, type VerdictStatus, verdictOf, verdictUntilMs } from '../decisions/checks/disclosure.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
@@ -54,7 +54,7 @@ export class VerdictWatch {
   }
 
   /** What stands and was not judged yet. The observer's own target is judged by nobody else, and waits for nobody. */
-  async standing(): Promise<readonly Standing[]> {
+  async standing(): Promise<readonly VerdictStatus[]> {
     const found = await this.#unjudged();
     return found.map(({ standing }) => standing);
   }
@@ -95,14 +95,14 @@ export class VerdictWatch {
         : this.#core.ports.timers.after(Math.max(1, Math.min(...dueMs) - nowMs), () => this.look());
   }
 
-  async #unjudged(): Promise<readonly { readonly target: string; readonly standing: Standing }[]> {
-    const { ports, library, witness } = this.#core;
+  async #unjudged(): Promise<readonly { readonly target: string; readonly standing: VerdictStatus }[]> {
+    const { ports, library, reader } = this.#core;
     const linkedAtMs = this.#linkedAtMs;
-    const found: { target: string; standing: Standing }[] = [];
+    const found: { target: string; standing: VerdictStatus }[] = [];
     if (linkedAtMs === null) return found;
     for (const actor of this.#actors()) {
       const { target } = actor;
-      if (this.#judged.has(target) || target === witness.options.observerTarget) continue;
+      if (this.#judged.has(target) || target === reader.options.observerTarget) continue;
       const body = actor.standing;
       if (body === null) continue;
       const { activation } = body.document;
@@ -122,7 +122,7 @@ export class VerdictWatch {
     return found;
   }
 
-  #show(missing: ReadonlyMap<string, { readonly standing: Standing }>): void {
+  #show(missing: ReadonlyMap<string, { readonly standing: VerdictStatus }>): void {
     for (const target of new Set([...this.#missing, ...missing.keys()])) {
       const one = missing.get(target)?.standing;
       const because = one?.verdict.kind === 'unknown' ? one.verdict.because : '';

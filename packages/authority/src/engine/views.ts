@@ -5,7 +5,7 @@ import type { EnginePorts } from '../ports/engine-ports.ts';
 import type { Freeze } from '../ports/freeze-port.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RouteMember } from '../ports/route-port.ts';
-import type { Body, Launch, Subject } from '../records/body.ts';
+import type { Deployable, Launch, Replica } from '../records/replica.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { IncarnationView, StopView, TargetView } from './api.ts';
@@ -74,8 +74,8 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const contract = plan?.route ?? null;
   const head = record.queue[0];
   const shown = head ?? record.restart ?? undefined;
-  const lane = shown === undefined ? undefined : actor.lanes.get(shown);
-  const steward = await stewardOf(core, lane?.tx, plan);
+  const run = shown === undefined ? undefined : actor.runs.get(shown);
+  const steward = await stewardOf(core, run?.tx, plan);
   const [rows, route, stops, process] = await Promise.all([
     state === null ? null : ports.lease.read(state),
     contract === null ? null : ports.route.read(contract.name),
@@ -88,7 +88,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   if (process?.kind === 'unknown') unread.push({ code: 'incumbent-unseen', detail: process.because });
   const causes = new Map<Code, string>([...core.incidents.causes(target), ...actor.causes()]);
   const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
-  const { waiting } = actor.vigil;
+  const { waiting } = actor.restarts;
   return {
     target,
     desired: desired?.value.desired ?? 'down',
@@ -123,21 +123,21 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
     asked:
       desired === null ? null : { actor: desired.value.actor, ref: desired.value.ref, since: isoAt(desired.value.at) },
     transaction:
-      lane === undefined
+      run === undefined
         ? null
         : {
-            id: lane.tx.id,
-            kind: kindOf(lane.tx),
-            actor: lane.tx.actor,
-            phase: lane.tx.state.phase,
-            since: isoAt(lane.tx.since),
-            waitingOn: lane.waiting === null ? null : noteOf(lane.waiting, now),
+            id: run.tx.id,
+            kind: kindOf(run.tx),
+            actor: run.tx.actor,
+            phase: run.tx.state.phase,
+            since: isoAt(run.tx.since),
+            waitingOn: run.waiting === null ? null : noteOf(run.waiting, now),
           },
     queued: queued
       .filter((one) => one !== null)
       .map(({ value }) => ({ transaction: value.id, actor: value.actor, since: isoAt(value.intakeAt) })),
     continuity: {
-      streak: actor.vigil.streak,
+      streak: actor.restarts.streak,
       nextAttemptAt: waiting === null || waiting.attemptAtMs === null ? null : isoAtMs(waiting.attemptAtMs, now),
     },
     freezes: stops.freeze,
@@ -180,23 +180,23 @@ function leaseOf(rows: Evidence<LeaseRows>): TargetView['lease'] {
 function incarnations(
   { ports }: EngineCore,
   actor: TargetActor,
-  admitted: Body | null,
+  admitted: Replica | null,
   lost: boolean,
   now: Moment,
 ): readonly IncarnationView[] {
   const shown: IncarnationView[] = [];
-  const show = (role: IncarnationView['role'], subject: Subject, activation: string | null): void => {
+  const show = (role: IncarnationView['role'], subject: Deployable, activation: string | null): void => {
     if (shown.some((one) => one.incarnation === subject.incarnation && one.role === role)) return;
     shown.push(incarnationView(ports, actor.target, role, subject, activation, now));
   };
   if (admitted !== null) show('admitted', admitted, admitted.document.activation);
   // The driver saw it gone: its last word is old, whatever its age, and nothing is ready (I4).
   if (lost) shown.push(...shown.splice(0).map(withoutProcess));
-  for (const { tx } of actor.lanes.values()) {
+  for (const { tx } of actor.runs.values()) {
     const candidate = candidateOf(tx);
     if (candidate !== null) show('candidate', candidate.subject, candidate.launch?.id ?? null);
     if (tx.state.phase === 'draining') {
-      for (const body of tx.state.leaving) show('draining', body, body.document.activation);
+      for (const replica of tx.state.leaving) show('draining', replica, replica.document.activation);
     }
   }
   return shown;
@@ -208,7 +208,7 @@ const withoutProcess = (view: IncarnationView): IncarnationView => ({
   ready: null,
 });
 
-function candidateOf({ state }: TransactionRecord): { subject: Subject; launch: Launch | null } | null {
+function candidateOf({ state }: TransactionRecord): { subject: Deployable; launch: Launch | null } | null {
   if ('candidate' in state) return state.candidate;
   if ('passage' in state) return state.passage.successor;
   if (!('subject' in state) || state.subject === null) return null;
@@ -219,7 +219,7 @@ function incarnationView(
   ports: EnginePorts,
   target: string,
   role: IncarnationView['role'],
-  subject: Subject,
+  subject: Deployable,
   activation: string | null,
   now: Moment,
 ): IncarnationView {

@@ -1,6 +1,6 @@
 import { type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { conclude } from '../decisions/decision.ts';
-import { whyNotWithdrawn } from '../decisions/withdrawing.ts';
+import { whyNotWithdrawn } from '../decisions/operator/withdrawing.ts';
+import { conclude } from '../decisions/steps/decision.ts';
 import type { OperationRecord } from '../records/operation.ts';
 import { isPastKeeping, noReceipts, withReceipt } from '../records/receipts.ts';
 import type { TargetRecord } from '../records/target.ts';
@@ -8,7 +8,7 @@ import type { TransactionRecord } from '../records/transaction.ts';
 import type { OperationReceipt, TransactionResult, Withdrawal } from './api.ts';
 import { applyPersist } from './apply.ts';
 import { INTAKE_ATTEMPTS, type IntakeContext, receiptOf, repeated } from './intake.ts';
-import { type Held, put } from './journal.ts';
+import { put, type Versioned } from './journal.ts';
 
 export interface Withdrawn {
   readonly receipt: OperationReceipt;
@@ -79,7 +79,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
 /** One that has not begun leaves the queue in the same commit; `null` for one at work. */
 function waiting(
   tx: TransactionRecord,
-  record: Held<TargetRecord> | null,
+  record: Versioned<TargetRecord> | null,
   { operation, actor, tenant, at }: OperationRecord,
   now: OperationRecord['at'],
 ): ReturnType<typeof applyPersist> | null {

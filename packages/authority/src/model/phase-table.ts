@@ -2,7 +2,7 @@ import type { PhaseDeadlines } from '@idunn/release';
 import { PHASES, type Phase } from './phase.ts';
 
 /** What the engine reads from the world before it asks the decision of a phase. */
-export type Reading =
+export type EvidenceSource =
   | 'freeze'
   | 'observer'
   | 'admitted'
@@ -18,9 +18,9 @@ export interface PhaseRow {
   readonly order: number;
   /** Frozen in the plan; several add up from the handover intent on. Empty: nothing outside is waited for. */
   readonly deadline: readonly (keyof PhaseDeadlines)[];
-  readonly reads: readonly Reading[];
+  readonly reads: readonly EvidenceSource[];
   /** What is read besides before a launch of what cannot overlap, whose intent is on leaving `activation-issued`. */
-  readonly readsToStop: readonly Reading[];
+  readonly readsToStop: readonly EvidenceSource[];
   /** Inside the handover the processes, rows and route are read when something put them in doubt, not each time. */
   readonly read: 'always' | 'in-doubt';
   /** `on-entry`: a record of its own; `by-intent`: covered by the handover intent and recorded afterwards. */

@@ -31,7 +31,7 @@ export const incarnationRecordSchema = z
     sealedAt: momentSchema,
   })
   .refine(({ incarnation, expected }) => isKeyOf(incarnation, expected), 'the key is not the digest of Expected (I2)');
-export type IncarnationRecord = z.infer<typeof incarnationRecordSchema>;
+export type SealedIncarnationRecord = z.infer<typeof incarnationRecordSchema>;
 
 function isKeyOf(incarnation: string, expected: Expected): boolean {
   const digest = incarnation.slice(incarnation.lastIndexOf('@') + 1);

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bodySchema } from './body.ts';
+import { replicaSchema } from './replica.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** Commands that may wait behind the one at work, per target (F24). */
@@ -10,7 +10,7 @@ export const DRAINING_LIMIT = 4;
 export const RETAINED_LIMIT = 64;
 
 export const admittedSchema = z.strictObject({
-  ...bodySchema.shape,
+  ...replicaSchema.shape,
   transaction: nameSchema,
   admittedAt: momentSchema,
   /** When this very process was seen to be what lease and route name; a long run forgives earlier restarts. */
@@ -26,7 +26,7 @@ export const targetSchema = z.strictObject({
   machine: nameSchema,
   admitted: admittedSchema.nullable(),
   /** Holds the lease though it was never admitted: a deployment that neither finished nor could return left it. */
-  stranded: bodySchema.nullable(),
+  stranded: replicaSchema.nullable(),
   /** A deployment from its handover intent on, or a restart from its begin; one compare-and-swap takes the target. */
   takenBy: nameSchema.nullable(),
   /** The restart that continuity has under way, until nothing is left of it or its process is admitted. */

@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { OUTCOMES } from '../model/phase.ts';
-import { bodySchema, launchSchema, subjectSchema } from './body.ts';
-import { passageSchema } from './passage.ts';
+import { handoverSchema } from './handover.ts';
+import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
 const phase = <P extends string>(name: P) => ({ phase: z.literal(name) });
-const candidate = { subject: subjectSchema, launch: launchSchema };
+const candidate = { subject: deployableSchema, launch: launchSchema };
 
 /** Nothing durable lies between these: the phase recorded is the intent's, the lease row says the rest. */
 export const HANDOVER_PHASES = [
@@ -29,26 +29,26 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
   z.strictObject({ ...phase('queued') }),
   z.strictObject({ ...phase('planned') }),
   z.strictObject({ ...phase('materialized'), plan: digestSchema }),
-  z.strictObject({ ...phase('sealed'), plan: digestSchema, subject: subjectSchema.nullable() }),
-  z.strictObject({ ...phase('expected-published'), subject: subjectSchema }),
+  z.strictObject({ ...phase('sealed'), plan: digestSchema, subject: deployableSchema.nullable() }),
+  z.strictObject({ ...phase('expected-published'), subject: deployableSchema }),
   z.strictObject({ ...phase('activation-issued'), ...candidate }),
   z.strictObject({ ...phase('candidate-started'), ...candidate }),
   z.strictObject({ ...phase('activation-observed'), ...candidate }),
   z.strictObject({ ...phase('warming'), ...candidate }),
   z.strictObject({
     phase: z.enum(HANDOVER_PHASES),
-    passage: passageSchema,
+    passage: handoverSchema,
     /** Set once the deadline passed and the way back is barred; the relaunching goes on. */
     stuck: refusalSchema.nullable(),
   }),
   /** Admitted; what was displaced leaves one by one. `fence-cleared` is the commit that entered here. */
-  z.strictObject({ ...phase('draining'), admitted: bodySchema, leaving: z.array(bodySchema).max(8).readonly() }),
+  z.strictObject({ ...phase('draining'), admitted: replicaSchema, leaving: z.array(replicaSchema).max(8).readonly() }),
   z.strictObject({ ...phase('complete') }),
   z.strictObject({
     ...phase('aborting'),
     outcome: z.enum(['aborted', 'cancelled', 'expired']),
     why: refusalSchema,
-    subject: subjectSchema.nullable(),
+    subject: deployableSchema.nullable(),
     launch: launchSchema.nullable(),
     /** Its processes were seen gone; from then on only records and files are left. */
     gone: z.boolean(),
@@ -60,7 +60,7 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     why: refusalSchema,
     candidate: z.strictObject({ ...candidate, spent: z.array(nameSchema).max(64).readonly() }),
     /** `null` when there is nobody to return to: the row ends naming nobody. */
-    passage: passageSchema.nullable(),
+    passage: handoverSchema.nullable(),
     /** The lease and the route are back; only the candidate is left to stop. */
     settled: z.boolean(),
     /** The candidate's processes were seen gone. */

@@ -2,7 +2,7 @@ import type { HistoryDraft, Moment } from '@idunn/kernel';
 import type { StandingStop } from '../ports/freeze-port.ts';
 import type { StopSeen } from '../records/stop-seen.ts';
 
-export interface StopChange {
+export interface StopTransition {
   /** What is remembered of it from now on; `null`: its file is gone. */
   readonly seen: StopSeen | null;
   readonly entry: HistoryDraft;
@@ -13,7 +13,7 @@ export interface StopChange {
  * which the file's owner proves; the record's own `by` is told beside it and decides nothing. Verbs that nobody saw
  * while no daemon ran are counted.
  */
-export function stopChange(before: StopSeen | null, found: StandingStop, now: Moment): StopChange | null {
+export function stopChange(before: StopSeen | null, found: StandingStop, now: Moment): StopTransition | null {
   const { kind, target, steward, holder, stop } = found;
   const entry = (verb: string, actor: string, body: HistoryDraft['body']): HistoryDraft => ({
     kind: `${kind}.${verb}`,

@@ -1,13 +1,13 @@
 import { absent, type Digest, digestBytes, digestJson, type Moment, seen, unknown } from '@idunn/kernel';
 import { type Activation, deriveExpected, incarnationKey, type ObservedRuntime } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
-import { type Answered, type Effect, effectKey } from '../decisions/effects.ts';
-import type { DeployEvidence, Slot } from '../decisions/evidence.ts';
+import { type Effect, type EffectAnswer, effectKey } from '../decisions/steps/effects.ts';
+import type { ActivationEvidence, DeployEvidence } from '../decisions/steps/evidence.ts';
 import type { Freeze } from '../ports/freeze-port.ts';
 import type { LeaseRows, OwnerClaim } from '../ports/lease-port.ts';
 import type { Correlation } from '../ports/observer-port.ts';
 import type { RouteMember, RouteState } from '../ports/route-port.ts';
-import { type Body, bodyOf, type Running, type Subject } from '../records/body.ts';
+import { type Deployable, type ObservedLaunch, type Replica, replicaOf } from '../records/replica.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { DeployState, HANDOVER_PHASES, StateOf, TransactionRecord } from '../records/transaction.ts';
 
@@ -105,7 +105,7 @@ export function planOf(name: string, schema = 'events-v1'): Plan {
 export interface Build {
   readonly plan: Plan;
   readonly release: SealedRelease;
-  readonly subject: Subject;
+  readonly subject: Deployable;
   readonly expected: DeployEvidence['incarnations'][string]['expected'];
 }
 
@@ -140,7 +140,7 @@ export function buildOf(name: string, schema?: string): Build {
   return { plan, release, subject, expected: expected.value };
 }
 
-export function launchOf(build: Build, id: string, pid: number): Running {
+export function launchOf(build: Build, id: string, pid: number): ObservedLaunch {
   const document: Activation = {
     schema: 'idunn.activation/v1',
     activation: id,
@@ -175,8 +175,8 @@ export function launchOf(build: Build, id: string, pid: number): Running {
 
 export const OLD = buildOf('old');
 export const NEW = buildOf('new');
-export const INCUMBENT: Body = bodyOf(OLD.subject, launchOf(OLD, 'act-old', 11), 4, true);
-export const CANDIDATE: Running = launchOf(NEW, 'act-new', 12);
+export const INCUMBENT: Replica = replicaOf(OLD.subject, launchOf(OLD, 'act-old', 11), 4, true);
+export const CANDIDATE: ObservedLaunch = launchOf(NEW, 'act-new', 12);
 
 export const TARGET: TargetRecord = {
   schema: 'idunn.target/v1',
@@ -247,7 +247,7 @@ export const word = (build: Build, activation: string, more: Partial<Correlation
   ...more,
 });
 
-export const alive = (running: Running, more: Partial<Slot> = {}): Slot => ({
+export const alive = (running: ObservedLaunch, more: Partial<ActivationEvidence> = {}): ActivationEvidence => ({
   found: seen(running.handle),
   process: seen(running.observed),
   presence: absent,
@@ -285,7 +285,7 @@ export const evidence = (more: Partial<DeployEvidence> = {}): DeployEvidence => 
 /** Good answers to effects, as an engine would remember them. */
 export const answered = (...given: readonly (readonly [Effect, unknown])[]): DeployEvidence['answers'] =>
   Object.fromEntries(
-    given.map(([effect, value]): [string, Answered] => [
+    given.map(([effect, value]): [string, EffectAnswer] => [
       effectKey(effect),
       { effect, outcome: { ok: true, value }, atMs: NOW.monotonicMs, attempts: 1 },
     ]),

@@ -1,9 +1,9 @@
 import type { Memory } from '@idunn/authority';
 import type { State } from './state.ts';
 
-/** An effect that a lane, or continuity, has under way. */
+/** An effect that a run, or continuity, has under way. */
 export interface UnderWay {
-  readonly lane: string | null;
+  readonly run: string | null;
   readonly key: string;
 }
 /** Effects that nothing else looks at or changes: they come before all others, and nothing is lost by it. */
@@ -17,10 +17,10 @@ export const isAlone = ({ key }: UnderWay): boolean => ALONE.test(key);
 export const isOwn = ({ key }: UnderWay): boolean => OWN.test(key);
 
 /** What may be answered now. A lease connection is waited for while the program starts. */
-export function underWay({ world }: State, { lanes, vigil }: Memory): readonly UnderWay[] {
+export function underWay({ world }: State, { lanes: runs, vigil: restarts }: Memory): readonly UnderWay[] {
   const all = [
-    ...Object.entries(lanes).flatMap(([lane, { running }]) => running.map(([key]) => ({ lane, key }))),
-    ...vigil.running.map(([key]) => ({ lane: null, key })),
+    ...Object.entries(runs).flatMap(([run, { running }]) => running.map(([key]) => ({ run, key }))),
+    ...restarts.running.map(([key]) => ({ run: null, key })),
   ];
   return all.filter(({ key }) => {
     const program = key.startsWith('open-channel ') ? world.programs[key.slice('open-channel '.length)] : undefined;

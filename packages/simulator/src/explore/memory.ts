@@ -9,11 +9,11 @@ export const readAnew = (memory: Memory, records: Records): Memory => ({
   ...memory,
   vigil: memory.vigil.running.length === 0 ? memory.vigil : { ...memory.vigil, rest: null },
   lanes: Object.fromEntries(
-    Object.entries(memory.lanes).map(([id, lane]) => {
+    Object.entries(memory.lanes).map(([id, run]) => {
       const phase = recordOf(records, 'transaction', id)?.state.phase ?? 'queued';
-      const isBusy = lane.running.some(([key]) => !LONG.test(key));
-      const readings = HANDOVER.has(phase) ? lane.readings : null;
-      return [id, { ...lane, readings, waiting: isBusy ? null : lane.waiting }];
+      const isBusy = run.running.some(([key]) => !LONG.test(key));
+      const readings = HANDOVER.has(phase) ? run.readings : null;
+      return [id, { ...run, readings, waiting: isBusy ? null : run.waiting }];
     }),
   ),
 });

@@ -101,12 +101,12 @@ export class Moves {
     return ended('an engine takes over', from.state, draft, null, step);
   }
 
-  async #effect(from: Sealed, memory: Memory, { lane, key }: UnderWay): Promise<readonly Move[]> {
+  async #effect(from: Sealed, memory: Memory, { run, key }: UnderWay): Promise<readonly Move[]> {
     const { budget } = from.state;
-    const moves = [await this.#carriesOut(from, memory, lane, key, 'done')];
+    const moves = [await this.#carriesOut(from, memory, run, key, 'done')];
     if (budget.miss === 0) return moves;
     for (const fate of ['lost', 'failed'] as const) {
-      const missed = await this.#carriesOut(from, memory, lane, key, fate);
+      const missed = await this.#carriesOut(from, memory, run, key, fate);
       const to = { ...missed.to, budget: { ...budget, miss: budget.miss - 1 } };
       moves.push({ ...missed, name: `${key} is ${fate}`, isFault: true, to });
     }
@@ -118,9 +118,9 @@ export class Moves {
     return ended(name, from.state, draft, null, await Stepper.decide(setting, memory));
   }
 
-  async #carriesOut(from: Sealed, memory: Memory, lane: string | null, key: string, fate: Fate): Promise<Move> {
+  async #carriesOut(from: Sealed, memory: Memory, run: string | null, key: string, fate: Fate): Promise<Move> {
     const { draft, setting } = this.#stepping(from, fate);
-    return ended(key, from.state, draft, aboutOf(from.state, key), await Stepper.carryOut(setting, memory, lane, key));
+    return ended(key, from.state, draft, aboutOf(from.state, key), await Stepper.carryOut(setting, memory, run, key));
   }
 
   async #hearsOf(from: Sealed, memory: Memory, id: string): Promise<Move> {

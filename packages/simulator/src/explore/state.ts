@@ -53,8 +53,8 @@ export function seal(whole: State): Sealed {
   const rooted = [
     recordsText(whole.records, nowMs),
     plain({ ...world, living, budget }, nowMs),
-    ...Object.entries(memory?.lanes ?? {}).map(([id, lane]) => laneText(id, lane, nowMs, memory?.due === true)),
-    memory === null ? 'dead' : vigilText(memory, nowMs),
+    ...Object.entries(memory?.lanes ?? {}).map(([id, run]) => runText(id, run, nowMs, memory?.due === true)),
+    memory === null ? 'dead' : restartText(memory, nowMs),
     memory?.due === true ? (whole.about?.join() ?? 'anything') : '',
   ].join('\n');
   const ids = new Set([...(rooted.match(IDS) ?? []), ...hands.channels, ...hands.watched, ...hands.notices]);
@@ -119,10 +119,10 @@ function keptRecords(records: Records, isNamed: (name: string) => boolean): Reco
 
 function withAnswers(memory: Memory, isNamed: (key: string) => boolean): Memory {
   const kept = (answers: Memory['vigil']['answers']) => answers.filter(([key]) => isNamed(key));
-  const lanes = Object.entries(memory.lanes).map(([id, lane]) => [id, { ...lane, answers: kept(lane.answers) }]);
+  const runs = Object.entries(memory.lanes).map(([id, run]) => [id, { ...run, answers: kept(run.answers) }]);
   return {
     ...memory,
-    lanes: Object.fromEntries(lanes),
+    lanes: Object.fromEntries(runs),
     vigil: { ...memory.vigil, answers: kept(memory.vigil.answers) },
   };
 }
@@ -149,21 +149,21 @@ function transactionText(tx: TransactionRecord, nowMs: number): string {
   return `${id} ${request.kind} ${at} ${freeze} ${outcome};`;
 }
 
-type LaneMemory = Memory['lanes'][string];
+type RunMemory = Memory['lanes'][string];
 
-function laneText(id: string, lane: LaneMemory, nowMs: number, isDue: boolean): string {
-  const { reached, receipts, running, readings, readAtMs, waiting } = lane;
+function runText(id: string, run: RunMemory, nowMs: number, isDue: boolean): string {
+  const { reached, receipts, running, readings, readAtMs, waiting } = run;
   const marks = Object.entries(reached).map(([phase, atMs]) => `${phase} ${distance(atMs, nowMs)}`);
   const until = isDue || waiting === null ? '-' : waitText(waiting.wait, nowMs);
   const age = readings === null ? '-' : distance(readAtMs, nowMs);
   return `${id} ${marks.join()} ${plain([receipts, running, readings], nowMs)} ${age} ${until};`;
 }
 
-const waitText = ({ untilMs, wakeAtMs }: NonNullable<LaneMemory['waiting']>['wait'], nowMs: number): string =>
+const waitText = ({ untilMs, wakeAtMs }: NonNullable<RunMemory['waiting']>['wait'], nowMs: number): string =>
   `${untilMs === null ? '-' : distance(untilMs, nowMs)} ${wakeAtMs !== null && wakeAtMs !== untilMs}`;
 
-function vigilText({ vigil, due }: Memory, nowMs: number): string {
-  const { process, heard, running, rest } = vigil;
+function restartText({ vigil: restarts, due }: Memory, nowMs: number): string {
+  const { process, heard, running, rest } = restarts;
   const attempt = rest?.attemptAtMs ?? null;
   const resting = due ? '' : `${rest?.wakeAtMs !== null} ${attempt === null ? '-' : distance(attempt, nowMs)}`;
   return `${due} ${process.kind} ${heard?.activation} ${plain(running, nowMs)} ${resting}`;
@@ -178,7 +178,7 @@ interface AnswerTexts {
 /** Answers by their keys, without those that no later decision looks at. */
 function answersOf({ memory, records }: State, nowMs: number): readonly AnswerTexts[] {
   if (memory === null) return [];
-  const lanes = Object.entries(memory.lanes).map(([id, { answers }]) => {
+  const runs = Object.entries(memory.lanes).map(([id, { answers }]) => {
     const tx = records.get(nameOf('transaction', id)) as unknown as TransactionRecord;
     return answerTexts(
       answers.filter(([key]) => isLookedAt(tx.state, key)),
@@ -186,7 +186,7 @@ function answersOf({ memory, records }: State, nowMs: number): readonly AnswerTe
       tx.state,
     );
   });
-  return [...lanes, answerTexts(memory.vigil.answers, nowMs, null)];
+  return [...runs, answerTexts(memory.vigil.answers, nowMs, null)];
 }
 
 function answerTexts(answers: Memory['vigil']['answers'], nowMs: number, at: DeployState | null): AnswerTexts {

@@ -20,18 +20,15 @@ export function afterAMoment(state: State): State | null {
 const looksAgain = (waiting: Memory['lanes'][string]['waiting']): boolean =>
   waiting !== null && waiting.wait.wakeAtMs !== null && waiting.wait.wakeAtMs !== waiting.wait.untilMs;
 
-function aged({ lanes, vigil }: Memory): Memory {
+function aged({ lanes: runs, vigil: restarts }: Memory): Memory {
   const old = (answers: Memory['vigil']['answers']) =>
     answers.map(([key, answer]) => [key, { ...answer, atMs: answer.atMs - OLD_MS }] as const);
-  const longer = Object.entries(lanes).map(([id, lane]) => [
-    id,
-    { ...lane, answers: old(lane.answers), readings: null },
-  ]);
+  const longer = Object.entries(runs).map(([id, run]) => [id, { ...run, answers: old(run.answers), readings: null }]);
   const process =
-    vigil.process.kind === 'unknown' ? ({ kind: 'unknown', because: 'not read' } as const) : vigil.process;
+    restarts.process.kind === 'unknown' ? ({ kind: 'unknown', because: 'not read' } as const) : restarts.process;
   return {
     lanes: Object.fromEntries(longer),
-    vigil: { ...vigil, process, answers: old(vigil.answers) },
+    vigil: { ...restarts, process, answers: old(restarts.answers) },
     due: true,
   };
 }
@@ -40,11 +37,11 @@ function aged({ lanes, vigil }: Memory): Memory {
 export function atDeadline(state: State): State | null {
   const { memory, nowMs } = state;
   if (memory === null || memory.due) return null;
-  const lanes = Object.values(memory.lanes);
-  const waits = lanes.map(({ waiting }) => waiting?.wait.untilMs ?? null).filter((atMs) => atMs !== null);
+  const runs = Object.values(memory.lanes);
+  const waits = runs.map(({ waiting }) => waiting?.wait.untilMs ?? null).filter((atMs) => atMs !== null);
   const coming = waits.filter((atMs) => atMs > nowMs);
   if (coming.length > 0) return { ...state, nowMs: Math.min(...coming), memory: aged(memory), about: null };
-  if (lanes.every(({ running }) => running.length === 0)) return null;
+  if (runs.every(({ running }) => running.length === 0)) return null;
   return { ...state, nowMs: nowMs + LONG_MS };
 }
 
