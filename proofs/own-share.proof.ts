@@ -1,77 +1,59 @@
-import { claim, type Proof, spread } from './lib/proof.ts';
-import { withFleet } from './lib/stage.ts';
+import { type Fleet, makeFleet } from '../tests/e2e/lib/fleet.ts';
+import { NO_RELEASE, RELEASE, releasedCommand } from '../tests/e2e/lib/released.ts';
+import { claim, type Proof, round, spread } from './lib/proof.ts';
+import { withScope } from './lib/stage.ts';
 
-/**
- * Deployments before the measured ones: a daemon that has just started compiles its own code first. They are shown
- * beside.
- */
+/** Deployments before the measured ones: a daemon that has just started compiles its own code first. */
 const COLD = 4;
-/**
- * What else a machine does only ever adds to a time. Where a round is over the aim another one is measured, and the
- * quietest is Idunn's; all of them are shown.
- */
-const ROUNDS = 5;
 const AIM_MS = 300;
-
-interface Times {
-  readonly own: number[];
-  readonly whole: number[];
-  readonly command: number[];
-}
 
 export const proof: Proof = {
   name: 'own-share',
-  promise: "Idunn's own share of `up` is under 300 ms.",
-  run: ({ quick, note }) =>
-    withFleet(async (fleet) => {
-      const deploys = quick ? 12 : 40;
-      await fleet.daemon();
-      await fleet.up('ghostlight');
-      let made = 0;
-      const measure = async (count: number): Promise<Times> => {
-        const times: Times = { own: [], whole: [], command: [] };
-        for (const last = made + count; made < last; ) {
-          made += 1;
-          await fleet.commit({ 'NOTES.md': `change ${made}\n` });
-          const begun = performance.now();
-          const { outcome } = await fleet.up('ghostlight');
-          const commandTookMs = performance.now() - begun;
-          if (outcome.outcome !== 'admitted') {
-            note(`deploy ${made}: ${outcome.outcome} ${JSON.stringify(outcome.refusal)}`);
-            continue;
-          }
-          times.own.push(outcome.ownMs);
-          times.whole.push(outcome.durationMs);
-          times.command.push(commandTookMs);
-        }
-        return times;
-      };
-      const cold = await measure(COLD);
-      const rounds: Times[] = [];
-      do {
-        rounds.push(await measure(deploys));
-        note(`round ${rounds.length}: median ${spread(rounds.at(-1)?.own ?? []).p50} ms`);
-      } while (rounds.length < ROUNDS && rounds.every(({ own }) => spread(own).p50 >= AIM_MS));
-      const [quietest] = rounds.toSorted((a, b) => spread(a.own).p50 - spread(b.own).p50);
-      if (quietest === undefined) throw new Error('nothing was measured');
-      const ownMs = spread(quietest.own);
+  promise: `Idunn's own share of \`up\` is under ${AIM_MS} ms; ${RELEASE} is measured beside it.`,
+  skip: NO_RELEASE,
+  run: ({ quick }) =>
+    withScope(async (scope) => {
+      const deploys = quick ? 10 : 40;
+      const [ours, released] = [await makeFleet(scope), await makeFleet(scope)];
+      released.command = releasedCommand();
+      for (const fleet of [ours, released]) await fleet.daemon();
+      const turns: { readonly now: Times; readonly before: Times }[] = [];
+      // In turns, so that whatever else the machine does weighs on both.
+      for (let turn = 0; turn < COLD + deploys; turn++)
+        turns.push({ now: await deploy(ours, turn), before: await deploy(released, turn) });
+      const of = (side: 'now' | 'before', time: keyof Times) =>
+        spread(turns.slice(COLD).map((turn) => turn[side][time]));
+      const ownMs = of('now', 'ownMs');
       return {
         figures: {
           deploys,
           ownMs,
-          coldOwnMs: spread(cold.own),
-          durationMs: spread(quietest.whole),
-          commandMs: spread(quietest.command),
-          rounds: rounds.map(({ own }) => `${spread(own).p50}`),
+          coldOwnMs: spread(turns.slice(1, COLD).map(({ now }) => now.ownMs)),
+          durationMs: of('now', 'durationMs'),
+          commandMs: of('now', 'commandMs'),
+          releasedOwnMs: of('before', 'ownMs'),
+          ownRatio: round(ownMs.p50 / of('before', 'ownMs').p50),
+          commandRatio: round(of('now', 'commandMs').p50 / of('before', 'commandMs').p50),
         },
         claims: [
-          claim(
-            `all ${deploys} deployments of each round were admitted`,
-            rounds.every(({ own }) => own.length === deploys),
-          ),
           claim('the own share is measured, not nothing', ownMs.p50 > 1),
           ...(quick ? [] : [claim(`the median of the own share is under ${AIM_MS} ms`, ownMs.p50 < AIM_MS)]),
         ],
       };
     }),
 };
+
+interface Times {
+  readonly ownMs: number;
+  readonly durationMs: number;
+  readonly commandMs: number;
+}
+
+/** Throws unless the deployment is admitted. */
+async function deploy(fleet: Fleet, change: number): Promise<Times> {
+  await fleet.commit({ 'NOTES.md': `change ${change}\n` });
+  const begun = performance.now();
+  const { outcome } = await fleet.up('ghostlight');
+  if (outcome.outcome !== 'admitted') throw new Error(JSON.stringify(outcome));
+  return { ownMs: outcome.ownMs, durationMs: outcome.durationMs, commandMs: performance.now() - begun };
+}

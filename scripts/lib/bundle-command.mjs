@@ -1,4 +1,5 @@
 import { constants, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { rolldown } from 'rolldown';
 import { manifestOf, packageRoot, packagesOf } from './installed-packages.mjs';
@@ -52,13 +53,28 @@ async function bundle(input, place, output) {
     platform: 'node',
     // Our modules only declare, so one of which nothing is used is left out with the schemas that it would build.
     treeshake: { moduleSideEffects: (id) => id === input || !(isOurs(id) || id.includes('/@kubernetes/client-node/')) },
-    plugins: [{ name: 'places', transform }],
+    plugins: [{ name: 'places', transform }, LEAN],
     logLevel: 'warn',
   });
   const written = await build.write({ ...output, format: 'esm', minify: 'dce-only', comments: false });
   await build.close();
   return written.output.flatMap((chunk) => chunk.moduleIds ?? []);
 }
+
+const BUILTIN = '\0builtin:';
+/** What makes a bundle start sooner and take less memory. */
+const LEAN = {
+  name: 'lean',
+  // An import of a module of Node reads all its exports, and so loads what they load on demand: fetch for `node:http`.
+  resolveId: (id) => (isBuiltin(id) && !id.endsWith('module') ? `${BUILTIN}${id}` : null),
+  load: (id) =>
+    id.startsWith(BUILTIN) ? `module.exports = process.getBuiltinModule('${id.slice(BUILTIN.length)}');` : null,
+  // V8 keeps a program's source, in two bytes a character as soon as one is beyond Latin-1.
+  generateBundle(_, chunks) {
+    const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    for (const chunk of Object.values(chunks)) chunk.code = chunk.code.replaceAll(/[\u0080-\uffff]/g, escaped);
+  },
+};
 
 const isOurs = (file) => file.startsWith(join(ROOT, 'packages/'));
 

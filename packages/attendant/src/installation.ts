@@ -14,7 +14,7 @@ type Argv = readonly [string, ...string[]];
 
 function program(name: string): Argv {
   const file = fileURLToPath(new URL(name, import.meta.url));
-  return fromSource ? [process.execPath, '--conditions=source', file] : [process.execPath, file];
+  return [process.execPath, '--max-semi-space-size=1', ...(fromSource ? ['--conditions=source'] : []), file];
 }
 
 /** Another name means that the installed bytes were replaced. */

@@ -31,7 +31,7 @@ import {
   type SqliteLease,
   trySandbox,
 } from '@idunn/drivers';
-import { type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, SMALL_HEAP, seen, unknown } from '@idunn/kernel';
 import {
   type AuthorizationBook,
   type BuildShelf,
@@ -151,7 +151,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
         ...observerProgram.value,
         interpreter: process.execPath,
         args: ['--store', join(directories.state, 'observer'), '--sockets', sockets],
-        environment: { NODE_OPTIONS: '--max-semi-space-size=1' },
+        environment: { ...SMALL_HEAP, NODE_OPTIONS: '--max-semi-space-size=1' },
       },
     ],
   });

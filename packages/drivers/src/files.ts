@@ -4,6 +4,7 @@ import { lstatSync } from 'node:fs';
 import { link, lstat, mkdir, open, readdir, rename, rmdir, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { readPlainFile, readPlainFileSync } from '@idunn/kernel';
+import { libc } from '@idunn/kernel/ownership';
 import { isErrno } from './errors.ts';
 
 /** How the name of a file ends that is still written; one that stays belonged to a daemon that died. */
@@ -109,6 +110,8 @@ const run = promisify(execFile);
 
 /** Makes a private fifo; one that is there already is kept. */
 export async function makeFifo(path: string): Promise<void> {
+  // Starting a program costs the daemon 10 ms. It is left for where the call is missing or fails, and says why.
+  if (libc()?.mkfifo(path, 0o600) === 0) return;
   try {
     await run('mkfifo', ['-m', '600', path], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
   } catch (error) {

@@ -96,6 +96,7 @@ export { type PlainFile, readPlainFile, readPlainFileSync } from './system/plain
 export { listenPrivately, type PrivateServer, type SocketAudience } from './system/private-socket.ts';
 export { type Held, holdLock } from './system/process-lock.ts';
 export { replaceFile, type Written } from './system/replace-file.ts';
+export { SMALL_HEAP } from './system/small-heap.ts';
 export { systemTimers } from './system/timers.ts';
 export {
   type DecodedJson,

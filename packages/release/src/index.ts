@@ -1,4 +1,5 @@
 export { accountOf, loginOf, uidOf } from './adapters/accounts.ts';
+export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
 export { createDigestMemo } from './adapters/digest-memo.ts';
 export { loadFleet, readFleet } from './adapters/fleet-loader.ts';
 export { createHost } from './adapters/host.ts';

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { type Answer, answered, declined, type Problem } from '@idunn/client';
+import { SMALL_HEAP } from '@idunn/kernel';
 
 /** Without it V8 lets young objects of each thread take 48 MB before it looks for garbage. */
 const YOUNG_SPACE = '--max-semi-space-size=2';
@@ -19,7 +20,10 @@ const daemonArgs = (fleet: string): string[] => [
 
 /** Runs the daemon in this terminal; signals reach it through the process group. Answers its exit code. */
 export function startForeground(fleet: string): Promise<number> {
-  const child = spawn(process.execPath, daemonArgs(fleet), { stdio: 'inherit' });
+  const child = spawn(process.execPath, daemonArgs(fleet), {
+    stdio: 'inherit',
+    env: { ...SMALL_HEAP, ...process.env },
+  });
   const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   process.on('SIGTERM', forward);
   // Ctrl-C reaches the daemon by itself; we only must not end before it.
@@ -54,7 +58,7 @@ export async function startDetached(
   const before = statSync(output).size;
   const child = spawn(process.execPath, [...daemonArgs(fleet), '--ready-descriptor', '3'], {
     detached: true,
-    env: Object.fromEntries(KEPT_VARIABLES.map((name) => [name, variable(name)])),
+    env: { ...SMALL_HEAP, ...Object.fromEntries(KEPT_VARIABLES.map((name) => [name, variable(name)])) },
     stdio: ['ignore', descriptor, descriptor, 'pipe'],
   });
   closeSync(descriptor);

@@ -22,6 +22,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   const server = fastify({
     loggerInstance: logger,
     logController: new LogController({ disableRequestLogging: true }),
+    // zod checks requests and answers. Fastify would load its own compilers of JSON Schema all the same.
+    schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
     bodyLimit: BODY_LIMIT_BYTES,
     frameworkErrors: (error, _request, reply) => void invalid(reply, error.message),
   });
@@ -208,4 +210,8 @@ function weakestOf(
   const found = admitted.map(({ target }) => runsAs[target]?.separation ?? 'same-user');
   if (found.length === 0 || found.includes('same-user')) return 'same-user';
   return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
+}
+
+function noSchemas(): never {
+  throw new TypeError('no route has a JSON Schema');
 }

@@ -9,6 +9,7 @@ import {
   ok,
   refusal,
   refused,
+  SMALL_HEAP,
   seen,
   type Timers,
   unknown,
@@ -122,6 +123,7 @@ class Attendants implements AttendantDriver {
       launch: {
         name: 'attendant',
         argv: [...program, ...words],
+        environment: SMALL_HEAP,
         files: [controlSocket, stateFile],
         logFile,
         failed: 'attendant-start-failed',

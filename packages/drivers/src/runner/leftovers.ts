@@ -1,4 +1,5 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
+import { processIds, readStat } from '../process/proc.ts';
 
 const ROUNDS_LIMIT = 50;
 
@@ -6,20 +7,24 @@ const ROUNDS_LIMIT = 50;
  * Ends every process whose environment still has a line that begins with `mark`, also one that left the process group.
  * The mark is read again immediately before each signal, so a recycled number is never taken for a process of the step
  * (F12). A process that scrubbed its own environment and left the group is not found; only a confining runner can
- * promise more.
+ * promise more. Processes that started before `sinceTicks` are not read.
  */
-export async function endLeftovers(mark: string): Promise<void> {
+export async function endLeftovers(mark: string, sinceTicks = 0n): Promise<void> {
   const line = Buffer.from(`\0${mark}`);
   // A process may fork while it is looked for: repeat until a round finds nobody.
   for (let round = 0; round < ROUNDS_LIMIT; round++) {
-    const found = await Promise.all((await pids()).map(async (pid) => (await carries(pid, line)) && kill(pid)));
+    const found = await Promise.all(
+      startedSince(sinceTicks).map(async (pid) => (await carries(pid, line)) && kill(pid)),
+    );
     if (!found.includes(true)) return;
   }
 }
 
-async function pids(): Promise<readonly number[]> {
-  const names = await readdir('/proc').catch(() => []);
-  return names.map(Number).filter((pid) => Number.isInteger(pid) && pid !== process.pid);
+function startedSince(ticks: bigint): readonly number[] {
+  return processIds().filter((pid) => {
+    const stat = readStat(pid);
+    return pid !== process.pid && stat.kind === 'seen' && BigInt(stat.value.startTime) >= ticks;
+  });
 }
 
 async function carries(pid: number, line: Buffer): Promise<boolean> {

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { ok } from '@idunn/kernel';
 import type { HostNativeGrant, RunnerPort } from '@idunn/release';
 import { type Bubblewrap, findBubblewrap, pathOf } from '../bubblewrap/find.ts';
+import { readStat } from '../process/proc.ts';
 import type { Aftermath, Confinement } from './confinement.ts';
 import { onlyThese, withNothing } from './descriptors.ts';
 import { stepEnvironment, stepMark } from './environment.ts';
@@ -60,11 +61,13 @@ const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<Ho
         stdio: onlyThese(['ignore', 'pipe', 'pipe'], nothing),
       }),
     );
+    const stat = readStat(child.pid ?? 0);
+    const sinceTicks = stat.kind === 'seen' ? BigInt(stat.value.startTime) : 0n;
     return ok({
       child,
       kill: () => killGroup(child),
       async cleared() {
-        await endLeftovers(stepMark(request.stage, request.requestId));
+        await endLeftovers(stepMark(request.stage, request.requestId), sinceTicks);
         return NOTHING_MORE;
       },
     });

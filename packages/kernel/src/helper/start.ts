@@ -10,6 +10,8 @@ export interface HelperLaunch {
   readonly name: string;
   /** Program and options. It says one line on descriptor 3: `{"ready":…}` or `{"refused":…}`. */
   readonly argv: readonly [string, ...string[]];
+  /** Its whole environment; by default empty. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** Files that it makes; their directories are made for it. */
   readonly files: readonly string[];
   readonly logFile: string;
@@ -22,8 +24,7 @@ const START_MS = 15_000;
 const STDERR_TAIL_CHARACTERS = 2_000;
 
 /**
- * Starts a helper as a session of its own, which outlives its starter, and answers once it serves. Its environment is
- * empty.
+ * Starts a helper as a session of its own, which outlives its starter, and answers once it serves.
  */
 export async function startHelper(launch: HelperLaunch, timers: Timers): Promise<Outcome<'serving'>> {
   const stderrFile = `${launch.logFile}.stderr`;
@@ -34,7 +35,7 @@ export async function startHelper(launch: HelperLaunch, timers: Timers): Promise
     const [file, ...args] = launch.argv;
     const channel = launch.speak === undefined ? [] : (['ipc'] as const);
     const stdio: StdioOptions = ['ignore', 'ignore', stderr, 'pipe', ...channel];
-    child = spawn(file, args, { detached: true, cwd: '/', env: {}, stdio });
+    child = spawn(file, args, { detached: true, cwd: '/', env: { ...launch.environment }, stdio });
     closeSync(stderr);
   } catch (error) {
     return failed(launch, String(error), null);

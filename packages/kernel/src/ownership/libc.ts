@@ -3,12 +3,14 @@ import type * as Ffi from 'node:ffi';
 const CALLS = {
   getsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'buffer'], return: 'int32' },
   getxattr: { arguments: ['string', 'string', 'buffer', 'uint64'], return: 'int64' },
+  mkfifo: { arguments: ['string', 'uint32'], return: 'int32' },
   setxattr: { arguments: ['string', 'string', 'buffer', 'uint64', 'int32'], return: 'int32' },
 } as const;
 
 interface Libc {
   getsockopt(descriptor: number, level: number, name: number, value: Uint32Array, size: Uint32Array): number;
   getxattr(path: string, name: string, value: Buffer, size: bigint): bigint;
+  mkfifo(path: string, mode: number): number;
   setxattr(path: string, name: string, value: Buffer, size: bigint, flags: number): number;
 }
 

@@ -36,9 +36,9 @@ export async function hashFile(path: string, hash: Hash, knownBytes?: number): P
   }
 }
 
-export async function digestFile(path: string): Promise<Digest> {
+export async function digestFile(path: string, knownBytes?: number): Promise<Digest> {
   const hash = createHash('sha256');
-  await hashFile(path, hash);
+  await hashFile(path, hash, knownBytes);
   return `sha256:${hash.digest('hex')}`;
 }
 

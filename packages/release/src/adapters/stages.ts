@@ -126,7 +126,7 @@ async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<Sea
     regular.push(entry);
   }
   await atOnce(FILES_AT_ONCE, regular, async ({ path: name, bytes, executable }) => {
-    files.push({ path: name, digest: await digestFile(join(path, name)), bytes, executable });
+    files.push({ path: name, digest: await digestFile(join(path, name), bytes), bytes, executable });
   });
   return ok(sealedArtifact(spec.id, 'directory', files));
 }
