@@ -31,7 +31,7 @@ async function program(t: TestContext, name: string, speaks = 'http', socket?: s
     bootId: systemClock().bootId,
     ...(socket === undefined ? {} : { socket }),
   });
-  return { member, tell, kill: () => new Promise((resolve) => child.once('exit', resolve).kill('SIGKILL')) };
+  return { member, child, tell, kill: () => new Promise((resolve) => child.once('exit', resolve).kill('SIGKILL')) };
 }
 
 /** Somebody else listens there, and keeps every byte. */
@@ -124,6 +124,7 @@ test('a link in the place of a program’s socket is not followed', async (t) =>
   const contract = await contractOf({ holdMs: 200 });
   await fleet.serve(contract, [one.member]);
   assert.deepEqual([(await ask(contract.listen.port)).status, heard], [503, []]);
+  assert.equal(await absenceIn(fleet), 'its process does not listen');
 });
 
 test('each route of an address believes forwarded headers from its own proxies', async (t) => {
@@ -140,4 +141,30 @@ test('each route of an address believes forwarded headers from its own proxies',
     const { body } = await ask(shared.listen.port, { headers: { host: name, 'x-forwarded-for': '192.0.2.7' } });
     assert.equal(body, isBelieved ? '192.0.2.7, 127.0.0.1' : '127.0.0.1', name);
   }
+});
+
+test('requests beyond the backlog of a Unix socket wait, as they do at a port', async (t) => {
+  const fleet = await rig(t, { processOf });
+  const path = join(fleet.directory, 'one.sock');
+  const one = await program(t, 'one', 'http', path);
+  await one.tell('close');
+  await one.tell({ path, backlog: 1 });
+  const contract = await contractOf({ holdMs: 30_000 });
+  await fleet.serve(contract, [one.member]);
+  one.child.kill('SIGSTOP');
+  const asked = Array.from({ length: 12 }, async () => (await ask(contract.listen.port)).body);
+  await eventually('some wait', async () => (await fleet.counted('web')).held > 0);
+  one.child.kill('SIGCONT');
+  assert.deepEqual(await Promise.all(asked), Array(12).fill('one'));
+});
+
+test('a program whose listener is another by now stays in its route', async (t) => {
+  const fleet = await rig(t, { processOf });
+  const one = await program(t, 'one');
+  const contract = await contractOf();
+  await fleet.serve(contract, [one.member]);
+  await ask(contract.listen.port);
+  await one.tell('close');
+  await one.tell(one.member.backend);
+  assert.deepEqual([(await ask(contract.listen.port)).body, (await fleet.counted('web')).held], ['one', 0]);
 });

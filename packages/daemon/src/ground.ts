@@ -107,7 +107,11 @@ async function checkTrusted(directories: Directories, uid: number): Promise<Outc
   for (const [name, path] of Object.entries(directories)) {
     const untrusted = await trust.check(path);
     if (untrusted !== null)
-      return refused(refusal('fleet-untrusted', `The ${name} directory is not used: ${untrusted.because}.`));
+      return refused(
+        refusal('fleet-untrusted', `The ${name} directory is not used: ${untrusted.because}.`, {
+          remedy: `Name another in fleet.toml, or ${untrusted.mend}`,
+        }),
+      );
   }
   return ok('trusted');
 }

@@ -15,7 +15,7 @@ export const LIMITS = {
   /** The longest idle time that a route contract may ask for. */
   contractIdleMs: 86_400_000,
   /** Between two looks for the listener of a member that lives and does not listen. */
-  absentLookMs: { first: 50, longest: 1_000 },
+  absentLookMs: { first: 20, longest: 1_000 },
   trustedProxies: 256,
   /** When a stream has been still for this long, its peer is asked whether it is there (TCP keep-alive). */
   keepAliveProbeMs: 60_000,

@@ -11,7 +11,7 @@ export async function checkTrusted(paths: readonly string[]): Promise<Answer<'tr
       'fleet-untrusted',
       `${path} is not followed: ${untrusted.because}`,
       'Run Idunn as the user whose fleet it is, or name another with --fleet. ' +
-        `If it is yours and says what you wrote, run: ${untrusted.mend}`,
+        `If it is yours and says what you wrote, ${untrusted.mend}`,
     );
   }
   return answered('trusted');

@@ -173,7 +173,7 @@ class LinuxProcesses implements ProcessDriver {
       const { activation } = request.activation;
       const lives = async (other: string): Promise<boolean> => (await this.find(target, other)).kind !== 'absent';
       if (runs !== null) {
-        const users = launch.identity.users.length === 2 ? 'two-users' : 'one-user';
+        const users = launch.identity.users.map(({ uid }) => uid);
         const settled = await this.#states.settle({ activation, state, runs }, lives, users);
         if (!settled.ok) return settled;
       }

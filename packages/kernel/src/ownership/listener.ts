@@ -58,7 +58,8 @@ export async function listenerOf(program: Program, port: number): Promise<Listen
   const foreign = uid === 0 ? undefined : sockets.find((socket) => socket.uid !== uid);
   if (foreign !== undefined) return { kind: 'other', who: `a process of user ${foreign.uid}` };
   let other: number | null = null;
-  for (const pid of await processesFrom(program.pid)) {
+  const family = await familyOf(program.pid);
+  for (const pid of new Set([...family.slice(1), ...(await processes())])) {
     const held = await socketAmong(pid, sockets);
     if (held === null) continue;
     if (await belongs(pid, program)) return { kind: 'own', held };
@@ -66,7 +67,9 @@ export async function listenerOf(program: Program, port: number): Promise<Listen
   }
   if (other !== null) return { kind: 'other', who: `process ${other}, which is none of it` };
   const isOfUser = sockets.every((socket) => socket.uid === uid);
-  return isOfUser && (await isHidden(program.pid)) ? { kind: 'own', held: null } : { kind: 'unknown' };
+  return isOfUser && (await Promise.all(family.map(isHidden))).includes(true)
+    ? { kind: 'own', held: null }
+    : { kind: 'unknown' };
 }
 
 /** The sockets that listen on a port, at any address. */
@@ -133,14 +136,16 @@ const userOf = async (pid: number): Promise<number> =>
 
 const parentOf = async (pid: number): Promise<number> => Number(statFields(await text(`/proc/${pid}/stat`))[1] ?? 0);
 
-/** Every process, first those that were started after this one: its children are among them. */
-async function processesFrom(first: number): Promise<readonly number[]> {
-  const pids = (await readdir('/proc'))
-    .map(Number)
-    .filter(Number.isInteger)
-    .sort((one, other) => one - other);
-  return [...pids.filter((pid) => pid > first), ...pids.filter((pid) => pid < first)];
+/** A process and its descendants, as far as the kernel lists children: where a listener is found soonest. */
+async function familyOf(first: number): Promise<readonly number[]> {
+  const family = new Set([first]);
+  for (const pid of family) {
+    for (const [child] of (await text(`/proc/${pid}/task/${pid}/children`)).matchAll(/\d+/g)) family.add(Number(child));
+  }
+  return [...family];
 }
+
+const processes = async (): Promise<readonly number[]> => (await readdir('/proc')).map(Number).filter(Number.isInteger);
 
 /** Nothing of a process that is gone, or that is not for us to see. */
 const text = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');

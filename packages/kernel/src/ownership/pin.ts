@@ -58,9 +58,10 @@ function absentAsNull(error: unknown): null {
 export function connectPinned(path: string, socket: Socket = new Socket()): Socket {
   try {
     using file = pinSync(path);
+    // A program that runs as root may give its socket to anybody.
+    const isOwn = [0, file?.status.uid].includes(statSync(dirname(path)).uid);
     // Node connects to a path within the call.
-    if (file?.status.isSocket() === true && file.status.uid === statSync(dirname(path)).uid)
-      return socket.connect(file.path);
+    if (file?.status.isSocket() === true && isOwn) return socket.connect(file.path);
     throw new Error(`${path} is ${file === null ? 'not there' : 'no socket of the program'}`);
   } catch (error) {
     return failConnect(socket, Object.assign(error as Error, { code: 'ECONNREFUSED', syscall: 'connect' }));

@@ -33,7 +33,8 @@ for (const [what, made, method, expected] of [
     const untrusted = await new PathTrust(NEWS)[method](`${cwd}/a/f`);
     if (expected === null) return assert.equal(untrusted, null);
     assert.match(untrusted?.because ?? '', expected);
-    execFileSync('sh', ['-ec', untrusted?.mend ?? '']);
+    if (/\/[ab] belongs/.test(untrusted?.because ?? '')) return assert.match(untrusted?.mend ?? '', /^move it out of/);
+    execFileSync('sh', ['-ec', untrusted?.mend.replace(/^run /, '') ?? '']);
     assert.equal(await new PathTrust(NEWS)[method](`${cwd}/a/f`), null, 'what it says mends it');
   });
 }

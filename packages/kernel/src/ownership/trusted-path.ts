@@ -9,7 +9,7 @@ import { libc } from './libc.ts';
 export interface Untrusted {
   /** Names the place, without a full stop. */
   readonly because: string;
-  /** The command that mends it. */
+  /** What mends it: `run COMMAND`, or a move. */
   readonly mend: string;
 }
 
@@ -70,9 +70,11 @@ export class PathTrust {
     const status = await this.#statusOf(path);
     if (status === null) return null;
     const { uid, gid, mode } = status;
+    // What lies above may be somebody's home, which is theirs to keep.
     const untrusted = (what: string, command: string): Untrusted => ({
       because: `${path} ${what}`,
-      mend: `${command} ${quoted(path)}`,
+      mend:
+        role === 'way' && uid !== this.#uid && uid !== 0 ? `move it out of ${path}` : `run ${command} ${quoted(path)}`,
     });
     // In a user namespace the machine's root has another number.
     if (uid !== this.#uid && uid !== 0 && uid !== (await this.#statusOf('/'))?.uid) {

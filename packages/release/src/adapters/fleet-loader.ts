@@ -66,7 +66,7 @@ async function untrustedFault(
   for (const path of [...directories, file]) {
     const untrusted = await trust.check(path);
     if (untrusted === null) continue;
-    const message = `the file is not followed: ${untrusted.because}; if it says what you wrote, run: ${untrusted.mend}`;
+    const message = `the file is not followed: ${untrusted.because}; if it says what you wrote, ${untrusted.mend}`;
     return { code: 'fleet-untrusted', file, line: 1, column: 1, text: '', field: '', message };
   }
   return null;

@@ -2,21 +2,23 @@ import { readlinkSync } from 'node:fs';
 import type { LookupFunction, Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
 import { connectPinned, failConnect, type Listener, listenerOf, lives } from '@idunn/kernel/ownership';
-import type { MemberProcess, StagedMember } from '../model/snapshot.ts';
+import { type MemberProcess, memberOf, type StagedMember } from '../model/snapshot.ts';
 import { BackendSocket, connectFailure } from './socket.ts';
 
 /** Why a member gets no requests. */
 export interface Absence {
   readonly because: string;
-  /** Its process has ended: only another member can follow. */
-  readonly isFinal: boolean;
+  /** `ended`: only another member can follow. `busy`: for a moment, and nobody is told. */
+  readonly kind: 'ended' | 'not-listening' | 'busy';
 }
 
-const ENDED: Absence = { because: 'its process has ended', isFinal: true };
+const ENDED: Absence = { kind: 'ended', because: 'its process has ended' };
+/** TCP would try again by itself; a Unix socket refuses. */
+const BUSY: Absence = { kind: 'busy', because: 'its backlog is full' };
 
 /**
  * Where a member listens. A port is anybody's once its program lets go of it, so nothing is written to a connection
- * unless the member's process held the listening socket before and after it was made (I2). That costs one `readlink`
+ * unless the member's process held the listening socket before and after it was made (I2). That costs two `readlink`s
  * for each connection. A member whose process nobody named is connected to as it is.
  */
 export class BackendAddress {
@@ -49,10 +51,20 @@ export class BackendAddress {
       : null;
   }
 
+  /** Looks for the listener of a port ahead of the first request. */
+  prepare(): void {
+    if (memberOf(this.#member).socket === undefined) void this.look();
+  }
+
   /** Finds the member's listener; `null` when it can be connected to. Never rejects. */
   look(): Promise<Absence | null> {
     this.#looking ??= this.#find()
-      .catch((error: unknown) => ({ because: `its port cannot be looked at: ${String(error)}`, isFinal: false }))
+      .catch(
+        (error: unknown): Absence => ({
+          because: `its port cannot be looked at: ${String(error)}`,
+          kind: 'not-listening',
+        }),
+      )
       .finally(() => {
         this.#looking = null;
       });
@@ -70,11 +82,13 @@ export class BackendAddress {
     };
     socket.once('error', ({ code }: NodeJS.ErrnoException) => {
       if (code === 'ECONNREFUSED') absent(this.#lost());
+      else if (code === 'EAGAIN') absent(BUSY);
     });
     if (process !== 'gone' && process.socket !== undefined) {
       return this.ended === null ? connectPinned(process.socket, socket) : failConnect(socket, fail(ENDED));
     }
-    let before = this.#listener;
+    // Of several workers that listen, the one that was found may have made room for another.
+    let before = this.#listener !== null && this.#holds(this.#listener) ? this.#listener : null;
     socket.check = () => (before !== null && this.#holds(before) ? null : fail(this.#lost()));
     if (before !== null) return socket.connect(backend);
     // Node waits for a name to be looked up, and keeps what is written meanwhile.
@@ -88,18 +102,19 @@ export class BackendAddress {
 
   async #find(): Promise<Absence | null> {
     const { activation, backend, process } = this.#member;
-    if (typeof process !== 'object' || process.socket !== undefined || this.ended !== null) return this.ended;
+    if (typeof process !== 'object' || this.ended !== null) return this.ended;
+    if (process.socket !== undefined) return (await accepts(process.socket)) ? null : this.#lost();
     const listener = await listenerOf({ pid: process.pid, activation }, backend.port);
     // Again: the pid may have become another's meanwhile.
     if (lives(process.pid, process.startTime) === 'no' || listener.kind === 'unknown') return this.#lost();
-    if (listener.kind === 'other') return { because: `its port belongs to ${listener.who}`, isFinal: false };
+    if (listener.kind === 'other') return { because: `its port belongs to ${listener.who}`, kind: 'not-listening' };
     this.#listener = listener;
     return null;
   }
 
   #lost(): Absence {
     this.#listener = null;
-    return this.ended ?? { because: 'its process does not listen', isFinal: false };
+    return this.ended ?? { because: 'its process does not listen', kind: 'not-listening' };
   }
 
   #holds({ held }: Extract<Listener, { kind: 'own' }>): boolean {
@@ -114,4 +129,14 @@ export class BackendAddress {
       held?.descriptor.startsWith(`/proc/${process.pid}/`) === true || lives(process.pid, process.startTime) === 'yes'
     );
   }
+}
+
+function accepts(path: string): Promise<boolean> {
+  const socket = connectPinned(path);
+  const tried = new Promise<boolean>((resolve) => {
+    socket
+      .on('connect', () => resolve(true))
+      .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'EAGAIN'));
+  });
+  return tried.finally(() => socket.destroy());
 }

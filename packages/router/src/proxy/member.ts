@@ -73,9 +73,9 @@ export class Member {
 
   /** No event tells that a living process listens again. */
   #lookAgain(afterMs: number): void {
-    if (!this.#member || this.absence?.isFinal === true) return;
+    if (!this.#member || this.absence?.kind === 'ended') return;
     const look = async (): Promise<void> => {
-      this.absence = await this.address.look();
+      this.absence = this.absence?.kind === 'busy' ? null : await this.address.look();
       if (this.absence === null) this.#route.absenceChanged(this);
       else this.#lookAgain(Math.min(2 * afterMs, LIMITS.absentLookMs.longest));
     };

@@ -115,7 +115,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   set staged(snapshot: Snapshot | null) {
     this.#staged = snapshot;
     this.#stagedAddresses = (snapshot?.members ?? []).map((member) => this.#addressOf(member));
-    for (const address of this.#stagedAddresses) void address.look();
+    for (const address of this.#stagedAddresses) address.prepare();
   }
 
   #addressOf(member: StagedMember): BackendAddress {
@@ -140,12 +140,13 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   /** The members with what keeps each from being served, a death that no request has met yet included. */
   readMembers(): readonly RouteMember[] {
     return this.#members.map(({ address, absence, identity }) => {
-      const absent = (address.ended ?? absence)?.because;
-      return absent === undefined ? identity : { ...identity, absent };
+      const absent = address.ended ?? absence;
+      return absent === null || absent.kind === 'busy' ? identity : { ...identity, absent: absent.because };
     });
   }
 
   absenceChanged({ absence, identity: { activation } }: Member): void {
+    if (absence?.kind === 'busy') return;
     if (absence !== null) this.log.write('member-absent', { route: this.name, activation, because: absence.because });
     else if (!this.holding) this.line.letGo('released');
   }

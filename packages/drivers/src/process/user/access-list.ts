@@ -12,19 +12,19 @@ const [READ, PASS] = [4, 1];
 type Entry = readonly [tag: number, id: number, rights: number];
 
 /**
- * Keeps the group from writing, and the user `denied` from everything unless it is the owner. With an access list
+ * Keeps the group from writing, and each user of `denied` from everything but as the owner. With an access list
  * `chmod` changes the mask and not the group's rights, and a member of the group never has the rights of others: so no
  * mode undoes this. Other entries stay. False where the file system or the runtime has no access lists.
  */
-export function limitAccess({ path, status }: Pinned, mode: number, denied: number | null): boolean {
-  const reads = status.isDirectory() ? READ | PASS : READ;
+export function limitAccess({ path, status }: Pinned, mode: number, denied: readonly number[] = []): boolean {
+  const reads = status.isDirectory() || (mode & 0o100) !== 0 ? READ | PASS : READ;
   const ours: Entry[] = [
     [TAG.owner, NO_ID, (mode >> 6) & 7],
     [TAG.group, NO_ID, reads],
     [TAG.mask, NO_ID, (mode >> 3) & 7],
     [TAG.others, NO_ID, 0],
   ];
-  if (denied !== null) ours.push([TAG.user, denied, 0]);
+  for (const uid of denied) ours.push([TAG.user, uid, 0]);
   const kept = read(path).filter(([tag, id]) => !ours.some((entry) => entry[0] === tag && entry[1] === id));
   const ordered = [...ours, ...kept].sort((one, other) => one[0] - other[0] || one[1] - other[1]);
   const bytes = Buffer.concat([VERSION, ...ordered.map(encode)]);
@@ -32,7 +32,7 @@ export function limitAccess({ path, status }: Pinned, mode: number, denied: numb
 }
 
 function read(path: string): readonly Entry[] {
-  const bytes = Buffer.alloc(LARGEST_BYTES);
+  const bytes = Buffer.allocUnsafe(LARGEST_BYTES);
   const length = Number(libc()?.getxattr(path, ATTRIBUTE, bytes, BigInt(bytes.length)) ?? 0);
   const entries: Entry[] = [];
   for (let at = VERSION.length; at < length; at += ENTRY_BYTES) {

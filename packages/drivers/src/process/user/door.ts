@@ -1,11 +1,12 @@
-import { chmod, lstat } from 'node:fs/promises';
+import type { Stats } from 'node:fs';
+import { chmod, lstat, stat } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Pinned } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { messageOf } from '../proc.ts';
 import { limitAccess } from './access-list.ts';
 import { type StatePart, walkState } from './state-walk.ts';
-import { entriesOf, giveEntries, setOwner } from './tree.ts';
+import { entriesOf, giveEntries, limitEntries, setOwner } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
 const ROOT = 0;
@@ -37,21 +38,24 @@ export function openState(state: StateContract, runs: RunsAs): Promise<Outcome<'
 }
 
 /**
- * Closes the state: root owns the directories, and the databases that a candidate can reach. With `two-users` it stays
- * closed to `runs` when it is opened to the other one.
+ * Closes the state: root owns the directories, and the databases that a candidate can reach. Where two `users` take
+ * turns, it stays closed to the one when it is opened to the other.
  */
-export function closeState(state: StateContract, runs: RunsAs, users: Users = 'one-user'): Promise<Outcome<'closed'>> {
+export function closeState(
+  state: StateContract,
+  runs: RunsAs,
+  users: readonly number[] = [],
+): Promise<Outcome<'closed'>> {
   return attempt(state, async () => {
     await walkState(state, async (entry, part) => {
       if (part === 'database' && state.lease === 'file') return;
       await close(state, runs, entry, part);
-      if (users === 'two-users') limitAccess(entry, closedMode(state, entry, part), part === 'files' ? runs.uid : null);
+      if (users.length > 1) limitAccess(entry, closedMode(state, entry, part), part === 'files' ? users : []);
     });
+    if (users.length > 1) await limitUndeclared(state, users);
     return 'closed' as const;
   });
 }
-
-export type Users = 'one-user' | 'two-users';
 
 /**
  * Lets a candidate read the databases of an incumbent that lives, and keeps it from writing whatever modes that one
@@ -59,17 +63,29 @@ export type Users = 'one-user' | 'two-users';
  */
 export function letRead(state: StateContract, runs: RunsAs): Promise<Outcome<'readable'>> {
   return attempt(state, async () => {
-    let incumbent: number | null = null;
+    const { uid: incumbent } = await stat(state.root);
     await walkState(state, async (entry, part) => {
-      incumbent ??= entry.status.uid;
       // The incumbent can still put things here: only its own are changed.
       if (incumbent === runs.uid || entry.status.uid !== incumbent) return;
       await setOwner(entry, { uid: -1, gid: groupFor(runs) }, modeOf(entry));
-      const isLimited = limitAccess(entry, modeOf(entry), part === 'files' ? runs.uid : null);
+      const isLimited = limitAccess(entry, modeOf(entry), part === 'files' ? [incumbent, runs.uid] : []);
       if (!isLimited && part === 'files') await chmod(entry.path, CLOSED_TO_ALL_MODE);
     });
+    if (incumbent !== runs.uid) await limitUndeclared(state, [incumbent, runs.uid]);
     return 'readable' as const;
   });
+}
+
+/** A candidate passes the state root to read its databases, and so reaches whatever else a program has made there. */
+async function limitUndeclared(state: StateContract, users: readonly number[]): Promise<void> {
+  if (state.lease === 'file') return;
+  const declared = new Set<number>();
+  const isOfProgram = ({ ino, uid }: Stats): boolean => !declared.has(ino) && uid !== ROOT && users.includes(uid);
+  await walkState(
+    state,
+    ({ status }) => void declared.add(status.ino),
+    (entry, part) => (part === 'directory' ? limitEntries(entry, isOfProgram) : undefined),
+  );
 }
 
 const close = (state: StateContract, runs: RunsAs, entry: Pinned, part: StatePart): Promise<void> =>

@@ -1,7 +1,7 @@
 import type { LeasePort } from '@idunn/authority';
 import { type Evidence, type Outcome, ok } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { closeState, letRead, openState, type Users } from './door.ts';
+import { closeState, letRead, openState } from './door.ts';
 import type { RunsAs } from './words.ts';
 
 /** Whom one activation's state is opened to. */
@@ -35,7 +35,7 @@ export class StateKeeper {
   async settle(
     { state, runs }: Opening,
     lives: (activation: string) => Promise<boolean>,
-    users?: Users,
+    users?: readonly number[],
   ): Promise<Outcome<'settled'>> {
     return this.#inTurn(state, async () => {
       const holder = await this.#holder(state);

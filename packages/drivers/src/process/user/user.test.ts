@@ -204,14 +204,14 @@ for (const incumbent of ['lives', 'is being restarted']) {
   test(`I1: whatever modes an incumbent that ${incumbent} sets, only who is granted writes`, { skip }, async (t) => {
     const { state } = bench(t);
     const writes = (runs: RunsAs) => WRITES.filter((script) => may(runs, script, state.root));
-    if (incumbent !== 'lives') must(await closeState(state, two, 'two-users'));
+    if (incumbent !== 'lives') must(await closeState(state, two, [ONE, TWO]));
     must(await openState(state, one));
     if (incumbent === 'lives') must(await letRead(state, two));
     assert.ok(may(one, 'chmod -R 777 .', state.root));
     assert.deepEqual(writes(two), []);
     assert.ok(may(two, 'cat db/world.db', state.root), 'the candidate reads its database');
     must(await openState(state, two));
-    assert.ok(may(two, 'chmod 777 . db db/world.db', state.root));
+    assert.ok(may(two, 'chmod -R 777 .', state.root));
     assert.deepEqual([writes(one), writes(two)], [[], WRITES]);
   });
 }
@@ -257,4 +257,16 @@ test('names that are no UTF-8 are given, and a tree of any depth is removed', { 
   mkdirSync(join(state.root, 'd/'.repeat(600)), { recursive: true });
   await removeTree(state.root);
   assert.ok(!existsSync(state.root));
+});
+
+test('I1: a candidate writes nothing that its incumbent keeps beside the stores', { skip }, async (t) => {
+  const { state } = bench(t);
+  must(await openState(state, one));
+  assert.ok(may(one, 'umask 0; mkdir -p cache/deep; : >cache/deep/file; : >db/notes', state.root));
+  must(await letRead(state, two));
+  const writes = [': >cache/planted', ': >>cache/deep/file', ': >>db/notes'];
+  assert.deepEqual(
+    [two, one].map((runs) => writes.filter((script) => may(runs, script, state.root))),
+    [[], writes],
+  );
 });
