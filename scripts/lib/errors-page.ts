@@ -15,12 +15,11 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
 
 const INTRODUCTION = `# Errors
 
-Every error that Idunn tells you about has a code that never changes its meaning. A refusal changes nothing. This page
-is made from the catalogue in \`packages/kernel/src/catalogue\` by \`npm run errors\`; a test holds the two together.
+Every error has a code that never changes its meaning. A refusal changes nothing. This page
+is generated from the catalogue in \`packages/kernel/src/catalogue\` by \`npm run errors\`; a test compares the two.
 
-**Yours** is something that you can put right in a file or command, **system** something underneath. An error that is
-**retryable** can end by itself or after the remedy, and the same request may then be given again; a **final** one needs
-another request.
+The cause is **yours** if it is in a file or command, otherwise **system**. After a **retryable** error, the same
+request can succeed later or after the remedy. A **final** error needs a different request.
 `;
 
 /** The page that documents the whole catalogue. */
@@ -34,7 +33,7 @@ function section(title: string, entries: Readonly<Record<string, CatalogueEntry>
   if (rows.length === 0) return [];
   return [
     `## ${title}\n`,
-    '| code | reason | remedy | whose | again |',
+    '| code | reason | remedy | cause | retry |',
     '| --- | --- | --- | --- | --- |',
     ...rows.toSorted(),
     '',

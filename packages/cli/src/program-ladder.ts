@@ -6,9 +6,9 @@ type Finish = (code: number) => void;
 
 const workload = () => new Option('--workload <name>', 'KIND/NAME, or a fleet’s target').makeOptionMandatory();
 const deadline = () =>
-  new Option('--deadline <seconds>', 'how long each step may take').argParser(wholeNumberTo(86_400)).default(600);
-const allowSkip = () => new Option('--allow-skip', 'pass over rungs between the two; they are told');
-const scratch = () => new Option('--scratch <directory>', 'where the copy lies meanwhile (default: the system’s own)');
+  new Option('--deadline <seconds>', 'time limit for each step').argParser(wholeNumberTo(86_400)).default(600);
+const allowSkip = () => new Option('--allow-skip', 'allow skipping rungs, and list those skipped');
+const scratch = () => new Option('--scratch <directory>', 'directory for the temporary copy (default: the system’s)');
 
 const FILES = `
 The ladder file is --ladder, else IDUNN_LADDER, else ladder.yaml here; the places file is --places, else places.yaml
@@ -18,16 +18,16 @@ beside it. A guarded slot asks for two keys: --allow-guarded, and IDUNN_ALLOW_GU
 const reading = (command: Command): Command =>
   command
     .option('--ladder <file>', 'the ladder file')
-    .option('--places <file>', 'what runs the slots and where their data is')
+    .option('--places <file>', 'the places file: each slot’s platform and data location')
     .addHelpText('after', FILES);
 const changing = (command: Command): Command =>
   reading(command)
-    .option('--dry-run', 'print the plan, and touch nothing')
-    .option('--allow-guarded', 'the first key to a guarded slot');
+    .option('--dry-run', 'print the plan and change nothing')
+    .option('--allow-guarded', 'allow changes to a guarded slot (also needs IDUNN_ALLOW_GUARDED=1)');
 
 /** `idunn ladder …` and `idunn bundle …`. A command's code is loaded when it runs. */
 export function ladderCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const ladder = idunn.command('ladder').description('environments: code moves up, data moves down');
+  const ladder = idunn.command('ladder').description('manage environments: promote code up, copy data down');
   lookingCommands(ladder, environment, finish);
   movingCommands(ladder, environment, finish);
   generationCommands(ladder, environment, finish);
@@ -36,26 +36,26 @@ export function ladderCommands(idunn: Command, environment: Environment, finish:
 
 function lookingCommands(ladder: Command, environment: Environment, finish: Finish): void {
   reading(ladder.command('check'))
-    .description('read the ladder file and its places, and report every mistake')
+    .description('check the ladder and places files, and report every error')
     .action(async (_options, command: Command) => {
       const { check } = await import('./commands/ladder/read.ts');
       finish(await check(environment, command.optsWithGlobals()));
     });
   reading(ladder.command('show'))
-    .description('every slot, with what the file says of it')
+    .description('list the slots and their settings')
     .action(async (_options, command: Command) => {
       const { show } = await import('./commands/ladder/read.ts');
       finish(await show(environment, command.optsWithGlobals()));
     });
   reading(ladder.command('graph'))
-    .description('the ladder, lowest rung first; --json is what a viewer reads')
-    .option('--observe', 'look at what runs in each slot')
+    .description('print the ladder, lowest rung first; use --json for a viewer')
+    .option('--observe', 'also show the workloads running in each slot')
     .action(async (_options, command: Command) => {
       const { graph } = await import('./commands/ladder/read.ts');
       finish(await graph(environment, command.optsWithGlobals()));
     });
   reading(ladder.command('compare'))
-    .description('what runs in two slots, how their charts differ, and what copying the data down would lose')
+    .description('compare two slots: workloads, charts, and the data that a copy would lose')
     .argument('<from>', 'the slot whose data would be copied', slotName)
     .argument('<to>', 'the slot that would get it', slotName)
     .action(async (from: string, to: string, _options, command: Command) => {
@@ -63,7 +63,7 @@ function lookingCommands(ladder: Command, environment: Environment, finish: Fini
       finish(await compare(environment, from, to, command.optsWithGlobals()));
     });
   reading(ladder.command('generations'))
-    .description('the generations of a slot, the newest first')
+    .description('list the generations of a slot, newest first')
     .argument('<slot>', 'a slot', slotName)
     .action(async (slot: string, _options, command: Command) => {
       const { generations } = await import('./commands/ladder/read.ts');
@@ -73,11 +73,11 @@ function lookingCommands(ladder: Command, environment: Environment, finish: Fini
 
 function movingCommands(ladder: Command, environment: Environment, finish: Finish): void {
   changing(ladder.command('promote'))
-    .description('move code up: what runs in one slot becomes what runs in the next')
+    .description('deploy the release of one slot to the next slot up')
     .argument('<from>', 'the lower slot', slotName)
     .argument('<to>', 'the slot that changes', slotName)
     .addOption(workload())
-    .option('--release <release>', 'this release instead of what runs below')
+    .option('--release <release>', 'deploy this release instead of the lower slot’s')
     .addOption(allowSkip())
     .addOption(deadline())
     .action(async (from: string, to: string, _options, command: Command) => {
@@ -85,7 +85,7 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
       finish(await promote(environment, from, to, command.optsWithGlobals()));
     });
   changing(ladder.command('rollout'))
-    .description('move one workload of a slot to a release, and back when it fails')
+    .description('deploy a release to one workload of a slot, and roll back on failure')
     .argument('<slot>', 'the slot that changes', slotName)
     .addOption(workload())
     .requiredOption('--release <release>', 'an image, or a build')
@@ -95,11 +95,11 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
       finish(await rolloutTo(environment, slot, command.optsWithGlobals()));
     });
   changing(ladder.command('copy'))
-    .description('copy data down, and take out of the copy what would act on the world')
+    .description('copy data to a lower slot, and neutralise it so that it cannot affect outside systems')
     .argument('<from>', 'the slot whose data is copied', slotName)
     .argument('<to>', 'the slot whose data is replaced', slotName)
     .addOption(allowSkip())
-    .option('--confirm <slot>', 'the name of the slot whose newer data is given up', slotName)
+    .option('--confirm <slot>', 'confirm that this slot’s newer data may be lost', slotName)
     .addOption(scratch())
     .action(async (from: string, to: string, _options, command: Command) => {
       const { copy } = await import('./commands/ladder/copy.ts');
@@ -110,13 +110,13 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
 function generationCommands(ladder: Command, environment: Environment, finish: Finish): void {
   const routed = (command: Command): Command =>
     changing(command)
-      .requiredOption('--host <host>', 'the host of the slot that is led elsewhere')
-      .requiredOption('--service <name>', 'the service that it leads to')
+      .requiredOption('--host <host>', 'the host name to switch')
+      .requiredOption('--service <name>', 'the service to route the host to')
       .addOption(new Option('--port <port>', 'its port').argParser(portNumber).makeOptionMandatory())
       .option('--tls <certificate>', 'the name of the host’s certificate')
       .addOption(deadline());
   routed(ladder.command('raise'))
-    .description('raise a new generation of a slot, and switch the host to it as the last thing')
+    .description('create a new generation of a slot, then switch the host to it')
     .argument('<slot>', 'the slot', slotName)
     .requiredOption('--manifests <directory>', 'a file PHASE.yaml for each phase')
     .action(async (slot: string, _options, command: Command) => {
@@ -124,7 +124,7 @@ function generationCommands(ladder: Command, environment: Environment, finish: F
       finish(await raise(environment, slot, command.optsWithGlobals()));
     });
   routed(ladder.command('switch'))
-    .description('lead a host of a slot to another of its generations')
+    .description('switch a host to another generation of its slot')
     .argument('<slot>', 'the slot', slotName)
     .argument('<to>', 'the generation')
     .action(async (slot: string, to: string, _options, command: Command) => {
@@ -132,8 +132,8 @@ function generationCommands(ladder: Command, environment: Environment, finish: F
       finish(await switchTo(environment, slot, to, command.optsWithGlobals()));
     });
   for (const [name, what] of [
-    ['sleep', 'scale everything in a slot to nothing, once no host leads there'],
-    ['wake', 'scale everything in a slot to what it was, and wait until it is ready'],
+    ['sleep', 'scale a slot to zero; no host may route to it'],
+    ['wake', 'restore a slot’s replica counts and wait until it is ready'],
   ] as const) {
     changing(ladder.command(name))
       .description(what)
@@ -148,12 +148,12 @@ function generationCommands(ladder: Command, environment: Environment, finish: F
 }
 
 function bundleCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const bundle = idunn.command('bundle').description('copies of data, sealed in one file with a manifest beside it');
+  const bundle = idunn.command('bundle').description('manage bundles: data sealed in one file, with a manifest');
   reading(bundle.command('seal'))
-    .description('seal the data of a slot while it runs')
+    .description('create a bundle from the data of a running slot')
     .argument('<slot>', 'the slot', slotName)
-    .argument('<file>', 'the bundle; FILE.json comes beside it')
-    .option('--dry-run', 'print the plan, and touch nothing')
+    .argument('<file>', 'the bundle to write; its manifest is FILE.json')
+    .option('--dry-run', 'print the plan and change nothing')
     .addOption(scratch())
     .action(async (slot: string, file: string, _options, command: Command) => {
       const { sealSlot } = await import('./commands/ladder/copy.ts');
@@ -161,7 +161,7 @@ function bundleCommands(idunn: Command, environment: Environment, finish: Finish
     });
   bundle
     .command('verify')
-    .description('read a bundle to its end: are the bytes what was sealed, and was that whole?')
+    .description('check that a bundle is intact and complete')
     .argument('<file>', 'the bundle')
     .action(async (file: string, _options, command: Command) => {
       const { verifyBundle } = await import('./commands/ladder/copy.ts');
@@ -169,19 +169,19 @@ function bundleCommands(idunn: Command, environment: Environment, finish: Finish
     });
   bundle
     .command('unseal')
-    .description('unseal a bundle into a directory that is not there yet')
+    .description('extract a bundle into a new directory')
     .argument('<file>', 'the bundle')
-    .argument('<directory>', 'where its content comes')
-    .option('--accept-incomplete', 'also when the capture was not whole')
-    .option('--accept-corrupt', 'also when the bytes are not what was sealed')
-    .option('--dry-run', 'print the plan, and touch nothing')
+    .argument('<directory>', 'the directory to create')
+    .option('--accept-incomplete', 'extract even if the capture was incomplete')
+    .option('--accept-corrupt', 'extract even if the bundle is corrupt')
+    .option('--dry-run', 'print the plan and change nothing')
     .action(async (file: string, directory: string, _options, command: Command) => {
       const { unsealBundle } = await import('./commands/ladder/copy.ts');
       finish(await unsealBundle(environment, file, directory, command.optsWithGlobals()));
     });
   bundle
     .command('show')
-    .description('what the manifest of a bundle says; the bundle itself is not read')
+    .description('print a bundle’s manifest without reading the bundle')
     .argument('<file>', 'the bundle')
     .action(async (file: string, _options, command: Command) => {
       const { showBundle } = await import('./commands/ladder/copy.ts');

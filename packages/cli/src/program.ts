@@ -20,33 +20,34 @@ type Finish = (code: number) => void;
 
 const operation = new Option(
   '--operation-id <id>',
-  'repeat the request under this id without running it twice',
+  'idempotency key: a request repeated with this id runs only once',
 ).argParser(operationName);
 const detach = new Option('--detach', 'return once the command is recorded');
-const timeout = new Option('--timeout <seconds>', 'look on for at most so long; nothing is stopped').argParser(
-  wholeNumber,
-);
-const plain = new Option('--plain', 'plain lines, also on a terminal');
+const timeout = new Option(
+  '--timeout <seconds>',
+  'stop following after this many seconds; the work continues',
+).argParser(wholeNumber);
+const plain = new Option('--plain', 'print plain lines, even on a terminal');
 
 const EXAMPLES = `
 First steps:
-  idunn init --fleet DIR     describe the program of this directory; makes the fleet when there is none
+  idunn init --fleet DIR     write a recipe and a binding for this directory; creates the fleet if needed
   idunn daemon --detach      start the daemon of the fleet
-  idunn plan TARGET          see what would be done
-  idunn up TARGET            do it
-  idunn status               see what is admitted, and who may write
+  idunn plan TARGET          preview the deployment
+  idunn up TARGET            deploy
+  idunn status               show which build serves and which process may write
 
 The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above names, else ~/.config/idunn, else
-/etc/idunn. Exit codes: 0 done, 1 failed, 2 wrong words, 3 refused, 4 still going, 5 aborted, 6 rolled back.`;
+/etc/idunn. Exit codes: 0 done, 1 failed, 2 usage error, 3 refused, 4 in progress, 5 aborted, 6 rolled back.`;
 
 /** The whole command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. */
 export function program(environment: Environment, finish: Finish): Command {
   const idunn = new Command('idunn')
-    .description('Moves a service from one exact build to the next, with never two writers.')
+    .description('Deploys exact builds of stateful services, and never allows two writers.')
     .option('--fleet <directory>', 'the directory that holds fleet.toml')
-    .option('--json', 'one JSON document, or one object a line, in a documented shape')
+    .option('--json', 'print JSON: one document, or one object per line')
     .version('0.1.0', '--version', 'print the version')
-    .helpOption('-h, --help', 'print this, and do nothing')
+    .helpOption('-h, --help', 'print this help')
     .addHelpText('after', EXAMPLES)
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError()
@@ -54,20 +55,20 @@ export function program(environment: Environment, finish: Finish): Command {
 
   idunn
     .command('init')
-    .description('write a recipe and a binding for a repository, and say what they rest on')
-    .argument('[words...]', 'after --: how you start the program, {port} and {state} where Idunn fills them in')
+    .description('write a recipe and a binding for a repository, and explain each guess')
+    .argument('[command...]', 'after --: the command that starts the program; Idunn fills in {port} and {state}')
     .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
-    .option('--target <name>', 'its name in the fleet', targetName)
-    .option('--port <port>', 'where its users find it', portNumber)
-    .option('--state <store>', 'what it keeps: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
-    .option('--health <path>', 'a path that answers 200 while it is well', urlPath)
+    .option('--target <name>', 'the target’s name in the fleet', targetName)
+    .option('--port <port>', 'the port that clients connect to', portNumber)
+    .option('--state <store>', 'a store of persistent state: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
+    .option('--health <path>', 'a path that answers 200 while the program is healthy', urlPath)
     .addOption(
-      new Option('--tcp', 'it speaks TCP or WebSocket, not HTTP alone; well while it accepts connections').conflicts([
+      new Option('--tcp', 'route raw TCP; the program is healthy while it accepts connections').conflicts([
         'health',
         'embedded',
       ]),
     )
-    .option('--embedded', 'it embeds @idunn/workload')
+    .option('--embedded', 'the program embeds @idunn/workload')
     .option('--print', 'print the files instead of writing them')
     .action(async (words: string[], _options, command: Command) => {
       const { init } = await import('./commands/init.ts');
@@ -83,7 +84,7 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('up')
-    .description('take a target, or a profile of targets, to the newest admitted commit')
+    .description('deploy the newest commit that the binding admits, for a target or a profile')
     .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
     .option('--ref <ref>', 'another ref that the binding admits')
     .addOption(operation)
@@ -96,7 +97,7 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('plan')
-    .description('print what up would do, without touching anything')
+    .description('print what up would do, and change nothing')
     .argument('<target>', 'a target', targetName)
     .option('--ref <ref>', 'another ref that the binding admits')
     .action(async (target: string, _options, command: Command) => {
@@ -105,57 +106,55 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('status')
-    .description('what is expected, present and ready, of the fleet or of one target')
+    .description('show the state of the fleet or of one target')
     .argument('[target]', 'a target', targetName)
-    .option('-w, --watch', 'draw it anew as things happen')
+    .option('-w, --watch', 'update the display on every change')
     .action(async (target: string | undefined, _options, command: Command) => {
       const { status } = await import('./commands/status.ts');
       finish(await status(environment, target, command.optsWithGlobals()));
     });
   idunn
     .command('history')
-    .description('what happened, of the fleet, a target or a transaction')
+    .description('show the history of the fleet, a target or a transaction')
     .argument('[subject]', 'a target or a transaction id')
-    .option('-n, --limit <entries>', 'the newest so many', wholeNumber)
+    .option('-n, --limit <entries>', 'show only the newest N entries', wholeNumber)
     .action(async (subject: string | undefined, _options, command: Command) => {
       const { history } = await import('./commands/history.ts');
       finish(await history(environment, subject, command.optsWithGlobals()));
     });
   idunn
     .command('logs')
-    .description('the log of the process that was launched last')
+    .description('show the log of a target’s most recent process')
     .argument('<target>', 'a target', targetName)
-    .option('-f, --follow', 'go on as it is written')
+    .option('-f, --follow', 'keep printing new lines')
     .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
-    .option('--raw', 'pass colours and other control characters on as the program wrote them')
+    .option('--raw', 'keep colours and other control characters')
     .action(async (target: string, _options, command: Command) => {
       const { logs } = await import('./commands/logs.ts');
       finish(await logs(environment, target, command.optsWithGlobals()));
     });
   idunn
     .command('inspect')
-    .description('everything that is known about a target, transaction, release or incarnation')
-    .argument('<id>', 'a target, a transaction id, sha256:…, TARGET@sha256:…, or the short words of status')
+    .description('show the details of a target, transaction, release or incarnation')
+    .argument('<id>', 'a target, a transaction id, sha256:…, TARGET@sha256:…, or a short id from status')
     .action(async (id: string, _options, command: Command) => {
       const { inspect } = await import('./commands/inspect.ts');
       finish(await inspect(environment, id, command.optsWithGlobals()));
     });
   idunn
     .command('verify')
-    .description('check again what is admitted, from its bytes to the running process')
+    .description('verify the admitted release, from its files to the running process')
     .argument('<target>', 'a target', targetName)
-    .option('--source', 'derive tree and recipe from the origin’s commit too')
+    .option('--source', 'also check the tree and recipe against the origin’s commit')
     .action(async (target: string, _options, command: Command) => {
       const { verify } = await import('./commands/verify.ts');
       finish(await verify(environment, target, command.optsWithGlobals()));
     });
   idunn
     .command('takeover')
-    .description(
-      'set aside who stands in a target’s way: a foreign owner of its state, or an activation that no record knows',
-    )
+    .description('take a target’s state over from another owner or an unrecorded activation')
     .argument('<target>', 'a target', targetName)
-    .option('--confirm <name>', 'the owner, as FLEET/TARGET, or the activation (act-…), which is ended', standingName)
+    .option('--confirm <name>', 'the owner (FLEET/TARGET) to replace, or the activation (act-…) to stop', standingName)
     .addOption(operation)
     .addOption(detach)
     .addOption(timeout)
@@ -166,7 +165,7 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('restart')
-    .description('launch what is admitted once more, and hand over to it')
+    .description('start a new process of the admitted release and hand over to it')
     .argument('<target>', 'a target', targetName)
     .addOption(operation)
     .addOption(detach)
@@ -177,8 +176,8 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await restart(environment, target, command.optsWithGlobals()));
     });
   for (const [kind, what] of [
-    ['cancel', 'withdraw a transaction before its fence'],
-    ['expire', 'end a phase that lasts too long, from warming to route-observed'],
+    ['cancel', 'cancel a transaction that has not yet fenced the incumbent'],
+    ['expire', 'time out the current phase now (from warming to route-observed)'],
   ] as const) {
     idunn
       .command(kind)
@@ -196,16 +195,16 @@ export function program(environment: Environment, finish: Finish): Command {
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
   idunn
     .command('incidents')
-    .description('what a person should look at, open now')
-    .argument('[target]', 'of this target only')
-    .option('--all', 'those that are over as well, with when they closed')
+    .description('list the open incidents')
+    .argument('[target]', 'show only this target')
+    .option('--all', 'include closed incidents')
     .action(async (target: string | undefined, _options, command: Command) => {
       const { incidents } = await import('./commands/incidents.ts');
       finish(await incidents(environment, target, command.optsWithGlobals()));
     });
   idunn
     .command('doctor')
-    .description('look at everything that a fleet rests on')
+    .description('check the machine and the fleet’s files for problems')
     .action(async (_options, command: Command) => {
       const { doctor } = await import('./commands/doctor.ts');
       finish(await doctor(environment, command.optsWithGlobals()));
@@ -220,17 +219,17 @@ export function program(environment: Environment, finish: Finish): Command {
 function authorizeCommand(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('authorize')
-    .description('sign that a commit may be deployed as a target')
+    .description('sign an authorization to deploy a commit to a target')
     .argument('<target>', 'a target', targetName)
     .option('--commit <id>', 'the full id of the commit', commitName)
-    .option('--build <digest>', 'only if sealing comes to exactly this build', digestName)
+    .option('--build <digest>', 'authorize only the build with this digest', digestName)
     .option('--key <file>', 'the authorizer’s key file; by default ~/.config/idunn/authorizer')
-    .option('--from <when>', 'not to be deployed before this moment', momentName)
-    .option('--until <when>', 'not to be planned by from this moment on', momentName, '7d')
-    .option('--sequence <n>', 'the number of this word; by default the next one', wholeNumber)
+    .option('--from <when>', 'the authorization is valid from this time', momentName)
+    .option('--until <when>', 'the authorization expires at this time', momentName, '7d')
+    .option('--sequence <n>', 'the sequence number (default: the next one)', wholeNumber)
     .option('--for <fleet>', 'sign for this fleet without its daemon, and print the envelope', targetName)
-    .option('--envelope <file>', 'have the daemon keep what was signed elsewhere')
-    .option('--list', 'what is authorized, and by whom')
+    .option('--envelope <file>', 'submit an authorization that was signed elsewhere')
+    .option('--list', 'list the authorizations and their signers')
     .action(async (target: string, _options, command: Command) => {
       const { authorize } = await import('./commands/authorize.ts');
       finish(await authorize(environment, target, command.optsWithGlobals()));
@@ -240,49 +239,49 @@ function authorizeCommand(idunn: Command, environment: Environment, finish: Fini
 const STOPPED = { freeze: 'deployments', hold: 'restarts' } as const;
 
 function stopCommands(idunn: Command, environment: Environment, finish: Finish, kind: 'freeze' | 'hold'): void {
-  const stop = idunn.command(kind).description(`the stop on ${STOPPED[kind]}`);
+  const stop = idunn.command(kind).description(`suspend or resume ${STOPPED[kind]}`);
   for (const [verb, what] of [
     ['engage', `stop ${STOPPED[kind]} before their next irreversible step`],
-    ['clear', `let ${STOPPED[kind]} go on, or replace a record that cannot be read`],
-    ['status', 'who stops them, why and since when'],
+    ['clear', `resume ${STOPPED[kind]}, or replace an unreadable record`],
+    ['status', 'show who suspended them, why and when'],
   ] as const) {
     const command = stop
       .command(verb)
       .description(what)
-      .argument('[target]', 'a target; --fleet in its place means all of them', targetName)
+      .argument('[target]', 'a target; use --fleet instead for all targets', targetName)
       .addOption(new Option('--whole-fleet').hideHelp())
-      .option('--store <file>', 'the record itself, without a fleet or a daemon')
-      .option('--target-id <id>', 'with --store: the target that the record is about', targetName)
+      .option('--store <file>', 'use this record file directly, without a fleet or a daemon')
+      .option('--target-id <id>', 'with --store: the record’s target', targetName)
       .option('--owner-user <login>', 'with --store: who owns the record, if not you')
       .action(async (target: string | undefined, _options, self: Command) => {
         const { changeStop } = await import('./commands/stop.ts');
         finish(await changeStop(environment, kind, verb, target, self.optsWithGlobals()));
       });
-    if (verb === 'engage') command.requiredOption('--reason <text>', 'why, for whoever meets it');
-    if (verb === 'clear') command.option('--reason <text>', 'why, for the record');
+    if (verb === 'engage') command.requiredOption('--reason <text>', 'the reason, shown to anyone who is blocked');
+    if (verb === 'clear') command.option('--reason <text>', 'the reason to record');
   }
 }
 
 function keyCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const key = idunn.command('key').description('the keys of the fleet, their public halves only');
+  const key = idunn.command('key').description('manage the fleet’s keys; only public keys are printed');
   key
     .command('list')
-    .description('every key with its purpose')
+    .description('list the keys and their purposes')
     .action(async (_options, command: Command) => {
       const { listKeys } = await import('./commands/key.ts');
       finish(await listKeys(environment, command.optsWithGlobals()));
     });
   key
     .command('show')
-    .description('one key')
-    .argument('<name>', 'its name, as key list prints it, or the file of a key with its path')
+    .description('show one public key')
+    .argument('<name>', 'a name from key list, or the path of a key file')
     .action(async (name: string, _options, command: Command) => {
       const { showKey } = await import('./commands/key.ts');
       finish(await showKey(environment, name, command.optsWithGlobals()));
     });
   key
     .command('create')
-    .description('make the service signer of a target ahead of its first up')
+    .description('create a target’s service signer before its first deployment')
     .argument('<target>', 'a target', targetName)
     .action(async (target: string, _options, command: Command) => {
       const { createKey } = await import('./commands/key.ts');
@@ -290,16 +289,16 @@ function keyCommands(idunn: Command, environment: Environment, finish: Finish): 
     });
   key
     .command('authorizer')
-    .description('make a key that authorizes releases; it stays with whoever makes it')
-    .argument('[file]', 'where its private half goes; by default ~/.config/idunn/authorizer')
-    .option('--until <when>', 'it signs nothing from this moment on', momentName, '730d')
+    .description('create a personal key that authorizes releases')
+    .argument('[file]', 'the private key file (default: ~/.config/idunn/authorizer)')
+    .option('--until <when>', 'the key expires at this time', momentName, '730d')
     .action(async (file: string | undefined, _options, command: Command) => {
       const { createAuthorizer } = await import('./commands/key.ts');
       finish(await createAuthorizer(environment, file, command.optsWithGlobals()));
     });
   key
     .command('rotate')
-    .description('replace the service signer of a target, and deploy what runs once more with the new one')
+    .description('replace a target’s service signer and redeploy the running commit')
     .argument('<target>', 'a target', targetName)
     .addOption(operation)
     .addOption(detach)

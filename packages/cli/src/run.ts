@@ -24,7 +24,7 @@ export async function run(environment: Environment): Promise<number> {
   for (const command of everyCommand) {
     const words = command === idunn ? 'idunn' : fullName(command);
     command.configureOutput(output).exitOverride();
-    command.showHelpAfterError(`${words} --help shows the words that it takes.`);
+    command.showHelpAfterError(`${words} --help shows the usage.`);
   }
   try {
     await idunn.parseAsync(wholeFleet(environment.argv), { from: 'user' });
@@ -58,5 +58,5 @@ const fullName = (command: Command): string =>
 function wrongWords({ code }: CommanderError, said: string): RefusalAnswer {
   const [line = ''] = said.split('\n');
   const reason = code === 'commander.help' ? 'a command is missing' : line.replace(/^error: /, '');
-  return { code: 'words-invalid', reason, remedy: 'Run idunn --help, or the command with --help, for its words.' };
+  return { code: 'words-invalid', reason, remedy: 'Run idunn --help, or the command with --help, for the usage.' };
 }

@@ -295,7 +295,7 @@ test('takeover says whom it sets aside and what ends, before it asks for the nam
     return ' act-4f9c0a ';
   };
   assert.equal(await run({ ...environment(['takeover', 'ghostlight']), ask }), 0);
-  assert.match(questions.join(''), /no record knows: its processes on this machine are ended/);
+  assert.match(questions.join(''), /unrecorded activation .*: Idunn stops its processes on this machine/);
   assert.deepEqual(asked[0]?.body, {
     kind: 'takeover',
     operationId: 'op-1',

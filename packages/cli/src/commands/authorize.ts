@@ -63,7 +63,7 @@ function wrongWords({ commit, envelope, list, sequence, for: fleet }: AuthorizeO
   const asked = [commit, envelope, list].filter((word) => word !== undefined).length;
   const reason =
     asked !== 1
-      ? 'one of --commit, --envelope and --list says what is wanted'
+      ? 'give one of --commit, --envelope and --list'
       : fleet !== undefined && (commit === undefined || sequence === undefined)
         ? '--for signs without a daemon, so it needs --commit and --sequence'
         : null;

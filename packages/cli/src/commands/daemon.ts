@@ -19,7 +19,7 @@ export async function daemon(environment: Environment, options: DaemonOptions): 
       return refuse(environment, json, {
         code: 'daemon-already-running',
         reason: `a daemon serves the fleet ${running.value.fleet} already, pid ${running.value.pid}`,
-        remedy: 'Use it: idunn status shows it. To end it, send it SIGTERM; what it runs stays up.',
+        remedy: 'Use it: idunn status shows it. SIGTERM stops it and leaves the services running.',
       });
     }
     return report(environment, json, running.value, 'runs already');

@@ -43,6 +43,6 @@ async function daemonChecks({ client }: Context): Promise<readonly DoctorCheck[]
   }
   return [
     separation(),
-    note('daemon', `${answer.refusal.reason}; its store and clocks were not looked at`, answer.refusal.remedy),
+    note('daemon', `${answer.refusal.reason}; its store and clocks were not checked`, answer.refusal.remedy),
   ];
 }

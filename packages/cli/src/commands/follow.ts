@@ -83,7 +83,7 @@ function leave(
   if (json) printJson(environment, stillGoing(target, transaction, environment.nowMs()));
   else {
     environment.err.write(
-      `${sentenceOf(because)} ${target} goes on in ${transaction}.\n` +
+      `${sentenceOf(because)} ${target} continues in ${transaction}.\n` +
         (because === 'daemon-gone' ? '  start it:    idunn daemon --detach\n' : '') +
         `  look again:  idunn ${request.kind} ${about} --operation-id ${request.operationId}\n` +
         '  or:          idunn status --watch\n',
@@ -97,11 +97,11 @@ function sentenceOf(because: Leaving): string {
     case 'detached':
       return 'The command is recorded.';
     case 'interrupted':
-      return 'No longer looking on; nothing was stopped.';
+      return 'No longer following; nothing was stopped.';
     case 'timeout':
-      return 'The time to look on is over; nothing was stopped.';
+      return 'Timed out while following; nothing was stopped.';
     case 'daemon-gone':
-      return `The daemon has not answered for ${duration(GIVE_UP_MS)}; the next one takes the work up again.`;
+      return `The daemon has not answered for ${duration(GIVE_UP_MS)}; the next one resumes the work.`;
   }
 }
 

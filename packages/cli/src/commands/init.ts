@@ -104,8 +104,8 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
   const proposed = propose(facts, wishes);
   if (proposed.ok || wishes.start.length > 0) return proposed;
   const said = await environment.ask(
-    'Nothing here shows how the program is started. Type the words, {port} where the port belongs\n' +
-      '(for example: python3 app.py {port}): ',
+    'Nothing here shows how the program is started. Type the command, with {port} for the port\n(for example: ' +
+      'python3 app.py {port}): ',
   );
   const start = (said ?? '')
     .trim()
@@ -124,8 +124,8 @@ async function write(
     if (!(await exists(path))) continue;
     return declined(
       'init-exists',
-      `${path} is there already; nothing was written`,
-      'Keep it and correct it by hand, or move it away and run idunn init again; --print shows what it would be.',
+      `${path} already exists; nothing was written`,
+      'Edit the file, or move it away and run idunn init again; --print shows the proposal.',
     );
   }
   try {

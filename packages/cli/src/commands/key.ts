@@ -66,8 +66,8 @@ export async function createAuthorizer(
   const notBeforeMs = environment.nowMs();
   const notAfterMs = instantMs(options.until, notBeforeMs);
   if (notAfterMs <= notBeforeMs) {
-    const reason = `--until ${options.until} is over already`;
-    refuse(environment, options.json ?? false, { code: 'words-invalid', reason, remedy: 'Name a later moment.' });
+    const reason = `--until ${options.until} is in the past`;
+    refuse(environment, options.json ?? false, { code: 'words-invalid', reason, remedy: 'Give a later time.' });
     return EXIT.usage;
   }
   const made = await createKeyFile(file, { purpose: 'release-authorization', notBeforeMs, notAfterMs });

@@ -120,7 +120,7 @@ async function placeOf(
     return wrong('--target-id and --owner-user belong to --store.');
   }
   const whole = options.wholeFleet === true;
-  if (whole === (target !== undefined)) return wrong('It takes one target, or --fleet for all of them.');
+  if (whole === (target !== undefined)) return wrong('Give one target, or --fleet for all targets.');
   const opened = await openContext(environment, options);
   if (!opened.ok) return opened.refusal;
   const name = target ?? WHOLE_FLEET;
@@ -156,7 +156,7 @@ async function unknownTarget(fleet: string, target: string, file: string): Promi
     () => false,
   );
   if (lies) return null;
-  const reason = `no binding of this fleet is of the target ${target}`;
+  const reason = `this fleet has no binding for the target ${target}`;
   return withSuggestion(refusal('target-unknown', reason, { detail: { targets } }) as RefusalAnswer);
 }
 
@@ -182,4 +182,4 @@ async function storeOf(
 }
 
 const wrong = (reason: string): RefusalAnswer =>
-  refusal('words-invalid', reason, { remedy: 'Run the command with --help for its words.' }) as RefusalAnswer;
+  refusal('words-invalid', reason, { remedy: 'Run the command with --help for its usage.' }) as RefusalAnswer;

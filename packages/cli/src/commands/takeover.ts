@@ -20,16 +20,15 @@ export async function takeover(environment: Environment, target: string, options
   const confirm =
     options.confirm ??
     (await environment.ask(
-      `What stands in the way of ${target} is set aside, as idunn status and the refusal of idunn up name it:\n` +
-        '- another owner, whose claim lies beside the state: nothing of that owner may still run on it;\n' +
-        '- an activation that holds the lease or runs and no record knows: its processes on this machine are ended.\n' +
-        'Type FLEET/TARGET or the activation: ',
+      `A takeover sets aside what blocks ${target}, as named by idunn status or idunn up:\n- another owner that ` +
+        'claims the state: none of its programs may still use the state;\n- an unrecorded activation that runs or ' +
+        'holds the lease: Idunn stops its processes on this machine.\nType FLEET/TARGET or the activation: ',
     ));
   if (confirm === null || confirm.trim() === '') {
     refuse(environment, options.json ?? false, {
       code: 'words-invalid',
-      reason: 'nobody can be asked who is set aside',
-      remedy: `Run idunn takeover ${target} --confirm with the FLEET/TARGET or activation that idunn up refused over.`,
+      reason: 'there is no terminal to ask for confirmation',
+      remedy: `Run idunn takeover ${target} --confirm with the FLEET/TARGET or activation that idunn up named.`,
     });
     return EXIT.usage;
   }

@@ -26,7 +26,7 @@ test('I12: a daemon that dies before it answers is asked again, under the same o
   assert.equal(await run(environment(['up', 'ghostlight', '--detach'], atOnce)), 4);
   const ids = asked.map(({ body }) => (body as { operationId: string }).operationId);
   assert.deepEqual(ids, ['op-1', 'op-1', 'op-1', 'op-1']);
-  assert.match(err.join(''), /went away before it answered/);
+  assert.match(err.join(''), /disconnected before it answered/);
 });
 
 test('F2: it is asked for a minute, and the words that go on are told then', async (t) => {

@@ -89,7 +89,7 @@ async function submit(
 ): Promise<Answer<OperationReceiptAnswer>> {
   const first = await client.command(request);
   if (first.ok || !isLost(first.refusal)) return first;
-  environment.err.write('The daemon went away before it answered; asking again for at most a minute.\n');
+  environment.err.write('The daemon disconnected before it answered; retrying for up to a minute.\n');
   for (let asked = 0; asked < ASK_AGAIN_TIMES; asked++) {
     await new Promise<void>((resolve) => void environment.after(ASK_AGAIN_MS, resolve));
     const answer = await client.command(request);

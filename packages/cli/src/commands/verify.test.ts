@@ -26,7 +26,7 @@ test('I10: only all checks ok are exit code 0; what could not be looked at is no
     {
       checks: [build, process],
       code: 1,
-      says: /not checkable +process +hidepid[^]*could not be made, and that is not ok/,
+      says: /not checkable +process +hidepid[^]*could not run, which counts as a failure/,
     },
     { checks: [artifact, process], code: 1, says: /differs +artifact server +not as sealed[^]*is not what was sealed/ },
   ];

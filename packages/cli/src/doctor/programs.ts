@@ -34,8 +34,8 @@ export async function controlGroups(): Promise<DoctorCheck> {
       () => false,
     );
     return writable
-      ? good('control groups', `${directory} can hold groups of ours`)
-      : noGroups(`${directory} is not ours to write`);
+      ? good('control groups', `Idunn can create groups in ${directory}`)
+      : noGroups(`Idunn cannot write to ${directory}`);
   } catch (error) {
     return unknown('control groups', why(error));
   }
@@ -51,5 +51,5 @@ const noGroups = (because: string): DoctorCheck =>
 export const separation = (): DoctorCheck =>
   note(
     'user separation',
-    'which user runs what is told by the daemon; as one user, I1 and I2 hold against crashes and bugs only',
+    'only the daemon can report the users; under a single user, leases and seals protect against crashes and bugs only',
   );

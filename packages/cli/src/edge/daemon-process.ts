@@ -70,7 +70,8 @@ export async function startDetached(
   const answer = declined(
     'daemon-start-failed',
     `the daemon of ${fleet} ended before it could answer`,
-    `Correct what its last lines name and run idunn daemon again; ${output} and daemon.log beside it have the rest.`,
+    `Fix the cause shown in its last lines and run idunn daemon again; ${output} and daemon.log beside it have the ` +
+      'rest.',
   );
   return answer.ok ? answer : { ok: false, refusal: { ...answer.refusal, detail: { lastOutput: lines } } };
 }

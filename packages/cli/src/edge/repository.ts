@@ -56,7 +56,7 @@ export async function readFacts(
   if (repository === null || commit === null || ref === null) {
     const lacks =
       repository === null
-        ? 'is in no Git work tree'
+        ? 'is not in a Git work tree'
         : commit === null
           ? 'has no commit yet'
           : 'is on no branch (a detached HEAD)';

@@ -79,13 +79,14 @@ export function unreached(launch: Launch, variables: readonly Variable[], stores
   if (!filled.includes('{endpoint-port}')) {
     doubts.push({
       what: 'nothing tells the program at which port to listen, and two builds run side by side during a deployment',
-      remedy: 'Let it read PORT from the environment, or say it: idunn init -- node server.js {port}.',
+      remedy: 'Let it read PORT from the environment, or pass it: idunn init -- node server.js {port}.',
     });
   }
   if (stores.length > 0 && !filled.includes('{state-')) {
     doubts.push({
-      what: 'nothing tells the program where its state is; a path of its own would lie in the sealed release',
-      remedy: 'Let it take the path from DATABASE_PATH (or DATA_DIR), or say it: idunn init -- node server.js {state}.',
+      what: 'nothing tells the program where its state is; a path of its own would be inside the sealed release',
+      remedy:
+        'Let it take the path from DATABASE_PATH (or DATA_DIR), or pass it: idunn init -- node server.js {state}.',
     });
   }
   return doubts;

@@ -68,14 +68,14 @@ test('init never writes over a file, and then writes none of the others', async 
   const { fleet, source, init } = await yard(t, { ...NODE, 'deployment/idunn/recipe.toml': '# mine\n' });
   const said = await init();
   assert.equal(said.code, 3);
-  assert.match(said.err, /init-exists: \S+recipe\.toml is there already; nothing was written/);
+  assert.match(said.err, /init-exists: \S+recipe\.toml already exists; nothing was written/);
   assert.deepEqual(await filesOf(fleet), []);
   assert.equal(await readFile(join(source, 'deployment/idunn/recipe.toml'), 'utf8'), '# mine\n');
 });
 
 test('init --print shows the files and writes nothing', async (t) => {
   const { fleet, source, init } = await yard(t, NODE);
-  assert.match((await init('--print')).out, /── \S+recipe\.toml\n# What notes is made of/);
+  assert.match((await init('--print')).out, /── \S+recipe\.toml\n# How notes is built/);
   assert.deepEqual(await filesOf(fleet), []);
   assert.deepEqual(await filesOf(source), ['package.json', 'server.js']);
 });
@@ -124,7 +124,7 @@ test('a project is understood however its files were saved, and a broken one is 
   const frozen = Buffer.from('\uFEFFflask==3.1.0\r\n', 'utf16le');
   const python = await yard(t, { 'app.py': 'print(1)\n', 'requirements.txt': frozen });
   assert.match(JSON.stringify(await python.report()), /requirements\.txt names flask/);
-  const broken = /package\.json:2:10 is no JSON: Unexpected token '“' \(a typographic quote, U\+201C: type ./;
+  const broken = /package\.json:2:10 is not JSON: Unexpected token '“' \(a typographic quote, U\+201C: type ./;
   const pasted = await yard(t, { ...NODE, 'package.json': '{\n "name": “notes”}' });
   assert.match((await pasted.report()).doubts[0]?.what ?? '', broken);
   const alone = await yard(t, { 'package.json': '{\n "name": “notes”}', 'start.js': SERVER });
@@ -138,7 +138,7 @@ test('data that lies beside the program is found and left where it is', async (t
   });
   await writeAll(source, { 'var/notes.sqlite3': '' });
   const { doubts, state, files } = await report();
-  assert.match(doubts[0]?.what ?? '', /^var\/notes\.sqlite3 may be the data/);
+  assert.match(doubts[0]?.what ?? '', /^var\/notes\.sqlite3 may be its existing data/);
   assert.match(files.find(({ path }) => path.endsWith('recipe.toml'))?.text ?? '', /path = "notes\.sqlite3"/);
   assert.match(state ?? '', /fleet\/data\/notes$/);
 });
@@ -163,7 +163,7 @@ test('outside a work tree, or before its first commit, nothing is guessed', asyn
   const root = await scratch(t);
   assert.match(
     (await idunn(root, ['init', '--fleet', 'f'])).err,
-    /init-repository-unusable: \S+ is in no Git work tree/,
+    /init-repository-unusable: \S+ is not in a Git work tree/,
   );
   git(root, 'init', '--quiet', '--initial-branch=main');
   assert.match((await idunn(root, ['init', '--fleet', 'f'])).err, /has no commit yet/);

@@ -47,7 +47,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const several = launch.several ?? (forking === null ? null : `${forking} may start others`);
   const singleProcess = !facts.controlGroups && several === null;
   if (!facts.controlGroups) {
-    const what = 'the end of a whole process tree cannot be proven on this machine (no control groups of ours)';
+    const what = 'the end of a whole process tree cannot be proven on this machine (no delegated control group)';
     if (singleProcess)
       guesses.push({ what: 'single_process: it never starts another process', because: `no source does; ${what}` });
     else {
@@ -55,7 +55,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
         what: `${what}, and ${several}`,
         remedy:
           'Run the daemon in a delegated control group (systemd: Delegate=yes), or write single_process = true ' +
-          'under [workload] of the binding where you know better.',
+          'under [workload] of the binding if it never forks.',
       });
     }
   }
@@ -88,7 +88,7 @@ function launchOf(facts: Facts, { start }: Wishes): Answer<Launch> {
     return declined(
       'init-unrecognised',
       'nothing in the repository shows how its program is started',
-      'Say it: idunn init -- PROGRAM FILE WORD…, for example idunn init -- python3 app.py {port}.',
+      'Give the command: idunn init -- PROGRAM FILE ARGUMENT…, for example idunn init -- python3 app.py {port}.',
     );
   }
   const line = withoutVariables(start);
@@ -131,13 +131,13 @@ function withHost(facts: Facts, health: HealthGuess): HealthGuess {
   const found = guessHost(facts);
   if (found === null || health.value.kind !== 'http') return health;
   const { host, where } = found;
-  const guess: Guess = { what: `it is asked as ${host}`, because: `${where} lets nobody else in` };
+  const guess: Guess = { what: `probes use the host name ${host}`, because: `${where} allows no other host` };
   return { ...health, value: { ...health.value, host }, guesses: [...health.guesses, guess] };
 }
 
 function healthOf(facts: Facts, wishes: Wishes, isStatic: boolean): HealthGuess {
   if (wishes.tcp) {
-    const speaks = { what: 'it is well while it accepts connections, whatever it speaks', because: 'you said --tcp' };
+    const speaks = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
     return { value: { kind: 'tcp' }, guesses: [speaks], doubts: [] };
   }
   const embedded = wishes.embedded ? 'you said --embedded' : embedsWorkload(facts);
@@ -153,7 +153,7 @@ function healthOf(facts: Facts, wishes: Wishes, isStatic: boolean): HealthGuess 
   if (isStatic) return { value: { kind, path: '/' }, guesses: [], doubts: [] };
   const found = guessHealthPath(facts);
   if (found !== null) {
-    const path: Guess = { what: `${found.path} answers 200 while it is well`, because: `${found.where} names it` };
+    const path: Guess = { what: `${found.path} answers 200 while it is healthy`, because: `${found.where} names it` };
     return { value: { kind, path: found.path }, guesses: [speaks, path], doubts: [] };
   }
   const listening = listens(facts);
@@ -165,10 +165,10 @@ function healthOf(facts: Facts, wishes: Wishes, isStatic: boolean): HealthGuess 
         ? {
             what: 'nothing shows that it answers HTTP at all',
             remedy:
-              'Say --tcp where it speaks something else, or --health /PATH where that answers 200 while it is well.',
+              'Use --tcp for another protocol, or --health /PATH for a path that answers 200 while it is healthy.',
           }
         : {
-            what: 'no health path was found, so / must answer 200 while it is well',
+            what: 'no health path was found, so / must answer 200 while it is healthy',
             remedy: 'Name a better one with --health /PATH.',
           },
     ],

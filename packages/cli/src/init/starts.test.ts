@@ -157,10 +157,7 @@ test('a script that cannot be followed is doubted, and so is one that does not e
     proposed(factsOf({ 'start.sh': text, 'app.py': '' }), 'sh', 'start.sh')
       .doubts.map(({ what }) => what)
       .join('\n');
-  assert.match(
-    doubts('exec "$PROGRAM"'),
-    /turns into something that cannot be told from its last line, exec "\$PROGRAM"/,
-  );
+  assert.match(doubts('exec "$PROGRAM"'), /last line of \S+ does not show which program it executes: exec "\$PROGRAM"/);
   assert.match(doubts('python3 app.py'), /start\.sh does not end in exec/);
   const shell = factsOf({ 'package.json': manifest('npm run a && node b.js'), 'server.js': '' });
   assert.match(proposed(shell).doubts[0]?.what ?? '', /which cannot be followed; server\.js is started instead/);

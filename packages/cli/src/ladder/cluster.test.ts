@@ -132,7 +132,7 @@ test('a slot in a cluster: raised, switched, promoted, rolled back, put to sleep
   for (const [directory, said] of [
     ['nowhere', /ladder-file-unreadable/],
     ['empty', /holds no release.yaml/],
-    ['misspelt', /relase.yaml is no phase; there are access.yaml, tls.yaml/],
+    ['misspelt', /relase.yaml is not a phase; the phases are access.yaml, tls.yaml/],
   ] as const) {
     assert.match((await idunn(`ladder raise qa --manifests ${directory} ${route} --deadline 5`)).err, said);
   }
@@ -140,7 +140,7 @@ test('a slot in a cluster: raised, switched, promoted, rolled back, put to sleep
   assert.equal(changes().length, before, 'the host never leads to where nothing runs');
   const raised = await idunn(`ladder raise qa --manifests manifests ${route} --deadline 5`);
   assert.equal(raised.code, 0, raised.err);
-  assert.match(raised.err, /tls: no tls.yaml, passed over/);
+  assert.match(raised.err, /tls: no tls.yaml, skipped/);
   const generation = 'qa-20261130-0001';
   const applied = changes().filter((line) => !line.includes('?'));
   const [access, namespace] = ['/roles/reader', `/namespaces/${generation}`].map((end) =>

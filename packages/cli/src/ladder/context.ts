@@ -138,5 +138,5 @@ function placesOf(environment: Environment, options: LadderOptions, ladder: stri
 /** Without a places file there is no log, and what cannot be written down is not done. */
 const NO_TRAIL: AuditTrail = {
   append: async () =>
-    refused(refusal('place-missing', 'No places file names an audit log, and nothing is changed unseen.')),
+    refused(refusal('place-missing', 'No places file names an audit log, and every change needs one.')),
 };

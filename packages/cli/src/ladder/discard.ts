@@ -26,10 +26,10 @@ export async function confirmDiscard(
   if (!requiresConfirmation(discard)) return ok(undefined);
   const sentence = discardSentence(discard, to.name);
   say(sentence);
-  const typed = confirmed ?? (await environment.ask(`Type ${to.name} to replace its data all the same: `));
+  const typed = confirmed ?? (await environment.ask(`Type ${to.name} to replace its data anyway: `));
   if (typed?.trim() === to.name) return ok(undefined);
   return refused(
-    refusal('discard-not-confirmed', sentence, { remedy: `To replace it all the same, add: --confirm ${to.name}` }),
+    refusal('discard-not-confirmed', sentence, { remedy: `To replace it anyway, add: --confirm ${to.name}` }),
   );
 }
 
@@ -38,6 +38,6 @@ export function stillAgreed(to: Slot, agreed: Discard, now: Discard): Outcome<vo
   if (!requiresConfirmation(now) || canonicalJson({ ...now }) === canonicalJson({ ...agreed })) return ok(undefined);
   const reason = `${to.name} changed while the copy was made: ${discardSentence(now, to.name)}`;
   return refused(
-    refusal('discard-not-confirmed', reason, { remedy: 'Repeat the command, and answer to what it says then.' }),
+    refusal('discard-not-confirmed', reason, { remedy: 'Run the command again to see the new comparison.' }),
   );
 }

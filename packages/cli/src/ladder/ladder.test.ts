@@ -51,7 +51,7 @@ test('a ladder and its places are read however they were saved, and refused with
 test('a baseline cannot be lowered by the ladder file', async (t) => {
   const { fleet, idunn } = await bench(t, `${PLACES.replace('slots', 'baseline: floor.yaml\nslots')}  qa: {}\n`);
   writeFileSync(join(fleet, 'floor.yaml'), LADDER);
-  assert.match((await idunn('ladder check')).out, /The baseline holds the guard up/);
+  assert.match((await idunn('ladder check')).out, /The baseline enforces the guard/);
   writeFileSync(
     join(fleet, 'ladder.yaml'),
     LADDER.replace('role: production, guarded: true', 'role: test, guarded: false'),
@@ -104,7 +104,7 @@ test('without a floor nothing guarded is changed, and the refusal shows the comm
   await mkdir(directory, { recursive: true });
   copyFileSync(from, to);
   assert.match((await idunn('ladder sleep prod --allow-guarded', armed)).err, /place-missing/);
-  assert.match((await idunn('ladder check')).out, /The baseline holds the guard up/);
+  assert.match((await idunn('ladder check')).out, /The baseline enforces the guard/);
   writeFileSync(to, 'slots: [');
   assert.match(
     (await idunn('ladder sleep qa')).err,

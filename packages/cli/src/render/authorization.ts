@@ -6,7 +6,7 @@ export const authorizationLines = (one: AuthorizationAnswer): string[] =>
   table([
     ['authorized', one.repeated ? `${one.target}, as before` : one.target],
     ['commit', one.commit],
-    ['build', one.build ?? 'whichever comes out'],
+    ['build', one.build ?? 'any build'],
     ['valid', `from ${one.notBefore} until ${one.notAfter}`],
     ['key id', one.keyId],
     ['sequence', `${one.sequence}`],

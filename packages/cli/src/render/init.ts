@@ -32,11 +32,11 @@ export function renderInit(report: InitReport, style: Style): string[] {
     '',
     style.bold('Guessed, and why'),
     ...guesses.flatMap(({ what, because }) => [`  ${signs.yes} ${what}`, style.dim(`      ${because}`)]),
-    ...(doubts.length === 0 ? [] : ['', style.bold('Not sure; look at these')]),
+    ...(doubts.length === 0 ? [] : ['', style.bold('Uncertain; check these')]),
     ...doubts.flatMap(({ what, remedy }) => [`  ${style.note(signs.doubt)} ${what}`, `      ${remedy}`]),
     '',
     ...(faults.length === 0
-      ? [`${style.good(signs.yes)} both files hold together on this machine${startText(report)}`]
+      ? [`${style.good(signs.yes)} both files are valid on this machine${startText(report)}`]
       : [`${style.bad(signs.no)} ${plural(faults.length, 'fault')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  its state is kept in ${state}`]),
@@ -49,11 +49,11 @@ export function renderInit(report: InitReport, style: Style): string[] {
 function startText({ start }: InitReport): string {
   switch (start) {
     case 'embedded':
-      return '; a deployment costs its writers milliseconds';
+      return '; a deployment pauses writes for milliseconds';
     case 'overlapping':
-      return '; old and new build run side by side, so a deployment costs nobody a request';
+      return '; old and new build run side by side, so a deployment loses no request';
     case 'gated':
-      return '; a new build starts when the old one has ended, and is tried on a copy of the state before';
+      return '; a new build is tested on a copy of the state, and starts after the old one exits';
     case null:
       return '';
   }

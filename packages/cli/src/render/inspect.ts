@@ -17,7 +17,7 @@ export function renderInspect(answer: Inspect, nowMs: number, style: Style): str
 }
 
 const unsealed = (kind: Inspect['kind']): string[] =>
-  kind === 'authorization' ? [] : ['', 'Nothing of it is sealed on record.'];
+  kind === 'authorization' ? [] : ['', 'It has no sealed release on record.'];
 
 function standing(kind: Inspect['kind'], value: Inspect['value'], nowMs: number, style: Style): string[] {
   switch (kind) {

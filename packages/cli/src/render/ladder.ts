@@ -32,10 +32,10 @@ export function rolloutEnd(outcome: RolloutOutcome, what: string): { readonly li
       return { line: `rolled back: ${outcome.because}; ${what} runs ${outcome.to} again.`, exit: EXIT.rolledBack };
     case 'rollback-failed':
       return {
-        line: `rollback failed: ${outcome.because}; going back failed too: ${outcome.rollbackBecause}.`,
+        line: `rollback failed: ${outcome.because}; the rollback failed too: ${outcome.rollbackBecause}.`,
         exit: EXIT.failed,
       };
     case 'no-anchor':
-      return { line: `failed: ${outcome.because}; nothing ran before that could be gone back to.`, exit: EXIT.failed };
+      return { line: `failed: ${outcome.because}; there is no earlier release to roll back to.`, exit: EXIT.failed };
   }
 }

@@ -24,7 +24,10 @@ function headline(event: OutcomeEvent, style: Style): string {
     case 'unchanged':
       return `${good} ${target}${build} was admitted already${named(event)}; nothing was done.`;
     case 'done':
-      return `${good} the state of ${target} is taken over; what waits, or idunn up ${event.target}, writes it.`;
+      return (
+        `${good} the state of ${target} is taken over; a waiting deployment or idunn up ${event.target} can now ` +
+        'use it.'
+      );
     case 'rejected':
       return `${bad} ${target} was left as it is; nothing changed (${took}).`;
     case 'aborted':
@@ -38,9 +41,9 @@ function headline(event: OutcomeEvent, style: Style): string {
         return `${bad} nothing of ${target} is admitted, as before (${took}; ${measures(event)}).`;
       return `${bad} ${target} serves its earlier incarnation again (${took}; ${measures(event)}).`;
     case 'operator-required':
-      return `${bad} ${target} cannot go on or back by itself (${took}).`;
+      return `${bad} ${target} can neither finish nor roll back (${took}).`;
     case 'waiting':
-      return `${style.note(`${signs.wait} waiting:`)} ${target} goes on; idunn status --watch shows it.`;
+      return `${style.note(`${signs.wait} waiting:`)} ${target} continues; idunn status --watch shows it.`;
   }
 }
 

@@ -54,7 +54,7 @@ export function renderWait({ wait, lost }: Pick<Progress, 'wait' | 'lost'>, styl
   }
   if (lost !== null) {
     lines.push(
-      `      ${style.note(lost.reason)}; asking again. ${lost.remedy} What is recorded goes on with the next daemon.`,
+      `      ${style.note(lost.reason)}; asking again. ${lost.remedy} The next daemon resumes the recorded work.`,
     );
   }
   return lines;

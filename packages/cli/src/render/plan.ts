@@ -36,7 +36,7 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
     ],
   ];
   return [
-    `${style.bold(plan.target)} would be planned so; nothing was touched`,
+    `plan for ${style.bold(plan.target)}; nothing was touched`,
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
   ];
 }
@@ -54,25 +54,25 @@ export function startOf({ health, state }: PlanAnswer): string {
   if (health.kind === 'idunn') return 'embedded: it compares its lease with every write';
   return state === null
     ? 'overlapping: old and new run side by side'
-    : 'gated: it starts once the old one was seen gone';
+    : 'gated: it starts after the old process has exited';
 }
 
 function healthOf({ health }: PlanAnswer): string {
-  if (health.kind === 'idunn') return `its own signed word${health.path === null ? '' : `, and ${health.path}`}`;
+  if (health.kind === 'idunn') return `its own signed presence${health.path === null ? '' : `, and ${health.path}`}`;
   const { probe, intervalMs, timeoutMs, successes, failures } = health;
   const asked = {
     http: () => (probe.kind === 'http' ? `${probe.method} ${probe.path} answers ${probe.statuses.join(' or ')}` : ''),
     tcp: () => 'a connection is accepted',
-    command: () => 'a command of its own ends with 0',
+    command: () => 'a probe command exits with 0',
   }[probe.kind]();
   return (
-    `${asked}, asked every ${duration(intervalMs)} for at most ${duration(timeoutMs)}; ` +
-    `well after ${successes} in a row, unwell after ${failures}`
+    `${asked}, probed every ${duration(intervalMs)} for at most ${duration(timeoutMs)}; healthy after ${successes} ` +
+    `in a row, unhealthy after ${failures}`
   );
 }
 
 const rehearsalOf = ({ timeoutMs, copyLimitBytes }: NonNullable<PlanAnswer['rehearsal']>): string =>
-  `on a copy of the state of at most ${bytes(copyLimitBytes)}, well within ${duration(timeoutMs)}`;
+  `on a copy of the state of at most ${bytes(copyLimitBytes)}, healthy within ${duration(timeoutMs)}`;
 
 export function programOf({ program, becomes }: PlanAnswer['launch']): string {
   return becomes === undefined ? startedBy(program) : `${startedBy(program)}, which turns into ${startedBy(becomes)}`;

@@ -46,7 +46,7 @@ const incidentText = (
 ): string => `${style.bad(code)}  ${printable(detail)} (${ago(since, nowMs)}); what to do: ${remedy}`;
 
 const SEPARATIONS = {
-  'same-user': 'I1 and I2 hold against crashes and bugs only: not everything has a user of its own',
+  'same-user': 'leases and seals protect against crashes and bugs only: some programs share a user',
   'user-per-target': 'each target runs as its own user; a candidate may have its incumbent’s',
   'user-per-workload': 'each workload runs as its own user',
 } as const satisfies Record<Status['separation'], string>;
@@ -136,7 +136,7 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
 /** What the attendant read last of each activation that it speaks for (F5). */
 function attendedLines({ attended }: TargetStatus, nowMs: number, style: Style): string[] {
   return attended.map(({ reading, inARow, activation }) => {
-    if (reading === null) return `${style.note('probe')}   ${short(activation)} was not looked at yet`;
+    if (reading === null) return `${style.note('probe')}   ${short(activation)} has not been probed yet`;
     const { good, said, body, readAt } = reading;
     const verdict = good ? 'good' : style.bad(`bad, ${plural(inARow, 'time')} in a row`);
     const shown = good || body === null || body.trim() === '' ? '' : `: ${body.replaceAll(/\s+/g, ' ').trim()}`;
@@ -197,7 +197,7 @@ function truthRow(one: IncarnationStatus, nowMs: number, style: Style): string[]
 
 function presentCell({ present }: IncarnationStatus, nowMs: number, style: Style): string {
   const signs = signsOf(style);
-  if (present === null) return style.note(`${signs.doubt} no word yet`);
+  if (present === null) return style.note(`${signs.doubt} no presence yet`);
   const word = `${present.state} #${present.sequence}, ${ago(present.observedAt, nowMs)}`;
   if (!present.fresh) return style.note(`${signs.doubt} stale: ${word}`);
   switch (present.state) {

@@ -14,8 +14,8 @@ export function renderVerify({ target, incarnation, revision, verdict, checks }:
       `${style.bad(`${signs.no} differs:`)} ${name} ` +
       `is not what was sealed, in ${plural(count('differs'), 'check')}.`,
     unknown:
-      `${style.note(`${signs.doubt} not checkable:`)} ${plural(count('unknown'), 'check')} of ${name} ` +
-      'could not be made, and that is not ok.',
+      `${style.note(`${signs.doubt} not checkable:`)} ${plural(count('unknown'), 'check')} of ${name} could not ` +
+      'run, which counts as a failure.',
   }[verdict];
   return [...table(checks.map((check) => [mark(check, style), check.check, check.detail])), '', sentence];
 }

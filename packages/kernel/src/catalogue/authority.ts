@@ -3,13 +3,13 @@ import { entries } from './entry.ts';
 export const authorityErrors = entries({
   'target-not-bound': {
     reason: 'No binding of this fleet names the target.',
-    remedy: 'Write a binding for the target under bindings/, or run idunn status to see the targets there are.',
+    remedy: 'Write a binding for the target under bindings/, or run idunn status to list the targets.',
     blame: 'user',
     retry: 'final',
   },
   'queue-full': {
-    reason: 'As many commands wait for the target as may wait.',
-    remedy: 'Wait until one has ended, which idunn status shows, and run the command again.',
+    reason: 'The target’s command queue is full.',
+    remedy: 'Wait until idunn status shows that a command has finished, then try again.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -21,13 +21,13 @@ export const authorityErrors = entries({
   },
   'operation-unknown': {
     reason: 'The operation may have run before, and its receipt is not kept any more.',
-    remedy: 'Run idunn history to see what happened; to run the command anew, leave --operation-id out.',
+    remedy: 'Run idunn history to see what happened; to run the command again, leave --operation-id out.',
     blame: 'user',
     retry: 'final',
   },
   'intake-uncertain': {
     reason: 'The store did not confirm whether the command was taken.',
-    remedy: 'Run the same command again with the same operation id; it is never taken twice.',
+    remedy: 'Run the same command again with the same operation id; it is never run twice.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -39,8 +39,7 @@ export const authorityErrors = entries({
     retry: 'final',
   },
   'nothing-to-take-over': {
-    reason:
-      'Nobody is in the way of the target: no foreign claim, no unknown holder of its lease, no unrecorded process.',
+    reason: 'Nothing blocks the target: no foreign claim, unknown lease holder or unrecorded process.',
     remedy: 'Run idunn up; the state is already free to use.',
     blame: 'user',
     retry: 'final',
@@ -54,196 +53,204 @@ export const authorityErrors = entries({
   'phase-deadline': {
     reason: 'A phase took longer than its deadline in the plan.',
     remedy:
-      'Run idunn history for what was waited on; raise the deadline in the binding or mend the cause, then run idunn up again.',
+      'Run idunn history to see what it waited for; raise the deadline in the binding or fix the cause, then run ' +
+      'idunn up again.',
     blame: 'system',
     retry: 'retryable',
   },
   'candidate-exited': {
     reason: 'The candidate ended before it was admitted.',
     remedy:
-      'Read its last lines in this message or with idunn logs, mend the program, and run idunn up again. One that puts itself into the background must be told to stay in the foreground.',
+      'Read its last lines in this message or with idunn logs, fix the program, and run idunn up again. The ' +
+      'program must stay in the foreground.',
     blame: 'user',
     retry: 'final',
   },
   'candidate-failed': {
-    reason: 'The candidate said of itself that it has failed.',
-    remedy: 'Read its last words in this message, mend the program, and run idunn up again.',
+    reason: 'The candidate reported that it has failed.',
+    remedy: 'Read its last report in this message, fix the program, and run idunn up again.',
     blame: 'user',
     retry: 'final',
   },
   'candidate-never-warming': {
-    reason: 'The candidate never said that it is warming.',
-    remedy: 'Let the program send its first presence once it can serve; idunn logs shows how far it came.',
+    reason: 'The candidate never reported warming.',
+    remedy: 'Make the program send its first presence once it can serve; idunn logs shows how far it got.',
     blame: 'user',
     retry: 'final',
   },
   'candidate-never-healthy': {
-    reason: 'The probe of the candidate never read well.',
-    remedy: 'Look at its last reading and log lines in this message, and mend the program or [health] of its recipe.',
+    reason: 'The candidate never passed its health probe.',
+    remedy: 'Check its last reading and log lines in this message, and fix the program or [health] of its recipe.',
     blame: 'user',
     retry: 'final',
   },
   'candidate-never-active': {
-    reason: 'The candidate was let in, with the write lease if it keeps state, and never became active.',
+    reason: 'The candidate got its grant (with the write lease, if it has state) but never became active.',
     remedy:
-      'Let the program become active when it is granted, and a program without state say idunn.active() once it serves; idunn logs shows how far it came.',
+      'Make the program become active on its grant; without state, call idunn.active() once it serves. Check idunn ' +
+      'logs.',
     blame: 'user',
     retry: 'final',
   },
   'candidate-never-ready': {
     reason: 'The observer never found the candidate ready.',
-    remedy: 'Run idunn status to see what the observer misses, and run idunn up again.',
+    remedy: 'Run idunn status to see which evidence is missing, and run idunn up again.',
     blame: 'system',
     retry: 'retryable',
   },
   'wrote-before-lease': {
     reason: 'The candidate claimed or made a write before it held the lease.',
     remedy:
-      'Let the program write only inside guarded transactions after its grant; packages/workload does so. Where records were put back from an older backup, newer ones had granted it: run idunn up again.',
+      'Write only in guarded transactions after the grant, as @idunn/workload does. If you restored older records ' +
+      'from a backup, they lack the grant: run idunn up again.',
     blame: 'user',
     retry: 'final',
   },
   'ran-before-grant': {
     reason: 'The program ran before it was granted the lease.',
-    remedy: 'Nothing outside Idunn may start it or open its gate: end what does, then run idunn up again.',
+    remedy: 'Only Idunn may start it or open its gate: stop whatever else does, then run idunn up again.',
     blame: 'system',
     retry: 'final',
   },
   'incarnation-mismatch': {
-    reason: 'The process presents another incarnation than the one that was deployed.',
-    remedy: 'Let the program present the incarnation of its launch document, and run idunn up again.',
+    reason: 'The process reports a different incarnation from the deployed one.',
+    remedy: 'Make the program present the incarnation of its launch document, and run idunn up again.',
     blame: 'user',
     retry: 'final',
   },
   'runtime-identity-mismatch': {
-    reason: 'The process that presents itself is not the one that was started.',
+    reason: 'The process that sends presence is not the one that Idunn started.',
     remedy: 'Let only the started process send presence with the key of its activation.',
     blame: 'user',
     retry: 'final',
   },
   'endpoint-mismatch': {
-    reason: 'The process presents another endpoint than the one that it was given.',
-    remedy: 'Let the program listen where its launch document says.',
+    reason: 'The process reports a different endpoint from the assigned one.',
+    remedy: 'Make the program listen where its launch document says.',
     blame: 'user',
     retry: 'final',
   },
   'schema-mismatch': {
-    reason: 'The process presents another state schema than the recipe declares.',
+    reason: 'The process reports a state schema that differs from the recipe.',
     remedy: 'Make the state schema of the recipe and of the program the same.',
     blame: 'user',
     retry: 'final',
   },
   'capability-mismatch': {
-    reason: 'The process presents other capabilities than the recipe declares.',
+    reason: 'The process reports capabilities that differ from the recipe.',
     remedy: 'Make the capabilities of the recipe and of the program the same.',
     blame: 'user',
     retry: 'final',
   },
   'executable-mismatch': {
-    reason: 'What runs is not the executable that was sealed.',
+    reason: 'The running executable is not the sealed one.',
     remedy:
-      'Let the packaged program run itself, and write nothing into its release. Where it starts another in its place, as a shell script does that ends in exec, name that one in the recipe as service.becomes.',
+      'Run the packaged program directly, and write nothing into its release. If it executes another program, as a ' +
+      'script that ends in exec does, name that one in the recipe as service.becomes.',
     blame: 'user',
     retry: 'final',
   },
   'incumbent-unseen': {
-    reason: 'Whether the incumbent runs could not be seen.',
-    remedy: 'Correct what the message names; where the files of its launch are gone, idunn restart launches it anew.',
+    reason: 'Idunn cannot tell whether the incumbent is running.',
+    remedy: 'Fix the cause in the message; if the activation’s files are gone, run idunn restart.',
     blame: 'system',
     retry: 'retryable',
   },
   'lease-row-unexpected': {
-    reason: 'The lease row names somebody whom this authority never granted it to.',
+    reason: 'The lease row names a holder that this authority never granted it to.',
     remedy:
-      'Find what writes to the state; idunn inspect shows the row. Nothing is granted over it: if what it names may end, run idunn takeover with the target and that activation.',
+      'Find what writes to the state; idunn inspect shows the row. Idunn grants no lease meanwhile. To stop the ' +
+      'holder, run idunn takeover with the target and that activation.',
     blame: 'system',
     retry: 'retryable',
   },
   'unrecorded-process': {
-    reason: 'A process of the target runs that none of its records stands for, and nothing may run beside it.',
+    reason: 'An unrecorded process of the target is running, and the target allows no second process.',
     remedy:
-      'Find out what it is by the process number in this message. If it may end, run idunn takeover with the target and that activation; what waits then goes on by itself.',
+      'Identify it by the pid in this message. To stop it, run idunn takeover with the target and that activation; ' +
+      'waiting work then resumes.',
     blame: 'system',
     retry: 'retryable',
   },
   'lease-row-unreadable': {
     reason: 'The lease row could not be read.',
     remedy:
-      'Put what is missing or damaged back into the state root as it was; what waits then goes on by itself, and nothing is granted before.',
+      'Restore the missing or damaged files in the state root; waiting work then resumes. Idunn grants no lease ' +
+      'until then.',
     blame: 'system',
     retry: 'retryable',
   },
   'claim-unreadable': {
     reason: 'The owner claim beside the state could not be read.',
-    remedy: 'Run idunn doctor to see the state root.',
+    remedy: 'Run idunn doctor to check the state root.',
     blame: 'system',
     retry: 'retryable',
   },
   'route-unreadable': {
-    reason: 'The router could not be asked what it serves.',
-    remedy: 'Run idunn doctor to see the router, and what brings it back.',
+    reason: 'Idunn could not read the router’s routes.',
+    remedy: 'Run idunn doctor to check the router, and follow its advice.',
     blame: 'system',
     retry: 'retryable',
   },
   'fence-not-proven': {
     reason: 'Nothing proves that every process of the old launch is gone.',
     remedy:
-      'Give the target a control group, or declare single_process in its binding if it never forks; end what is left of it by hand.',
+      'Give the target a control group, or declare single_process in its binding if it never forks; stop its ' +
+      'remaining processes by hand.',
     blame: 'system',
     retry: 'retryable',
   },
   'route-not-observed': {
-    reason: 'The proxy was not seen to serve the candidate.',
-    remedy: 'Run idunn doctor to see the router and what the health path answers.',
+    reason: 'Idunn could not confirm that the proxy serves the candidate.',
+    remedy: 'Run idunn doctor to check the router and what the health path answers.',
     blame: 'system',
     retry: 'retryable',
   },
   'driver-fault': {
-    reason: 'A driver failed in a way that it does not explain.',
-    remedy: 'Run idunn doctor, and read the log of the daemon; the step is tried again.',
+    reason: 'A driver failed with an unexpected error.',
+    remedy: 'Run idunn doctor, and read the daemon log; Idunn retries the step.',
     blame: 'system',
     retry: 'retryable',
   },
   'evidence-unknown': {
-    reason: 'What must be seen before the next step could not be read.',
-    remedy: 'Run idunn doctor; the step is taken once it can be read.',
+    reason: 'Idunn could not read the evidence for the next step.',
+    remedy: 'Run idunn doctor; the step runs once the evidence is readable.',
     blame: 'system',
     retry: 'retryable',
   },
   'admitted-process-lost': {
-    reason: 'The admitted process is gone, and its next restart is waited for.',
-    remedy: 'It is restarted by itself; idunn logs shows why it ended, and idunn restart starts it at once.',
+    reason: 'The admitted process is gone, and a restart is pending.',
+    remedy: 'Idunn restarts it automatically; idunn logs shows why it exited, and idunn restart starts it at once.',
     blame: 'system',
     retry: 'retryable',
   },
   'restarted-too-often': {
     reason: 'The target was restarted six times within an hour.',
-    remedy:
-      'Read idunn logs for why it ends, and deploy a build that lasts. It is restarted again and again meanwhile.',
+    remedy: 'Find the cause with idunn logs, and deploy a fixed build. Idunn keeps restarting it meanwhile.',
     blame: 'user',
     retry: 'retryable',
   },
   'restart-overdue': {
-    reason: 'A restart takes longer than the phase may take, and its process is left alone.',
-    remedy: 'Read idunn logs for what it does; idunn expire ends this launch, and the next one follows by itself.',
+    reason: 'A restart has passed its phase deadline; Idunn leaves its process running.',
+    remedy: 'Check idunn logs; idunn expire ends this launch, and Idunn then starts another.',
     blame: 'user',
     retry: 'retryable',
   },
   'restart-yielded': {
     reason: 'A restart that had not proven its route gave way to a deployment.',
-    remedy: 'Nothing is to be done: the deployment replaces it.',
+    remedy: 'No action is needed: the deployment replaces it.',
     blame: 'system',
     retry: 'final',
   },
   'nothing-to-restart': {
-    reason: 'Nothing of the target is admitted that could be restarted.',
+    reason: 'The target has no admitted release to restart.',
     remedy: 'Run idunn up to deploy it first.',
     blame: 'user',
     retry: 'final',
   },
   'continuity-held': {
     reason: 'The target is dead, and a hold suspends its restarts.',
-    remedy: 'Ask the one who engaged the hold, or run the command that idunn status shows for the hold.',
+    remedy: 'Ask the person who engaged the hold, or run the command that idunn status shows for the hold.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -254,28 +261,31 @@ export const authorityErrors = entries({
     retry: 'retryable',
   },
   'presence-lapsed': {
-    reason: 'The admitted process lives and has said nothing for longer than its contract allows.',
+    reason: 'The admitted process is running but has sent no presence within its contract’s limit.',
     remedy:
-      'Read idunn logs for what it does; idunn restart replaces it. With continuity.failed_after_ms in the binding it is replaced by itself.',
+      'Check idunn logs; idunn restart replaces the process. Set continuity.failed_after_ms in the binding to ' +
+      'replace it automatically.',
     blame: 'user',
     retry: 'retryable',
   },
   'verdict-missing': {
-    reason: 'The observer is back, and has not judged what is admitted in time.',
+    reason: 'The observer is back, but its verdict on the admitted process is overdue.',
     remedy:
-      'Read idunn logs of the target and of the observer for why they do not reach each other; it closes with the first word that the observer says of it.',
+      'Check idunn logs of the target and of the observer for a connection problem; the incident closes with the ' +
+      'observer’s next verdict.',
     blame: 'system',
     retry: 'retryable',
   },
   'projection-foreign': {
-    reason: 'The observer projects an activation that none of the target’s transactions issued.',
+    reason: 'The observer reports an activation that none of the target’s transactions issued.',
     remedy:
-      'Nothing is restarted on top of it. If it may end, run idunn takeover with the target and that activation; where that finds nobody, idunn up brings the target back.',
+      'Restarts are blocked. To stop it, run idunn takeover with the target and that activation; if that finds no ' +
+      'process, run idunn up.',
     blame: 'system',
     retry: 'retryable',
   },
   'stop-unreadable': {
-    reason: 'The record of a freeze or hold cannot be read as one, and holds.',
+    reason: 'A freeze or hold record is unreadable, so it counts as engaged.',
     remedy: 'Run the command that this message names, as the owner of the directory of that file.',
     blame: 'user',
     retry: 'final',
@@ -283,69 +293,70 @@ export const authorityErrors = entries({
   'stop-not-written': {
     reason: 'The record of a freeze or hold could not be written.',
     remedy:
-      'Correct what the message names, such as a directory that is missing or a disk that is full, and run the command again as the owner of the directory.',
+      'Fix the cause in the message, such as a missing directory or a full disk, and run the command again as the ' +
+      'directory’s owner.',
     blame: 'user',
     retry: 'final',
   },
   'stop-not-durable': {
-    reason: 'The record of a freeze or hold was replaced, but its directory was not confirmed to be on the disk.',
+    reason: 'A freeze or hold record was replaced, but the sync of its directory was not confirmed.',
     remedy:
-      'It counts as it stands now, and a loss of power may bring the earlier one back: look at the disk, and run the command again.',
+      'The new record applies, but a power loss may restore the old one: check the disk, and run the command again.',
     blame: 'system',
     retry: 'retryable',
   },
   'cancelled-by-operator': {
     reason: 'An operator cancelled the transaction before its fence.',
-    remedy: 'Nothing is to be done; idunn up begins anew.',
+    remedy: 'No action is needed; idunn up starts a new deployment.',
     blame: 'user',
     retry: 'final',
   },
   'expired-by-operator': {
     reason: 'An operator ended a phase that lasted too long.',
-    remedy: 'Read what it waited on in this message, mend the cause, and run idunn up again.',
+    remedy: 'Read what it waited on in this message, fix the cause, and run idunn up again.',
     blame: 'user',
     retry: 'final',
   },
   'nothing-to-cancel': {
-    reason: 'The transaction has ended, or is on its way back already.',
-    remedy: 'Run idunn status to see what is at work; nothing was changed.',
+    reason: 'The transaction has ended, or is already being undone.',
+    remedy: 'Run idunn status to see the running transactions; nothing was changed.',
     blame: 'user',
     retry: 'final',
   },
   'too-late-to-cancel': {
-    reason: 'The transaction is past the step up to which it can be withdrawn, or is not of a kind that can be.',
+    reason: 'The transaction is too far along to cancel, or its kind cannot be cancelled.',
     remedy:
       'Wait for its outcome; idunn expire ends a phase that lasts too long, and idunn hold engage suspends restarts.',
     blame: 'user',
     retry: 'final',
   },
   'nothing-to-expire': {
-    reason: 'The transaction is in no phase that can be ended.',
+    reason: 'The transaction’s current phase cannot be expired.',
     remedy: 'Run idunn status to see its phase; before warming it can be cancelled. Nothing was changed.',
     blame: 'user',
     retry: 'final',
   },
   'operator-required': {
-    reason: 'A deployment is past its fence and can neither finish nor return by itself.',
-    remedy: 'Read what it waits on with idunn status, mend the cause, or deploy a build that works.',
+    reason: 'A deployment is past its fence and can neither finish nor roll back.',
+    remedy: 'Read what it waits on with idunn status, fix the cause, or deploy a build that works.',
     blame: 'system',
     retry: 'retryable',
   },
   'engine-fault': {
-    reason: 'The engine met a fault of its own, and the target is held until the step can be taken.',
-    remedy: 'Read the log of the daemon, and report it with idunn history; the step is tried again.',
+    reason: 'The engine hit an internal error; the target is blocked until the step succeeds.',
+    remedy: 'Read the daemon log, and report it with idunn history; Idunn retries the step.',
     blame: 'system',
     retry: 'retryable',
   },
   'store-fault': {
-    reason: 'The record store could not be read or written, and nothing is acted on until it can.',
+    reason: 'Idunn cannot read or write the record store, and takes no action until it can.',
     remedy: 'Run idunn doctor; make room on the disk of the state directory or restore the store.',
     blame: 'system',
     retry: 'retryable',
   },
   'admitted-unjudged': {
-    reason: 'What was admitted could not be looked at.',
-    remedy: 'Run idunn doctor; it is looked at again.',
+    reason: 'Idunn could not check the admitted process.',
+    remedy: 'Run idunn doctor; Idunn retries the check.',
     blame: 'system',
     retry: 'retryable',
   },

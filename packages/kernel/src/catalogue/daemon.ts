@@ -14,21 +14,22 @@ export const daemonErrors = entries({
     retry: 'final',
   },
   'daemon-answer-unexpected': {
-    reason: 'The daemon answered with something that is no answer of its API.',
-    remedy: 'Run idunn doctor, and look at the daemon log.',
+    reason: 'The daemon’s answer does not match its API.',
+    remedy: 'Run idunn doctor, and check the daemon log.',
     blame: 'system',
     retry: 'retryable',
   },
   'daemon-failed': {
-    reason: 'The daemon met a fault of its own while it answered; nothing was acted on.',
-    remedy: 'Look at the daemon log in the fleet’s log directory, then repeat the command with its operation id.',
+    reason: 'The daemon hit an internal error while answering, and took no action.',
+    remedy: 'Check the daemon log in the fleet’s log directory, then repeat the command with its operation id.',
     blame: 'system',
     retry: 'retryable',
   },
   'daemon-silent': {
-    reason: 'The daemon is there and does not answer.',
+    reason: 'The daemon is running but does not answer.',
     remedy:
-      'Wait while its machine is busy. A process that is stopped goes on with SIGCONT; one that hangs is ended with SIGKILL, and idunn daemon --detach starts the next: what runs stays up.',
+      'Wait if the machine is busy. Resume a stopped daemon with SIGCONT. End a hung one with SIGKILL and run ' +
+      'idunn daemon --detach; services keep running.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -47,7 +48,7 @@ export const daemonErrors = entries({
   'files-unusable': {
     reason: 'A file or directory that Idunn keeps cannot be used.',
     remedy:
-      'Correct what the message names: its permissions, what lies in its place, or the room on its disk; then run the command again.',
+      'Check the path in the message: its permissions, file type and free disk space. Then run the command again.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -64,8 +65,8 @@ export const daemonErrors = entries({
     retry: 'final',
   },
   'init-exists': {
-    reason: 'A file that idunn init would write is there already; nothing was written.',
-    remedy: 'Keep it and correct it by hand, or move it away and run idunn init again; --print shows what it would be.',
+    reason: 'A file that idunn init would write already exists; nothing was written.',
+    remedy: 'Edit the file, or move it away and run idunn init again; --print shows the proposal.',
     blame: 'user',
     retry: 'final',
   },
@@ -76,19 +77,19 @@ export const daemonErrors = entries({
     retry: 'retryable',
   },
   'init-repository-unusable': {
-    reason: 'The directory is in no Git work tree with a commit on a branch.',
+    reason: 'The directory is not in a Git work tree with a commit on a branch.',
     remedy: 'Run git init, commit the program on a branch, and run idunn init again.',
     blame: 'user',
     retry: 'retryable',
   },
   'init-unrecognised': {
     reason: 'The repository does not show how its program is started.',
-    remedy: 'Say it: idunn init -- PROGRAM FILE WORD, for example idunn init -- python3 app.py {port}.',
+    remedy: 'Give the command: idunn init -- PROGRAM FILE ARGUMENT, for example idunn init -- python3 app.py {port}.',
     blame: 'user',
     retry: 'final',
   },
   'key-rotation-unavailable': {
-    reason: 'The key cannot be replaced as it is used.',
+    reason: 'The key cannot be rotated in this configuration.',
     remedy: 'Run idunn key rotate with a target whose binding leaves signer.public_key out.',
     blame: 'user',
     retry: 'final',
@@ -100,7 +101,7 @@ export const daemonErrors = entries({
     retry: 'final',
   },
   'log-absent': {
-    reason: 'The target has no log, because nothing of it was ever started.',
+    reason: 'The target has no log, because it was never started.',
     remedy: 'Run idunn up with the target.',
     blame: 'user',
     retry: 'retryable',
@@ -115,7 +116,8 @@ export const daemonErrors = entries({
   'notifier-secret-unusable': {
     reason: 'The secret or token of a webhook cannot be used, and nothing is sent without it.',
     remedy:
-      'Make the file one of the daemon’s user with mode 0600, with whsec_ and 24 to 64 random bytes in base64 for secret_file, or the token alone for token_file; or leave it out.',
+      'Give the file to the daemon’s user with mode 0600, or remove the setting. A secret_file holds whsec_ and 24 ' +
+      'to 64 random bytes in base64; a token_file holds only the token.',
     blame: 'user',
     retry: 'final',
   },
@@ -126,8 +128,8 @@ export const daemonErrors = entries({
     retry: 'final',
   },
   'program-missing': {
-    reason: 'A program that Idunn drives is not installed.',
-    remedy: 'Install it, and see that it is in a directory of PATH.',
+    reason: 'A program that Idunn needs is not installed.',
+    remedy: 'Install it in a directory on PATH.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -138,15 +140,15 @@ export const daemonErrors = entries({
     retry: 'final',
   },
   'runtime-directory-volatile': {
-    reason: 'The runtime directory is wiped when its user logs out, and what runs would lose its sockets.',
+    reason: 'The runtime directory is wiped when its user logs out, and running programs would lose their sockets.',
     remedy: 'Run loginctl enable-linger for the user, or name another runtime directory in fleet.toml.',
     blame: 'user',
     retry: 'final',
   },
   'subject-unknown': {
-    reason: 'Nothing of that name is known here.',
+    reason: 'The fleet has nothing with that name.',
     remedy:
-      'Give a target, a transaction id, a release digest or an incarnation key; the short words of idunn status do too.',
+      'Give a target, a transaction id, a release digest, an incarnation key, or a short id that idunn status shows.',
     blame: 'user',
     retry: 'final',
   },
@@ -163,20 +165,20 @@ export const daemonErrors = entries({
     retry: 'final',
   },
   'nothing-admitted': {
-    reason: 'Nothing of the target is admitted, so there is nothing to verify.',
+    reason: 'The target has no admitted release to verify.',
     remedy: 'Run idunn up on the target first.',
     blame: 'user',
     retry: 'retryable',
   },
   'verify-busy': {
-    reason: 'As many verifications as are allowed at once are at work.',
+    reason: 'The limit of concurrent verifications is reached.',
     remedy: 'Run idunn verify again when one of them has ended.',
     blame: 'user',
     retry: 'retryable',
   },
   'words-invalid': {
-    reason: 'The words of the command line are not ones that the command takes; nothing was asked.',
-    remedy: 'Run idunn --help, or the command with --help, for its words.',
+    reason: 'The command line is invalid; no request was sent.',
+    remedy: 'Run idunn --help, or the command with --help, for the usage.',
     blame: 'user',
     retry: 'final',
   },

@@ -3,43 +3,43 @@ import { entries } from './entry.ts';
 export const driversErrors = entries({
   'activation-damaged': {
     reason: 'The launch document of an activation cannot be read or was not signed by this authority.',
-    remedy: 'Run idunn up again: it mints a new activation.',
+    remedy: 'Run idunn up again: it creates a new activation.',
     blame: 'system',
     retry: 'final',
   },
   'activation-differs': {
-    reason: 'An activation of this id was minted for another incarnation.',
-    remedy: 'Run idunn up again: it mints a new activation.',
+    reason: 'An activation of this id was created for another incarnation.',
+    remedy: 'Run idunn up again: it creates a new activation.',
     blame: 'system',
     retry: 'final',
   },
   'activation-spent': {
     reason: 'The program of this activation was started before and has ended; an activation is started once.',
-    remedy: 'Run idunn up again: it mints a new activation.',
+    remedy: 'Run idunn up again: it creates a new activation.',
     blame: 'system',
     retry: 'final',
   },
   'activation-start-unknown': {
-    reason: 'It cannot be told whether the program of this activation runs.',
+    reason: 'Idunn cannot tell whether this activation’s program is running.',
     remedy: 'Run idunn doctor, end what it names, then run idunn up again.',
     blame: 'system',
     retry: 'retryable',
   },
   'gate-process-gone': {
-    reason: 'The process that was to become the program at its grant is gone.',
-    remedy: 'Nothing: a new activation is minted. idunn logs shows what it said last.',
+    reason: 'The launcher exited before it could start the program.',
+    remedy: 'No action is needed: Idunn creates a new activation. idunn logs shows the last output.',
     blame: 'system',
     retry: 'final',
   },
   'gate-stays-closed': {
-    reason: 'A launcher did not take its grant and goes on waiting, or it cannot be told what runs there.',
-    remedy: 'Nothing: the lease row is read again and the grant repeated. idunn status shows whom the row names.',
+    reason: 'A launcher did not accept its grant and still waits, or its process cannot be identified.',
+    remedy: 'No action is needed: Idunn rereads the lease row and repeats the grant. idunn status shows the holder.',
     blame: 'system',
     retry: 'retryable',
   },
   'gate-opened-otherwise': {
     reason: 'The program of this activation was let through its gate under another epoch.',
-    remedy: 'Run idunn up again: it mints a new activation.',
+    remedy: 'Run idunn up again: it creates a new activation.',
     blame: 'system',
     retry: 'final',
   },
@@ -50,27 +50,28 @@ export const driversErrors = entries({
     retry: 'final',
   },
   'rehearsal-exposed': {
-    reason: 'The program would be tried on its living state, because nothing here can keep it to a copy.',
+    reason: 'The rehearsal would use the live state, because Idunn cannot confine the program to a copy.',
     remedy:
-      'Install bubblewrap (idunn doctor says whether it works), or tell the program every path by a slot: {state-path:ID}.',
+      'Install bubblewrap (idunn doctor says whether it works), or pass every state path through a slot: ' +
+      '{state-path:ID}.',
     blame: 'user',
     retry: 'final',
   },
   'rehearsal-too-large': {
-    reason: 'The state is larger than what may be copied for a rehearsal.',
+    reason: 'The state exceeds the copy limit for a rehearsal.',
     remedy: 'Raise copy_limit_bytes under [rehearsal] in the binding, or make the state smaller.',
     blame: 'user',
     retry: 'final',
   },
   'rehearsal-no-space': {
     reason: 'The disk has no room for a copy of the state, on which the program would be rehearsed.',
-    remedy: 'Make room on the disk of the fleet’s state directory, then run idunn up again.',
+    remedy: 'Free space on the disk of the fleet’s state directory, then run idunn up again.',
     blame: 'user',
     retry: 'retryable',
   },
   'activation-not-minted': {
     reason: 'The activation directory is missing.',
-    remedy: 'Run idunn up again: it mints a new activation.',
+    remedy: 'Run idunn up again: it creates a new activation.',
     blame: 'system',
     retry: 'final',
   },
@@ -87,20 +88,20 @@ export const driversErrors = entries({
     retry: 'retryable',
   },
   'secret-missing': {
-    reason: 'The file of a secret cannot be read.',
+    reason: 'A secret file cannot be read.',
     remedy:
       'Create the file that the binding names for this secret: no link, with mode 0600, in a directory that no other user may write.',
     blame: 'user',
     retry: 'retryable',
   },
   'secret-readable-by-others': {
-    reason: 'The file of a secret can be read by others than its owner.',
+    reason: 'A secret file can be read by other users.',
     remedy: 'Run chmod 600 on the file, and replace the secret if somebody may have read it.',
     blame: 'user',
     retry: 'retryable',
   },
   'secret-too-large': {
-    reason: 'The file of a secret is larger than a secret may be.',
+    reason: 'A secret file exceeds the size limit.',
     remedy: 'Keep at most 65,536 bytes in the file of a secret.',
     blame: 'user',
     retry: 'final',
@@ -120,7 +121,8 @@ export const driversErrors = entries({
   'state-not-opened': {
     reason: 'The state could not be given to the user of the workload that holds the lease.',
     remedy:
-      'Mend what the reason names: links and files with several names are never given, and every directory above the state root belongs to root and is writable by nobody else.',
+      'Fix the path in the reason. Idunn transfers no symbolic or hard links. Every directory above the state root ' +
+      'must belong to root and be writable only by root.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -144,7 +146,7 @@ export const driversErrors = entries({
   },
   'store-missing': {
     reason: 'A store that this state had before is missing.',
-    remedy: 'Bring the file back (mount its disk, or restore it); Idunn does not begin an empty one in its place.',
+    remedy: 'Mount its disk or restore the file; Idunn does not create an empty replacement.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -161,7 +163,7 @@ export const driversErrors = entries({
     retry: 'final',
   },
   'store-filesystem-unfit': {
-    reason: 'A store lies on a file system on which SQLite cannot order its writers.',
+    reason: 'A store is on a file system where SQLite’s locking is unreliable.',
     remedy: 'Keep the state root on a local disk.',
     blame: 'user',
     retry: 'final',
@@ -174,19 +176,19 @@ export const driversErrors = entries({
   },
   'store-unusable': {
     reason: 'A store cannot be opened or written.',
-    remedy: 'Look at what the message says, run idunn doctor, and repeat the command.',
+    remedy: 'Check what the message says, run idunn doctor, and repeat the command.',
     blame: 'system',
     retry: 'retryable',
   },
   'store-busy': {
-    reason: 'A program holds the database, so the authority could not write beside it.',
+    reason: 'A program has locked the database, so Idunn could not write to it.',
     remedy: 'Find what holds the write lock (lsof FILE) and end it, then repeat the command.',
     blame: 'system',
     retry: 'retryable',
   },
   'lease-row-missing': {
     reason: 'A store that Idunn has leased before has no lease row any more.',
-    remedy: 'Put the store back from its last backup while no program has it open; idunn status shows what is known.',
+    remedy: 'Restore the store from its last backup while no program has it open; idunn status shows what is known.',
     blame: 'system',
     retry: 'final',
   },
@@ -199,7 +201,7 @@ export const driversErrors = entries({
   },
   'lease-not-durable': {
     reason: 'The lease row could not be made durable on the disk.',
-    remedy: 'Check the disk and its free space; the transaction goes on when the disk does.',
+    remedy: 'Check the disk and its free space; the transaction resumes when the disk works.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -210,7 +212,7 @@ export const driversErrors = entries({
     retry: 'retryable',
   },
   'claim-not-durable': {
-    reason: 'The owner claim was replaced, but the directory was not confirmed to be on the disk.',
+    reason: 'The owner claim was replaced, but the sync of its directory was not confirmed.',
     remedy: 'Check the disk; the same write is repeated.',
     blame: 'system',
     retry: 'retryable',
@@ -236,25 +238,25 @@ export const driversErrors = entries({
   },
   'channel-process-gone': {
     reason: 'The process of the activation is gone or cannot be identified.',
-    remedy: 'Run idunn status; continuity starts a new activation of what is admitted.',
+    remedy: 'Run idunn status; Idunn restarts the admitted release.',
     blame: 'system',
     retry: 'final',
   },
   'channel-proof-failed': {
     reason: 'The program did not prove that it holds the key of its activation.',
-    remedy: 'Run idunn up again; if it stays so, the program does not speak docs/workload-protocol.md.',
+    remedy: 'Run idunn up again; if this repeats, the program does not follow docs/workload-protocol.md.',
     blame: 'user',
     retry: 'final',
   },
   'channel-closed': {
     reason: 'The connection to the program is closed.',
-    remedy: 'It is opened again when the process is observed; idunn status shows whether it lives.',
+    remedy: 'Idunn reconnects when it finds the process; idunn status shows whether it is running.',
     blame: 'system',
     retry: 'retryable',
   },
   'channel-silent': {
     reason: 'The program did not answer in time.',
-    remedy: 'Run idunn logs TARGET to see what it does; the same message is sent again.',
+    remedy: 'Check idunn logs TARGET; Idunn sends the message again.',
     blame: 'user',
     retry: 'retryable',
   },

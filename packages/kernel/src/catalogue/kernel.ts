@@ -2,13 +2,13 @@ import { entries } from './entry.ts';
 
 export const kernelErrors = entries({
   'key-readable-by-others': {
-    reason: 'A private key file can be read by others than its owner.',
+    reason: 'A private key file can be read by other users.',
     remedy: 'Run chmod 600 on the key file, and replace the key if somebody may have read it.',
     blame: 'user',
     retry: 'final',
   },
   'key-missing': {
-    reason: 'A key file or its public record is not there.',
+    reason: 'A key file or its public record is missing.',
     remedy: 'Restore the file from its backup; idunn key create makes the signer of a target that has none.',
     blame: 'user',
     retry: 'final',
@@ -20,8 +20,8 @@ export const kernelErrors = entries({
     retry: 'final',
   },
   'key-exists': {
-    reason: 'A key is there already, and a key is never overwritten.',
-    remedy: 'Use the key that is there; idunn key show prints its public half.',
+    reason: 'A key already exists, and a key is never overwritten.',
+    remedy: 'Use the existing key; idunn key show prints its public key.',
     blame: 'user',
     retry: 'final',
   },
@@ -32,13 +32,13 @@ export const kernelErrors = entries({
     retry: 'final',
   },
   'key-not-yet-valid': {
-    reason: 'A key was used before its span of validity began.',
+    reason: 'A key was used before it became valid.',
     remedy: 'Wait until the key is valid, or check the clock of the machine with the date command.',
     blame: 'user',
     retry: 'retryable',
   },
   'key-expired': {
-    reason: 'A key was used after its span of validity had ended.',
+    reason: 'A key was used after it expired.',
     remedy: 'Run idunn key rotate for the signer of a target, or make a new key; idunn key list shows the keys.',
     blame: 'user',
     retry: 'final',
@@ -68,13 +68,13 @@ export const kernelErrors = entries({
     retry: 'final',
   },
   'envelope-wrong-schema': {
-    reason: 'A signed message is of another kind or version than was asked for.',
+    reason: 'A signed message has an unexpected kind or version.',
     remedy: 'Update the program that sent it to the version that matches this one.',
     blame: 'system',
     retry: 'final',
   },
   'envelope-wrong-issuer': {
-    reason: 'A signed message names another issuer than the key that signed it.',
+    reason: 'The issuer of a signed message is not the key that signed it.',
     remedy: 'Correct the key of the program that sent it; the issuer is the id of the first signing key.',
     blame: 'user',
     retry: 'final',
@@ -86,7 +86,7 @@ export const kernelErrors = entries({
     retry: 'final',
   },
   'envelope-wrong-subject': {
-    reason: 'A signed message is about something else than was asked.',
+    reason: 'A signed message has an unexpected subject.',
     remedy: 'Run idunn up on the target with a new commit, so that its program speaks for its own activation.',
     blame: 'user',
     retry: 'final',
@@ -113,7 +113,7 @@ export const kernelErrors = entries({
   },
   'store-unreadable': {
     reason: 'The record store, or a record in it, cannot be read.',
-    remedy: 'End the daemon and put the state directory back from its last backup; nothing was changed.',
+    remedy: 'Stop the daemon and restore the state directory from its last backup; nothing was changed.',
     blame: 'system',
     retry: 'final',
   },

@@ -8,27 +8,28 @@ export const readinessErrors = entries({
     retry: 'final',
   },
   'expected-not-publishable': {
-    reason: 'A fact of the plan is not a word that may be published.',
+    reason: 'A value in the plan is not in a form that may be published.',
     remedy: 'Correct the named fields in the recipe or binding, and run idunn up again.',
     blame: 'user',
     retry: 'final',
   },
   'presence-replayed': {
     reason: 'A presence came with a sequence that was accepted before.',
-    remedy: 'Let the program raise the sequence with every presence; idunn logs shows what it sent.',
+    remedy: 'Make the program raise the sequence with every presence; idunn logs shows what it sent.',
     blame: 'user',
     retry: 'final',
   },
   'presence-epoch-fell': {
     reason: 'A presence named a lower lease epoch than an earlier one of the same activation.',
-    remedy: 'Let the program name only the epoch that it was granted last; idunn status shows the lease.',
+    remedy: 'Make the program name only the epoch that it was granted last; idunn status shows the lease.',
     blame: 'user',
     retry: 'final',
   },
   'observer-unreachable': {
     reason: 'The observer cannot be reached, or did not answer in time.',
     remedy:
-      'Run idunn status to see the observer: one that has ended is restarted by itself, one that lives and says nothing is replaced by idunn restart observer. What waits for it goes on then.',
+      'Run idunn status to check the observer. If it exited, Idunn restarts it; if it hangs, run idunn restart ' +
+      'observer. Waiting work then resumes.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -45,7 +46,7 @@ export const readinessErrors = entries({
     retry: 'final',
   },
   'observer-not-built': {
-    reason: 'The installed bytes of the observer program are not complete.',
+    reason: 'The observer’s installation is incomplete.',
     remedy: 'Install Idunn again, or run npm run build in a checkout of it.',
     blame: 'system',
     retry: 'final',
@@ -81,7 +82,7 @@ export const readinessErrors = entries({
     retry: 'final',
   },
   'expected-foreign': {
-    reason: 'An Expected is of another fleet or machine than the observer.',
+    reason: 'An Expected names a fleet or machine that is not the observer’s.',
     remedy: 'Correct the fleet and machine in fleet.toml, and run idunn up again.',
     blame: 'user',
     retry: 'final',
@@ -93,20 +94,20 @@ export const readinessErrors = entries({
     retry: 'final',
   },
   'expected-too-many': {
-    reason: 'The observer holds as many incarnations as its limit allows.',
+    reason: 'The observer has reached its limit of incarnations.',
     remedy: 'Move some of the targets to a fleet of their own, which has an observer of its own.',
     blame: 'user',
     retry: 'retryable',
   },
   'activation-not-current': {
-    reason: 'Another activation is current than the one that was to be demoted.',
+    reason: 'The activation to demote is not the current one.',
     remedy: 'Run idunn inspect on the target to see the activation that is current.',
     blame: 'system',
     retry: 'final',
   },
   'activation-past': {
     reason: 'An activation that was demoted can never be current again.',
-    remedy: 'Run idunn up on the target with a new commit, so that a new activation is minted.',
+    remedy: 'Run idunn up on the target with a new commit, so that a new activation is created.',
     blame: 'system',
     retry: 'final',
   },

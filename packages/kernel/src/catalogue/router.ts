@@ -4,7 +4,8 @@ export const routerErrors = entries({
   'router-unreachable': {
     reason: 'The router of this fleet does not answer on its control socket.',
     remedy:
-      'One that has ended is started again by itself; one that hangs is not: end the process that this message names with kill -9, and another takes its place. router.log.stderr in the log directory says more.',
+      'If it exited, Idunn restarts it. If it hangs, end the process in this message with kill -9, and Idunn ' +
+      'starts another. See router.log.stderr in the log directory.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -21,27 +22,27 @@ export const routerErrors = entries({
     retry: 'retryable',
   },
   'router-already-running': {
-    reason: 'A router of this fleet is running already.',
+    reason: 'A router of this fleet is already running.',
     remedy: 'Use the running one; run idunn doctor when it does not answer.',
     blame: 'system',
     retry: 'final',
   },
   'router-busy': {
-    reason: 'The router holds something in its memory that its successor could not take over yet.',
-    remedy: 'Nothing needs to be done: it goes on serving, and is replaced when it is asked for again after that.',
+    reason: 'The router has in-memory state that its successor cannot take over yet.',
+    remedy: 'No action is needed: it keeps serving, and a later attempt replaces it.',
     blame: 'system',
     retry: 'retryable',
   },
   'router-state-unreadable': {
-    reason: 'The router cannot read its state file, and it never starts empty in its place.',
+    reason: 'The router cannot read its state file, and refuses to start without it.',
     remedy:
       'Restore the router state file from a backup; or move it and its journal away, start again, and run idunn up for each target.',
     blame: 'system',
     retry: 'final',
   },
   'router-state-not-written': {
-    reason: 'The router could not write its state file; what it served before, it goes on serving.',
-    remedy: 'Make space on the disk of the state directory, or mend its permissions, and run the command again.',
+    reason: 'The router could not write its state file; it keeps serving its previous routes.',
+    remedy: 'Free space on the disk of the state directory, or fix its permissions, and run the command again.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -70,7 +71,7 @@ export const routerErrors = entries({
     retry: 'final',
   },
   'router-limit-reached': {
-    reason: 'The router has as many routes, connections or observations as it may have.',
+    reason: 'The router has reached its limit of routes, connections or observations.',
     remedy: 'Move some of the targets to a fleet of their own, which has a router of its own.',
     blame: 'system',
     retry: 'retryable',
@@ -95,18 +96,18 @@ export const routerErrors = entries({
   },
   'route-stage-unknown': {
     reason: 'The snapshot to be published is not staged; a newer one took its place or it was never acknowledged.',
-    remedy: 'Run idunn status to see what is served; the deployment stages it anew.',
+    remedy: 'Run idunn status to see what is served; the deployment stages it again.',
     blame: 'system',
     retry: 'final',
   },
   'request-hold-expired': {
-    reason: 'The request was held during a switch of the service for as long as its route allows.',
+    reason: 'The request was held during a switch and reached the route’s time limit.',
     remedy: 'Send the request again.',
     blame: 'system',
     retry: 'retryable',
   },
   'request-hold-full': {
-    reason: 'The service is being switched, and its route holds as many requests or bytes as it may.',
+    reason: 'The service is being switched, and its route has reached its limit of held requests or bytes.',
     remedy: 'Send the request again.',
     blame: 'system',
     retry: 'retryable',
@@ -169,15 +170,16 @@ export const routerErrors = entries({
     retry: 'final',
   },
   'exchange-fault': {
-    reason: 'A fault of the router’s own ended this request; no other request noticed.',
+    reason: 'An internal router error ended this request; other requests were not affected.',
     remedy: 'Check whether the request took effect before you repeat it; router.log in the log directory says more.',
     blame: 'system',
     retry: 'retryable',
   },
   'exchange-faults-repeated': {
-    reason: 'Faults of the router’s own end requests of this route again and again; other requests do not notice.',
+    reason: 'Internal router errors repeatedly end requests of this route; other requests are not affected.',
     remedy:
-      'Report the lines exchange-fault of router.log in the log directory: they say where, and hold nothing of a request. It closes after ten minutes without another.',
+      'Report the exchange-fault lines of router.log in the log directory; they contain no request data. The ' +
+      'incident closes after ten minutes without an error.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -189,15 +191,16 @@ export const routerErrors = entries({
     retry: 'final',
   },
   'route-certificate-unusable': {
-    reason: 'A certificate of the route cannot be served; where an earlier one was loaded, that one is served on.',
+    reason: 'A certificate of the route is unusable; the router keeps serving the previous one, if any.',
     remedy:
-      'Put a PEM certificate with its chain and its private key in place, readable by the user of Idunn and, the key, by nobody else; it is read again by itself.',
+      'Install a PEM certificate with its chain and private key, readable by Idunn’s user (the key by that user ' +
+      'only); the router reloads them.',
     blame: 'user',
     retry: 'retryable',
   },
   'route-certificate-expiring': {
-    reason: 'A certificate that the route serves runs out soon, or has run out.',
-    remedy: 'Renew it and put the new pair in the place of the old one; it is read again by itself.',
+    reason: 'A certificate of the route expires soon, or has expired.',
+    remedy: 'Renew it and replace the old pair of files; the router reloads them.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -208,7 +211,7 @@ export const routerErrors = entries({
     retry: 'retryable',
   },
   'backend-unreachable': {
-    reason: 'The member of the route could not be connected to; the request was not sent.',
+    reason: 'The router could not connect to the route’s member; the request was not sent.',
     remedy: 'Send the request again; idunn status shows whether the service is being restarted.',
     blame: 'system',
     retry: 'retryable',

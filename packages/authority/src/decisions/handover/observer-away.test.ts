@@ -202,5 +202,5 @@ test('F2: what waits for an observer that hangs is told the command that replace
   const waiting = decide(sealed, evidence({ observer: unknown('the observer has said nothing for 15000 ms') }));
   assert.ok(waiting.kind === 'wait');
   assert.equal(waiting.what, 'the observer: the observer has said nothing for 15000 ms');
-  assert.match(waiting.remedy, /lives and says nothing is replaced by idunn restart observer/);
+  assert.match(waiting.remedy, /if it hangs, run idunn restart observer/);
 });

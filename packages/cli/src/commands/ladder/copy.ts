@@ -73,11 +73,11 @@ export const copy = (environment: Environment, from: string, to: string, options
 
 const renderCopy = (from: Slot, to: Slot): string =>
   [
-    `1. dump the data of ${from.name} while it runs, and go on only when every part is whole`,
-    `2. compare where both stand, and ask for the name of ${to.name} when it would lose anything`,
+    `1. dump the data of ${from.name} while it runs, and continue only if the dump is complete`,
+    `2. compare both slots, and ask for confirmation if ${to.name} would lose data`,
     `3. make ${to.name} stand still`,
     `4. replace its data by the copy`,
-    `5. take out of the copy what would act on the world`,
+    '5. neutralise the copy, so that it cannot affect outside systems',
     `6. start ${to.name} again`,
   ].join('\n');
 

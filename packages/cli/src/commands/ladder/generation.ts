@@ -95,7 +95,9 @@ function readPhases(directory: string): Outcome<ReadonlyMap<string, string>> {
       const phase = phases.find((one) => name === `${one}.yaml`);
       if (phase === undefined) {
         const known = phases.map((one) => `${one}.yaml`).join(', ');
-        return refused(refusal('manifest-unusable', `${join(directory, name)} is no phase; there are ${known}.`));
+        return refused(
+          refusal('manifest-unusable', `${join(directory, name)} is not a phase; the phases are ${known}.`),
+        );
       }
       const file = join(directory, name);
       const decoded = decodeText(readFileSync(file));
@@ -126,7 +128,7 @@ async function climb(
     const made = await operations.apply(clearance, { namespace, source: { kind: 'manifests', documents: [manifest] } });
     if (!made.ok || phase === 'namespace') return made;
   }
-  say(text === null ? `${phase}: no ${phase}.yaml, passed over` : `${phase}: applying ${phase}.yaml`);
+  say(text === null ? `${phase}: no ${phase}.yaml, skipped` : `${phase}: applying ${phase}.yaml`);
   if (text === null) return ok(undefined);
   return operations.apply(clearance, { namespace, source: { kind: 'manifests', documents: [text] } });
 }

@@ -22,8 +22,8 @@ export const check = (environment: Environment, options: LadderOptions): Promise
     const lines = [
       `${ladder.slots.length} slots; guarded: ${guarded.join(', ') || 'none'}.`,
       open.hasBaseline
-        ? 'The baseline holds the guard up: the ladder file cannot lower it.'
-        : 'There is no baseline: the ladder file alone says what is guarded, so nothing guarded is changed.',
+        ? 'The baseline enforces the guard: the ladder file cannot lower it.'
+        : 'There is no baseline to enforce the guard, so guarded slots cannot be changed.',
       ...(open.floorless === null ? [] : [`To make one: ${floorCommand(open.floorless)}`]),
       ...demotions.map(({ because }) => style.bad(`The ladder file tried to lower the guard: ${because}`)),
     ];

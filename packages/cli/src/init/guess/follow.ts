@@ -60,7 +60,7 @@ const fromNpm = (name: string, args: readonly string[]): Started => ({
   service: { artifact: 'app', path: `${LINKS}${name}`, interpreter: 'node' },
   args,
   language: 'node',
-  several: `nobody has seen whether ${name} starts others`,
+  several: `it is unknown whether ${name} starts other processes`,
   brought: name,
 });
 

@@ -55,7 +55,7 @@ export function guessGo(facts: Facts): Launch | null {
         ? [
             {
               what: `there are several main packages: ${directories.join(', ')}`,
-              remedy: 'Correct the last word of the step "build" if another one serves.',
+              remedy: 'Correct the last argument of the step "build" if another one serves.',
             },
           ]
         : [],

@@ -46,7 +46,7 @@ function usualVariables(facts: Facts, { service, language, brought }: Started): 
   const looks = isShellName(interpreter) || brought !== null;
   const path = searchPath(facts, [becomes?.interpreter, language === 'python' ? 'python3' : language, interpreter]);
   return [
-    ...(language === 'node' ? [{ name: 'NODE_ENV', value: 'production', why: 'usual for a program that serves' }] : []),
+    ...(language === 'node' ? [{ name: 'NODE_ENV', value: 'production', why: 'usual for a server' }] : []),
     ...(looks ? [{ name: 'PATH', value: path, why: 'where it finds the programs that it starts' }] : []),
   ];
 }

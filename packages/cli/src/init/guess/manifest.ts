@@ -24,5 +24,5 @@ export function manifestFault(facts: Facts): string | null {
   const read = decodeJson(textOf(facts, MANIFEST) ?? 'null');
   if (!('fault' in read)) return null;
   const { line, column, because } = read.fault;
-  return `${MANIFEST}:${line}:${column} is no JSON: ${because}`;
+  return `${MANIFEST}:${line}:${column} is not JSON: ${because}`;
 }

@@ -50,7 +50,7 @@ export function guessNode(facts: Facts): Launch | null {
 
 const notFollowed = (said: string, path: string): Doubt => ({
   what: `${said}, which cannot be followed; ${path} is started instead`,
-  remedy: 'Where it needs a shell, commit a script that ends in exec and say it: idunn init -- sh start.sh.',
+  remedy: 'If it needs a shell, commit a script that ends in exec and name it: idunn init -- sh start.sh.',
 });
 
 /** `main`, else `bin`. */

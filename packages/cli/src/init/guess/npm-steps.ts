@@ -31,7 +31,10 @@ export function npmSteps(facts: Facts): Steps {
   const manager = packageManager(facts);
   if (needs || whole) {
     step('install', whole ? manager.whole : manager.serving);
-    guesses.push({ what: `${steps[0]?.argv.join(' ')} brings the packages`, because: 'package.json has dependencies' });
+    guesses.push({
+      what: `${steps[0]?.argv.join(' ')} installs the packages`,
+      because: 'package.json has dependencies',
+    });
     if (!manager.locked) {
       doubts.push({
         what: 'no lockfile is committed, and npm ci needs one',

@@ -25,10 +25,10 @@ export function pipSteps(facts: Facts): Steps & { readonly variables: readonly V
     variables.push({
       name: 'PYTHONPATH',
       value: '{artifact:app}/packages',
-      why: 'what the step "install" brought',
+      why: 'what the step "install" installed',
     });
     guesses.push({
-      what: 'pip brings the packages into packages/',
+      what: 'pip installs the packages into packages/',
       because: `requirements.txt names ${needs.join(', ')}`,
     });
   } else if (textOf(facts, 'pyproject.toml')?.match(/^dependencies\s*=\s*\[\s*["'\w]/m)) {

@@ -39,6 +39,6 @@ const staysBeside = (path: string): Doubt => ({
 });
 
 const unclear = (path: string, last: string): Doubt => ({
-  what: `${path} turns into something that cannot be told from its last line, ${last}`,
-  remedy: 'Say the packaged file and its interpreter in [service.becomes] of the recipe: docs/recipe.md.',
+  what: `the last line of ${path} does not show which program it executes: ${last}`,
+  remedy: 'Name the packaged file and its interpreter in [service.becomes] of the recipe: docs/recipe.md.',
 });

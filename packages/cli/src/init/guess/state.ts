@@ -78,13 +78,13 @@ function doubtOf(lying: string, stores: readonly Store[]): Doubt {
   const database = stores.find(({ kind }) => kind === 'sqlite');
   if (stores.length === 0) {
     return {
-      what: `${lying} looks like kept data, of a kind that is not known`,
-      remedy: 'Say what is kept with --state files:DIRECTORY or --state sqlite:FILE, else it has no state.',
+      what: `${lying} looks like persistent data of an unknown kind`,
+      remedy: 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise the target has no state.',
     };
   }
   const place = database?.path ?? `${stores[0]?.path}/${basename(lying)}`;
   return {
-    what: `${lying} may be the data that it has kept until now`,
+    what: `${lying} may be its existing data`,
     remedy: `Stop the program and copy it to the state’s directory as ${place} before the first idunn up.`,
   };
 }

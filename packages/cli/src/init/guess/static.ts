@@ -41,7 +41,7 @@ export function guessStatic(facts: Facts): Launch | null {
         ? [
             {
               what: 'the whole repository would be served, whatever is committed in it',
-              remedy: 'Move the pages into public/ and run idunn init again, unless everything may be seen.',
+              remedy: 'Move the pages into public/ and run idunn init again, unless everything is public.',
             },
           ]
         : [],

@@ -31,8 +31,8 @@ export function bindingText(
   const environment = [['PATH', path] as const, ...facts.network];
   const text = paragraphs([
     comment(
-      `What ${target} is granted on this machine: its source, its programs, its state, its ports.\n` +
-        'Written by idunn init; all fields: docs/binding.md. Read anew at every idunn plan and idunn up.',
+      `What ${target} is granted on this machine: its source, its programs, its state, its ports.\nWritten by ` +
+        'idunn init; all fields: docs/binding.md. Read again by every idunn plan and idunn up.',
     ),
     [
       'schema = "idunn.binding/v1"',
@@ -53,7 +53,7 @@ export function bindingText(
     programs.length === 0
       ? null
       : [
-          '# What the steps may start; nothing else can be. They run on this machine, and never as root.',
+          '# The only programs that steps may start. Steps run on this machine, never as root.',
           '[runner.build]',
           'kind = "host-native"',
           `allowed_programs = { ${programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ')} }`,
@@ -78,28 +78,29 @@ export function bindingText(
           ...(open.length === 0
             ? []
             : [
-                '# Read by the program, and not given. Write one here and into required_environment of the recipe to give it.',
+                "# The program reads these, but they are not set. To set one, add it here and to the recipe's " +
+                  'required_environment.',
               ]),
           ...open.map(({ name, where: read }) => `# ${name} = ""  (${read})`),
         ].join('\n'),
     proposal.singleProcess
       ? [
-          '# Your word that it never starts another process: here that stands in for a control group, which this',
-          '# machine does not let Idunn make. Take it out when it is not true.',
+          '# Declares that the program never starts another process. This replaces a control group, which this',
+          '# machine does not let Idunn create. Remove it if it is not true.',
           '[workload]',
           'single_process = true',
         ].join('\n')
       : null,
     '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
     [
-      '# Where its users find it, whichever build serves.',
+      '# The stable address that clients connect to.',
       '[route]',
       ...(proposal.health.kind === 'tcp' ? ['protocol = "tcp"'] : []),
       `listen = { host = "127.0.0.1", port = ${place.port} }`,
       ...(proposal.health.kind === 'tcp'
         ? []
         : [
-            '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then believed.',
+            '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then trusted.',
             'trusted_proxies = []',
           ]),
     ].join('\n'),

@@ -6,9 +6,9 @@ import { comment, listOf, paragraphs, quoted } from './toml.ts';
 export const RECIPE = 'deployment/idunn/recipe.toml';
 
 const HEALTH: Readonly<Record<Proposal['health']['kind'], string>> = {
-  idunn: 'It embeds @idunn/workload and signs its own presence; the path answers 2xx while it is well.',
-  http: 'Asked again and again while it runs; only 200 counts as well, and one bad answer alone is no verdict.',
-  tcp: 'Connected to again and again while it runs; one refused connection alone is no verdict.',
+  idunn: 'It embeds @idunn/workload and signs its own presence; the path answers 2xx while it is healthy.',
+  http: 'Probed repeatedly while it runs. Only 200 is healthy; one bad answer does not make it unhealthy.',
+  tcp: 'Probed repeatedly while it runs. One refused connection does not make it unhealthy.',
 };
 
 /** The recipe of a proposal, with what each line does. `prefix` is the program's directory, from the tree's top. */
@@ -18,8 +18,8 @@ export function recipeText(proposal: Proposal, prefix: string): string {
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))];
   return paragraphs([
     comment(
-      `What ${target} is made of and what it asks for. It asks; the operator's binding grants.\n` +
-        'Written by idunn init from what it found here: read it, correct it, commit it. All fields: docs/recipe.md.',
+      `How ${target} is built and what it needs. The operator's binding must grant each need.\nWritten by idunn ` +
+        'init from what it found here: read it, correct it, commit it. All fields: docs/recipe.md.',
     ),
     `schema = "idunn.recipe/v1"\n# The name in every command: idunn up ${target}.\ntarget = ${quoted(target)}`,
     programs.length === 0
@@ -33,7 +33,7 @@ export function recipeText(proposal: Proposal, prefix: string): string {
       ({ id, path, kind }) => `[[artifact]]\nid = ${quoted(id)}\npath = ${quoted(at(path))}\nkind = ${quoted(kind)}`,
     ),
     [
-      '# How it is started. There is no shell: each word stands for itself.',
+      '# How it is started. There is no shell: arguments are passed as written.',
       '[service]',
       `artifact = ${quoted(service.artifact)}`,
       ...(service.path === null ? [] : [`path = ${quoted(service.path)}`]),
@@ -45,14 +45,13 @@ export function recipeText(proposal: Proposal, prefix: string): string {
           ]),
       ...(service.interpreterArgs === undefined
         ? []
-        : ['# Its own words, before the file.', `interpreter_args = ${listOf(service.interpreterArgs)}`]),
+        : ["# The interpreter's arguments, before the file.", `interpreter_args = ${listOf(service.interpreterArgs)}`]),
       ...(service.module === undefined
         ? []
-        : [
-            '# What it is told in place of the file, which is sealed all the same.',
-            `module = ${quoted(service.module)}`,
-          ]),
-      ...(args.length === 0 ? [] : ['# Words after it; a slot is filled in at the start.', `args = ${listOf(args)}`]),
+        : ['# Passed in place of the file, which is still sealed.', `module = ${quoted(service.module)}`]),
+      ...(args.length === 0
+        ? []
+        : ["# The program's arguments; Idunn fills in the slots at launch.", `args = ${listOf(args)}`]),
       ...(variables.length === 0
         ? []
         : [
@@ -74,7 +73,7 @@ export function recipeText(proposal: Proposal, prefix: string): string {
     stores.length === 0
       ? comment('No [state]: nothing that it writes is kept.')
       : [
-          '# What it keeps. The name of its shape changes when an older build could not open it any more.',
+          '# Persistent state. Change the schema name when an older build can no longer open it.',
           '[state]',
           `schema = ${quoted(schema)}`,
           ...stores.flatMap(({ id, kind, path }) => [
@@ -82,7 +81,7 @@ export function recipeText(proposal: Proposal, prefix: string): string {
             `[[state.store]]`,
             `id = ${quoted(id)}`,
             `kind = ${quoted(kind)}`,
-            "# From the state's directory, which the binding names.",
+            '# Relative to the state root in the binding.',
             `path = ${quoted(path)}`,
           ]),
         ].join('\n'),
@@ -92,7 +91,7 @@ export function recipeText(proposal: Proposal, prefix: string): string {
 
 const becomesText = ({ path, interpreter, module }: Packaged): string =>
   [
-    '# What the script turns into by exec: this is the program that is proven to run.',
+    '# The program that the script executes with exec. Idunn verifies that this program runs.',
     '[service.becomes]',
     ...(path === null ? [] : [`path = ${quoted(path)}`]),
     ...(interpreter === null ? [] : [`interpreter = ${quoted(interpreter)}`]),
@@ -101,7 +100,7 @@ const becomesText = ({ path, interpreter, module }: Packaged): string =>
 
 const stepText = ({ id, stage, argv, timeoutMs }: BuildStep, prefix: string): string =>
   [
-    ...(stage === 'test' ? ['# A step that fails ends the deployment; what serves is not touched.'] : []),
+    ...(stage === 'test' ? ['# A failed step aborts the deployment; the running build is not affected.'] : []),
     '[[step]]',
     `id = ${quoted(id)}`,
     ...(stage === 'test' ? ['stage = "test"'] : []),

@@ -2,8 +2,8 @@ import { entries } from '../entry.ts';
 
 export const buildErrors = entries({
   'work-aborted': {
-    reason: 'The work was withdrawn before it was done.',
-    remedy: 'Run idunn up again when it is wanted.',
+    reason: 'The work was cancelled before it finished.',
+    remedy: 'Run idunn up to start again.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -14,7 +14,7 @@ export const buildErrors = entries({
     retry: 'final',
   },
   'mount-refused': {
-    reason: 'A mount of a runner would show a step what the authority keeps, or a state.',
+    reason: 'A runner’s mount would expose Idunn’s own files or a target’s state to a step.',
     remedy: 'Name a directory outside the fleet, its directories and every state root in mount of the binding.',
     blame: 'user',
     retry: 'final',
@@ -26,7 +26,7 @@ export const buildErrors = entries({
     retry: 'final',
   },
   'step-failed': {
-    reason: 'A step of the recipe ended with a failure.',
+    reason: 'A step of the recipe failed.',
     remedy: 'Read the last lines of its output, correct the source, and deploy again.',
     blame: 'user',
     retry: 'retryable',
@@ -44,7 +44,7 @@ export const buildErrors = entries({
     retry: 'retryable',
   },
   'step-not-ended': {
-    reason: 'Processes of a step were killed and still not seen gone.',
+    reason: 'Idunn killed a step’s processes but could not confirm that they exited.',
     remedy:
       'Look with ps for a process in state D, which waits for a disk or a network file system; then deploy again.',
     blame: 'system',
@@ -105,20 +105,20 @@ export const buildErrors = entries({
     retry: 'final',
   },
   'interpreter-changed': {
-    reason: 'The interpreter is not the one that was planned any more.',
+    reason: 'The interpreter has changed since planning.',
     remedy: 'Deploy again to plan with the interpreter that is installed now.',
     blame: 'system',
     retry: 'retryable',
   },
   'build-export-missing': {
-    reason: 'There is no whole export of a build where one was named.',
+    reason: 'The named build export is missing or incomplete.',
     remedy: 'Export the build again where it was sealed: idunn ladder promote does it.',
     blame: 'user',
     retry: 'final',
   },
   'build-export-altered': {
-    reason: 'The bytes of a carried build are not what was sealed.',
-    remedy: 'Export the build again where it was sealed, and carry it again.',
+    reason: 'An imported build differs from what was sealed.',
+    remedy: 'Export the build again where it was sealed, and transfer it again.',
     blame: 'user',
     retry: 'final',
   },
@@ -130,14 +130,14 @@ export const buildErrors = entries({
     retry: 'final',
   },
   'build-unknown': {
-    reason: 'The build is neither sealed nor carried here.',
+    reason: 'The build was neither sealed nor imported here.',
     remedy: 'Promote it from the fleet that sealed it: idunn ladder promote.',
     blame: 'user',
     retry: 'final',
   },
   'release-missing': {
     reason: 'The sealed release is not installed on this machine.',
-    remedy: 'Deploy the revision again with idunn up to seal it anew.',
+    remedy: 'Deploy the revision again with idunn up to seal it again.',
     blame: 'system',
     retry: 'final',
   },

@@ -81,13 +81,13 @@ export const configurationErrors = entries({
     retry: 'final',
   },
   'steward-unusable': {
-    reason: 'The steward that a binding names is no account that can hold a deployment.',
+    reason: 'The binding’s steward is not an account that may freeze deployments.',
     remedy: 'Name the login of an existing account other than root, or take the steward out of the binding.',
     blame: 'user',
     retry: 'final',
   },
   'steward-store-overlaps': {
-    reason: 'The directory of a steward’s store touches one that is not the steward’s alone.',
+    reason: 'The directory of a steward’s store overlaps one that the steward does not own alone.',
     remedy: 'Give the steward’s store a directory of its own, owned by the steward and apart from all others.',
     blame: 'user',
     retry: 'final',
@@ -111,7 +111,7 @@ export const configurationErrors = entries({
     retry: 'retryable',
   },
   'port-taken': {
-    reason: 'Another program listens where the route is to listen.',
+    reason: 'Another program is listening on the route’s port.',
     remedy: 'End that program, or name another port under [route] of the binding.',
     blame: 'user',
     retry: 'retryable',
@@ -127,21 +127,22 @@ export const configurationErrors = entries({
   'end-not-provable': {
     reason: 'Nothing on this machine would prove that every process of the program has ended.',
     remedy:
-      'Run the daemon in a control group that is delegated to it (systemd: Delegate=yes); or, where the program ' +
-      'never starts another process, write single_process = true under [workload] of its binding.',
+      'Run the daemon in a control group that is delegated to it (systemd: Delegate=yes); or, if the program never ' +
+      'starts another process, write single_process = true under [workload] of its binding.',
     blame: 'user',
     retry: 'retryable',
   },
   'host-directory-unreadable': {
-    reason: 'A directory of the host that planning must compare could not be looked at.',
+    reason: 'A directory of the host that planning must compare could not be read.',
     remedy: 'Correct the permissions of the directory, or choose another one in the binding.',
     blame: 'system',
     retry: 'retryable',
   },
   'state-root-untrusted': {
-    reason: 'A user other than root could exchange the state root of a workload that has users of its own.',
+    reason: 'A user other than root could replace the state root of a workload that has users of its own.',
     remedy:
-      'Move the state below directories that belong to root and are writable by nobody else, such as /srv or /var/lib, and name it in the binding.',
+      'Move the state below directories that belong to root and are writable only by root, such as /srv or ' +
+      '/var/lib, and name it in the binding.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -153,15 +154,14 @@ export const configurationErrors = entries({
     retry: 'retryable',
   },
   'secret-unusable': {
-    reason: 'A secret file that the binding names is missing or a link, or another user can read or exchange it.',
+    reason: 'A secret file that the binding names is missing or a link, or another user can read or replace it.',
     remedy: 'Create the secret file in a directory that no other user may write, and run chmod 600 on it.',
     blame: 'user',
     retry: 'retryable',
   },
   'signer-missing': {
     reason: 'The target has no enrolled service signer on this machine.',
-    remedy:
-      'Run idunn key create on the target; or where it has a key that cannot be used, mend what the message says of it.',
+    remedy: 'Run idunn key create on the target; if it has an unusable key, fix the cause in the message.',
     blame: 'user',
     retry: 'retryable',
   },

@@ -27,24 +27,24 @@ export const sourceErrors = entries({
   },
   'authorization-not-yet-valid': {
     reason: 'A release authorization is not valid yet.',
-    remedy: 'Wait until the moment that it names, or authorize the release anew.',
+    remedy: 'Wait until the moment that it names, or authorize the release again.',
     blame: 'user',
     retry: 'retryable',
   },
   'authorization-expired': {
     reason: 'A release authorization is not valid any more.',
-    remedy: 'Run idunn authorize TARGET --commit ID to authorize the release anew.',
+    remedy: 'Run idunn authorize TARGET --commit ID to authorize the release again.',
     blame: 'user',
     retry: 'final',
   },
   'authorization-superseded': {
-    reason: 'A later word of the same key about the target was accepted before.',
+    reason: 'Idunn has already accepted a later authorization of this key for the target.',
     remedy: 'Run idunn authorize TARGET --list, and authorize again with a higher sequence.',
     blame: 'user',
     retry: 'final',
   },
   'authorization-build-mismatch': {
-    reason: 'What was sealed is not the build that the release authorization names.',
+    reason: 'The sealed build is not the one that the release authorization names.',
     remedy: 'Check which inputs differ from where the build was made, or have this build authorized.',
     blame: 'user',
     retry: 'final',
@@ -98,26 +98,28 @@ export const sourceErrors = entries({
     retry: 'retryable',
   },
   'source-origin-foreign': {
-    reason: 'A local origin belongs to a user whose configuration the reader does not obey.',
+    reason: 'A local origin belongs to a user that the source reader does not trust.',
     remedy: 'Name the owner in source.origin_owners of fleet.toml, or give the repository to the reading user.',
     blame: 'user',
     retry: 'final',
   },
   'source-closed': {
     reason: 'The user that reads repositories cannot enter a local origin, or read what is in it.',
-    remedy: 'Let it in with setfacl -m u:READER:x DIRECTORY, or name in source.reader of fleet.toml who may read it.',
+    remedy:
+      'Grant access with setfacl -m u:READER:x DIRECTORY, or set source.reader in fleet.toml to a user who has it.',
     blame: 'user',
     retry: 'retryable',
   },
   'reader-unusable': {
     reason: 'There is no unprivileged user that could read repositories for the daemon.',
-    remedy: 'Make the user with useradd --system, let it pass to the cache directory, or correct source in fleet.toml.',
+    remedy:
+      'Create the user with useradd --system, let it pass to the cache directory, or correct source in fleet.toml.',
     blame: 'user',
     retry: 'retryable',
   },
   'workload-user-unusable': {
     reason: 'The program cannot run as the user or group that the binding names.',
-    remedy: 'Make the user with useradd --system, give each target its own, run the daemon as root, or leave it out.',
+    remedy: 'Create the user with useradd --system, give each target its own, run the daemon as root, or leave it out.',
     blame: 'user',
     retry: 'retryable',
   },
@@ -140,7 +142,7 @@ export const sourceErrors = entries({
     retry: 'final',
   },
   'source-object-altered': {
-    reason: 'The object cache gave bytes that are not those of the object that was asked for.',
+    reason: 'The object cache returned content that does not match the object’s id.',
     remedy: 'Check the disk with idunn doctor, remove the object cache of the target, and deploy again.',
     blame: 'system',
     retry: 'final',
