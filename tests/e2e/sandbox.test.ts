@@ -50,7 +50,7 @@ test('built in a sandbox, run by a sealed interpreter: from the command line to 
     const { checks } = doctor.parse(JSON.parse((await fleet.idunn('doctor', '--json')).out));
     const sandbox = checks.find(({ check }) => check === 'sandbox');
     assert.equal(sandbox?.verdict, 'good', JSON.stringify(sandbox));
-    assert.match(sandbox?.detail ?? '', /limits that can be held: .*processes/);
+    assert.match(sandbox?.detail ?? '', /limits that can be enforced: .*processes/);
   });
 
   await t.test(

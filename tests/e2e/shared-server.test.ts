@@ -137,7 +137,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
   });
 
   await t.test('doctor names the routes that believe every local user', async () => {
-    assert.match((await fleet.idunn('doctor')).out, /forwarded headers.* told to ghostlight$/m);
+    assert.match((await fleet.idunn('doctor')).out, /forwarded headers.* sent to ghostlight$/m);
   });
 
   await t.test('a secret that another user could exchange is refused', async () => {

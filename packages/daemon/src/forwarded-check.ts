@@ -8,11 +8,11 @@ export function forwardedCheck({ bindings }: Fleet): DoctorCheck {
     route?.protocol === 'http' && route.trusted_proxies === undefined ? [target] : [],
   );
   if (open.length === 0)
-    return { check, verdict: 'good', detail: 'believed only from the proxies that the bindings name', remedy: null };
+    return { check, verdict: 'good', detail: 'trusted only from the proxies that the bindings name', remedy: null };
   return {
     check,
     verdict: 'note',
-    detail: `every user of this machine can choose the client address, host and scheme told to ${open.join(', ')}`,
+    detail: `every user of this machine can choose the client address, host and scheme sent to ${open.join(', ')}`,
     remedy: 'Set route.trusted_proxies in the binding, to [] or to the address of your proxy, and run idunn up.',
   };
 }

@@ -109,7 +109,7 @@ export function apiParts(
     release: (digest) =>
       isDigest(digest)
         ? drivers.release.installed(digest)
-        : Promise.resolve(refused(refusal('subject-unknown', `${digest} is no digest`))),
+        : Promise.resolve(refused(refusal('subject-unknown', `${digest} is not a digest`))),
     async dossier(of) {
       const incarnation = 'incarnation' in of ? of.incarnation : await incarnationOf(store, of.release);
       const found = incarnation === null ? null : await dossierOf(store, incarnation);
@@ -149,7 +149,7 @@ async function doctorChecks({ store, machine, directories, fleet }: Ground, driv
   const { clock } = machine;
   const clocks = good(
     'clocks',
-    `durations by the monotonic clock of boot ${clock.bootId}; the wall clock is for people`,
+    `durations by the monotonic clock of boot ${clock.bootId}; the wall clock is only for display`,
   );
   const router = await drivers.router.look();
   const routing: DoctorCheck = router.ok
@@ -157,7 +157,7 @@ async function doctorChecks({ store, machine, directories, fleet }: Ground, driv
       ? {
           check: 'router',
           verdict: 'note',
-          detail: `pid ${router.value.pid} runs other bytes than are installed`,
+          detail: `pid ${router.value.pid} runs a build other than the installed one`,
           remedy: null,
         }
       : good('router', `pid ${router.value.pid} answers`)
@@ -185,7 +185,7 @@ async function doctorChecks({ store, machine, directories, fleet }: Ground, driv
 function separationCheck({ user }: Machine, { bindings }: Fleet): DoctorCheck {
   const check = 'user separation';
   const note = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'note', detail, remedy });
-  const all = 'I1 and I2 hold against crashes and bugs, not against a hostile workload';
+  const all = 'leases and seals protect against crashes and bugs, not against a hostile workload';
   if (user.uid !== 0) {
     return note(
       `everything runs as ${user.name}: ${all}`,

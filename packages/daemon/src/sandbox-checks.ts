@@ -14,7 +14,8 @@ export async function stepSandboxCheck({ bindings }: Fleet, drivers: Drivers): P
     return { check: 'sandbox', verdict: bound.length === 0 ? 'note' : 'bad', detail: `${reason} (${needed})`, remedy };
   }
   const { limits, filtered } = tried.value;
-  const held = limits.length === 0 ? 'no limits of steps can be held' : `limits that can be held: ${limits.join(', ')}`;
+  const held =
+    limits.length === 0 ? 'no step limits can be enforced' : `limits that can be enforced: ${limits.join(', ')}`;
   const detail = `bubblewrap makes one; ${held}; system calls are ${filtered ? '' : 'not '}filtered`;
   return { check: 'sandbox', verdict: 'good', detail, remedy: null };
 }
@@ -34,7 +35,7 @@ export async function rehearsalCheck({ bindings }: Fleet, drivers: Drivers): Pro
   const { reason, remedy } = tried.refusal;
   const stateful = [...bindings].flatMap(([target, { binding }]) => (binding.state === undefined ? [] : [target]));
   const detail =
-    `${reason} A program that knows nothing of Idunn is tried only when slots tell it every path of its state` +
+    `${reason} An unmodified program is rehearsed only if it takes every state path from a slot` +
     (stateful.length === 0 ? '; no binding has a state' : `; states: ${stateful.join(', ')}`);
   return { check, verdict: 'note', detail, remedy };
 }

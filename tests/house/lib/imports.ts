@@ -8,7 +8,7 @@ import {
 } from './repository.ts';
 import { type Import, lineOf } from './scan.ts';
 
-/** Which rooms each room may import (design, "The house"). `inFolder` narrows a permission to one folder of `src`. */
+/** Which rooms each room may import. `inFolder` narrows a permission to one folder of `src`. */
 export const ROOMS: Readonly<
   Record<string, { readonly may: readonly string[]; readonly inFolder?: Readonly<Record<string, string>> }>
 > = {

@@ -15,7 +15,7 @@ export const planRecordSchema = z
     target: nameSchema,
     plan: named<Plan>('idunn.plan/v1'),
   })
-  .refine(({ digest, plan }) => digestJson(plan) === digest, 'the plan is not the one that its digest names (I2)');
+  .refine(({ digest, plan }) => digestJson(plan) === digest, 'the plan is not the one that its digest names');
 export type PlanRecord = z.infer<typeof planRecordSchema>;
 
 /** A sealed release as it is expected to run under its plan; the key is the digest of what is published (I2, I4). */
@@ -30,7 +30,7 @@ export const incarnationRecordSchema = z
     transaction: nameSchema,
     sealedAt: momentSchema,
   })
-  .refine(({ incarnation, expected }) => isKeyOf(incarnation, expected), 'the key is not the digest of Expected (I2)');
+  .refine(({ incarnation, expected }) => isKeyOf(incarnation, expected), 'the key is not the digest of Expected');
 export type SealedIncarnationRecord = z.infer<typeof incarnationRecordSchema>;
 
 function isKeyOf(incarnation: string, expected: Expected): boolean {

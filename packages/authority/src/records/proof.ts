@@ -34,6 +34,6 @@ export const readyProofSchema = z
   })
   .refine(
     ({ receipt, envelope }) => envelope === null || digestJson(envelope) === receipt,
-    'the envelope is not the one that the receipt names (I4)',
+    'the envelope is not the one that the receipt names',
   );
 export type ReadyProofRecord = z.infer<typeof readyProofSchema>;

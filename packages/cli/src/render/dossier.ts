@@ -68,7 +68,7 @@ function launchRows(plan: PlanAnswer): Row[] {
   return [
     ['program', programOf(launch)],
     ...(launch.program.kind === 'interpreter' ? [['interpreter', launch.program.digest] as const] : []),
-    ...(words.length === 0 ? [] : [['words', words.join(' ')] as const]),
+    ...(words.length === 0 ? [] : [['args', words.join(' ')] as const]),
     ...Object.entries(launch.environment).map(([name, value]): Row => ['variable', `${name} = ${wordOf(value)}`]),
     ...launch.secrets.map(({ name }): Row => ['secret', `${name}, as a file`]),
     ['start', startOf(plan)],

@@ -124,7 +124,7 @@ export const status = z.object({
   directory: z.string(),
   daemon: z.object({ version: z.string(), pid: z.int(), startedAt: instant }),
   /**
-   * How far I1 and I2 reach here, by the target that is separated least. `same-user`: against crashes and bugs, not
+   * How far leases and seals protect the least isolated target. `same-user`: against crashes and bugs, not
    * against a hostile workload. `user-per-target`: against those of other targets, not between a candidate and its own
    * incumbent. `user-per-workload`: against every workload.
    */

@@ -123,7 +123,8 @@ const silent = (socket: string, silentMs: number): Answer<never> =>
   declined(
     'daemon-silent',
     `the daemon takes connections on ${socket} and has answered nothing for ${silentMs / 1_000} s`,
-    'Wait while its machine is busy. If its process is stopped, send it SIGCONT; if it hangs, end it with SIGKILL and run idunn daemon --detach: what runs stays up.',
+    'Wait if the machine is busy. If its process is stopped, send it SIGCONT; if it hangs, end it with SIGKILL and ' +
+      'run idunn daemon --detach: services keep running.',
   );
 
 function unreachable(socket: string, error: unknown): Answer<never> {
@@ -132,7 +133,7 @@ function unreachable(socket: string, error: unknown): Answer<never> {
     code === 'ENOENT'
       ? 'it is not there'
       : code === 'ECONNREFUSED'
-        ? 'nobody listens on it'
+        ? 'no process listens on it'
         : code === 'EACCES'
           ? 'it belongs to another user'
           : (error as Error).message;

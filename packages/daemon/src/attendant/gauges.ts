@@ -2,7 +2,7 @@ import type { AttendantDriver, AttendantMetrics } from '@idunn/drivers';
 import { Gauge, type Registry } from 'prom-client';
 
 const GAUGES: readonly (readonly [name: string, help: string, of: (metrics: AttendantMetrics) => number])[] = [
-  ['idunn_attendant_targets', 'Programs that the attendant speaks for.', ({ targets }) => targets],
+  ['idunn_attendant_targets', 'Programs that the attendant probes.', ({ targets }) => targets],
   ['idunn_attendant_probes', 'Probes since the start of the attendant.', ({ probes }) => probes],
   ['idunn_attendant_bad_readings', 'Bad readings since the start of the attendant.', ({ badReadings }) => badReadings],
   ['idunn_attendant_probes_in_flight', 'Probes that run at this moment.', ({ inFlight }) => inFlight],

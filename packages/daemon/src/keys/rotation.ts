@@ -18,7 +18,12 @@ export async function rotateSigner(
 ): Promise<Outcome<KeyAnswer>> {
   const { keyring, store, machine } = ground;
   if (target === OBSERVER_TARGET) {
-    return refused(refusal('key-rotation-unavailable', 'The observer’s own signer is what its words are proven with.'));
+    return refused(
+      refusal(
+        'key-rotation-unavailable',
+        'The observer’s signer cannot be rotated: the daemon verifies the observer with it.',
+      ),
+    );
   }
   const reading = await admitBindings(ground, target);
   if (!reading.ok) return reading;

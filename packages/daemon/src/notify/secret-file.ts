@@ -28,13 +28,13 @@ export async function readSecretFile<T>(
     const handle = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       const about = await handle.stat();
-      if (!about.isFile()) return unusable('is no regular file');
+      if (!about.isFile()) return unusable('is not a regular file');
       if (about.uid !== uid && about.uid !== 0) return unusable(`belongs to uid ${about.uid}`);
       if ((about.mode & 0o077) !== 0) return unusable(`can be read by others: its mode is ${modeOf(about.mode)}`);
       if (untrusted !== null) return unusable(`could be exchanged by another user: ${untrusted.because}`);
       if (about.size > limitBytes) return unusable(`has more than ${limitBytes} bytes`);
       const decoded = decodeText(await handle.readFile());
-      if ('fault' in decoded) return unusable('is no text in UTF-8');
+      if ('fault' in decoded) return unusable('is not UTF-8 text');
       const found = read(decoded.text.trim());
       return 'value' in found ? ok(found.value) : unusable(`does not hold ${found.not}`);
     } finally {

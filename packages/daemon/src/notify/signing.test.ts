@@ -145,7 +145,7 @@ for (const { field, good, wrong, says } of KINDS) {
     await rm(file);
     await refusedWith(/cannot be read: ENOENT/);
     await mkdir(file);
-    await refusedWith(/is no regular file/);
+    await refusedWith(/is not a regular file/);
     await rmdir(file);
     await writeFile(`${file}.there`, good, { mode: 0o600 });
     await symlink(`${file}.there`, file);

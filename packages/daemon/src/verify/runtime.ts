@@ -46,11 +46,10 @@ function entryChecks(
   const name = sealed.path === '' ? sealed.artifact : `${sealed.artifact}/${sealed.path}`;
   if (entry === null) return [{ check, verdict: 'differs', detail: `it was started without ${name}` }];
   if (entry.digest !== sealed.digest) return [same(check, entry.digest, sealed.digest, `was sealed as ${name}`)];
-  if (place === null)
-    return [{ check, verdict: 'unknown', detail: `${name} cannot be looked at where it is installed` }];
+  if (place === null) return [{ check, verdict: 'unknown', detail: `${name} cannot be read in the installed release` }];
   return place.device === entry.device && place.inode === entry.inode
     ? [{ check, verdict: 'ok', detail: `${name}, the installed file itself: ${entry.digest}` }]
-    : [{ check, verdict: 'differs', detail: `what it runs is another file than the installed ${name}` }];
+    : [{ check, verdict: 'differs', detail: `it runs a file other than the installed ${name}` }];
 }
 
 const same = (check: string, found: string, wanted: string, how: string): AuditCheck =>

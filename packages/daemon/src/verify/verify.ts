@@ -37,7 +37,7 @@ export function createVerifier(parts: VerifierParts): Verifier {
   let running = 0;
   return async (target, options, gone) => {
     if (running >= AT_ONCE) {
-      return refused(refusal('verify-busy', `${running} verifications are at work already.`));
+      return refused(refusal('verify-busy', `${running} verifications are already running.`));
     }
     running += 1;
     const limit = new AbortController();

@@ -34,7 +34,7 @@ const unescape = (path: string): string =>
   path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 
 /**
- * Why a store at this real path may have a second face; `null` when it has one only (section 6: it is the same
+ * Why a store at this real path may have a second face; `null` when it has one only (both sides need the same
  * database).
  */
 export function secondFace(path: string, mounts: readonly Mount[]): string | null {

@@ -42,7 +42,7 @@ async function entryOf<T>(
   name: string,
   read: (fields: readonly string[]) => T | null,
 ): Promise<Evidence<T>> {
-  if (!/^[a-z_][a-z0-9_.-]{0,255}\$?$/i.test(name)) return unknown(`${name} is no name of a user or group`);
+  if (!/^[a-z_][a-z0-9_.-]{0,255}\$?$/i.test(name)) return unknown(`${name} is not a valid user or group name`);
   try {
     const { stdout } = await promisify(execFile)('getent', [database, name], { timeout: PATIENCE_MS });
     const fields = stdout.split('\n', 1)[0]?.split(':') ?? [];

@@ -31,7 +31,7 @@ export async function auditArtifact(directory: string, artifact: SealedArtifact)
       const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
       return good(
         check,
-        `${files.length === 1 ? '1 file' : `${files.length} files`}, ${bytes} bytes, digested anew: ${digest}`,
+        `${files.length === 1 ? '1 file' : `${files.length} files`}, ${bytes} bytes, digested again: ${digest}`,
       );
     }
     const named = [...wrong]

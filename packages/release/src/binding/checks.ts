@@ -73,7 +73,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Faul
   const faults: Fault[] = [];
   const streams = route.protocol === 'tcp';
   if (streams && route.names.length > 0 && route.tls === undefined) {
-    faults.push(not('names', 'a stream tells its name by TLS only, and there is no [route.tls]', 'protocol'));
+    faults.push(not('names', 'a TCP stream carries a name only with TLS, and there is no [route.tls]', 'protocol'));
   }
   if (streams && route.redirect !== undefined) {
     faults.push(not('redirect', 'only http is redirected', 'protocol'));

@@ -95,7 +95,7 @@ test('I11: a service and its route speak the same', () => {
 
 test('what cannot go together in a route is refused, each with its reason', () => {
   const faults = (lines: string): string => faultLines(parseBinding(routed(lines), 'b')).join();
-  assert.match(faults(`protocol = "tcp"\nnames = ["a.org"]\n${LISTEN}`), /tells its name by TLS only/);
+  assert.match(faults(`protocol = "tcp"\nnames = ["a.org"]\n${LISTEN}`), /carries a name only with TLS/);
   assert.match(faults(`protocol = "tcp"\nredirect = { port = 81 }\n${LISTEN}${TLS}`), /only http is redirected/);
   assert.match(faults(`redirect = { port = 81 }\n${LISTEN}`), /leads to https/);
   assert.match(faults(`redirect = { port = 8080 }\n${LISTEN}${TLS}`), /address of the route itself/);

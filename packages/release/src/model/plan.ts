@@ -170,7 +170,7 @@ export interface LaunchContract {
   readonly limits: ResourceLimits;
   /** Whom the program runs as; absent: the daemon's own user. */
   readonly identity?: WorkloadIdentity;
-  /** The binding's word that the program never forks, which stands in for a control group (section 6). */
+  /** The binding's word that the program never forks, which stands in for a control group. */
   readonly singleProcess: boolean;
 }
 

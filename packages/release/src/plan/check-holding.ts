@@ -26,6 +26,7 @@ export function checkEnd(
   const endsFirst = rollout.strategy === 'stop-then-start' || state?.fence === 'tree-empty';
   if (endsProvable || launch.singleProcess || !endsFirst) return [];
   const message =
-    'a new build waits until every process of the old one has ended, and without control groups nobody can prove that';
+    'a new build waits until every process of the old one has ended, and without control groups Idunn cannot prove ' +
+    'that';
   return [faultAt(document, ['workload', 'single_process'], 'end-not-provable', message)];
 }

@@ -71,7 +71,7 @@ const UNFIT_SECRET = {
 
 function whyExchangeable(path: string, { untrusted }: HostFacts): string | null {
   const found = untrusted?.[path];
-  if (found?.kind === 'unknown') return `cannot be looked at: ${found.because}`;
+  if (found?.kind === 'unknown') return `cannot be inspected: ${found.because}`;
   return found?.kind === 'seen' && found.value !== null
     ? `could be exchanged by another user: ${found.value.because}`
     : null;

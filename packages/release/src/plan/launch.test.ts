@@ -109,9 +109,9 @@ test('words for an interpreter need one, and what a script turns into is admitte
     faults('path = "run"\ninterpreter_args = ["-x"]\nmodule = "m"\n[service.becomes]\nartifact = "x"\nmodule = "n"'),
     [
       'no [[artifact]] has the id "x"',
-      'service.interpreter_args: there is no service.interpreter that it could be said to',
-      'service.module: there is no service.interpreter that it could be said to',
-      'service.becomes.module: there is no service.becomes.interpreter that it could be said to',
+      'service.interpreter_args: there is no service.interpreter to pass it to',
+      'service.module: there is no service.interpreter to pass it to',
+      'service.becomes.module: there is no service.becomes.interpreter to pass it to',
     ],
   );
   const ruby = planOf('path = "run"\n[service.becomes]\npath = "a.rb"\ninterpreter = "ruby"');

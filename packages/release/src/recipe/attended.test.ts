@@ -68,7 +68,7 @@ test('I11: a command is a program of the artifacts or the service’s interprete
     faults(attended(`kind = "command"\nroute_path = "/"\nargv = [${first}, "-x"]`));
   for (const first of ['{ slot = "artifact:server" }', '"bin/check"', '"node"']) assert.equal(command(first), '');
   for (const first of ['"/bin/sh"', '"sh"', '"../sh"', '"bin/../../sh"', '"bin/"', '{ slot = "endpoint-port" }']) {
-    assert.match(command(first), /the first word is a slot artifact:ID/, first);
+    assert.match(command(first), /the first argument must be a slot artifact:ID/, first);
   }
   assert.match(command('{ slot = "artifact:other" }'), /undefined-reference/);
 });

@@ -75,8 +75,8 @@ function checkCommand(
     typeof program === 'string' && /^(?!\/)(?!.*(?:^|\/)\.\.?(?:\/|$)).*[^/]$/.test(program) && program.includes('/');
   if (isArtifact || isPackaged || (program === service.interpreter && program !== undefined)) return [];
   const message =
-    'health.argv: the first word is a slot artifact:ID, a path with a slash in the artifact of the service, ' +
-    'or its interpreter';
+    'health.argv: the first argument must be a slot artifact:ID, a path with a slash in the artifact of the ' +
+    'service, or its interpreter';
   return [faultAt(document, ['health', 'argv', 0], 'invalid-value', message)];
 }
 

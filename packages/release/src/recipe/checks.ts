@@ -121,7 +121,7 @@ function checkService(document: Document, { service, static_release, artifact }:
   const unsaid = (at: Path, said: unknown, interpreter: string | undefined): void => {
     if (said === undefined || interpreter !== undefined) return;
     const interpreterAt = [...at.slice(0, -1), 'interpreter'].join('.');
-    const message = `${at.join('.')}: there is no ${interpreterAt} that it could be said to`;
+    const message = `${at.join('.')}: there is no ${interpreterAt} to pass it to`;
     faults.push(faultAt(document, at, 'invalid-value', message));
   };
   unsaid(['service', 'interpreter_args'], service.interpreter_args, service.interpreter);

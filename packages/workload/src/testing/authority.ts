@@ -48,7 +48,7 @@ export function makeStore(path: string, epoch = 1, activation: string | null = A
   database.close();
 }
 
-/** The authority's hand on a store: its own connection, without busy timeout, as design section 6 has it. */
+/** The authority's hand on a store: its own connection, without busy timeout. */
 export class LeaseHand {
   readonly database: SqlConnection;
 

@@ -83,7 +83,7 @@ async function observed(operations: ReleaseOperations, slot: Slot, observedAtMs:
     if (end.kind === 'failed')
       return observation.failed('rollout-failed', { observedAtMs, revision, detail: end.because });
     if (end.kind === 'ready') continue;
-    const detail = `${name} waits on ${end.last?.waitingOn ?? 'its first word'}`;
+    const detail = `${name} waits on ${end.last?.waitingOn ?? 'its first status'}`;
     return observation.unknown('rolling-out', { observedAtMs, revision, detail });
   }
   return observation.green({ observedAtMs, revision });
