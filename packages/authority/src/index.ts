@@ -28,6 +28,7 @@ export {
 export type * from './ports/channel-port.ts';
 export type * from './ports/engine-ports.ts';
 export type * from './ports/freeze-port.ts';
+export type { DriverHandle, ProcessHandle } from './ports/handle.ts';
 export type * from './ports/lease-port.ts';
 export type * from './ports/link-port.ts';
 export type * from './ports/observer-port.ts';

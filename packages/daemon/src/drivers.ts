@@ -135,7 +135,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     },
     uid: machine.user.uid,
     machineFacts: {
-      endsProvable: () => workload.endsProvable,
+      endsProvable: () => workload.capabilities.provesAllProcessesGone,
       // While the router does not answer, nobody can say whether it is the one that listens there.
       barTo: async (address) => {
         const running = await router.look();

@@ -1,5 +1,6 @@
 /** The front door: one folder for each outside system. */
 
+export * from './activations/index.ts';
 export * from './attendant/index.ts';
 export * from './bubblewrap/index.ts';
 export * from './channel/index.ts';
@@ -9,3 +10,4 @@ export * from './process/index.ts';
 export * from './router/index.ts';
 export * from './runner/index.ts';
 export * from './sqlite-lease/index.ts';
+export type * from './supervisor/port.ts';

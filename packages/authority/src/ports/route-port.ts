@@ -67,8 +67,19 @@ export interface RouteObservation {
   readonly body: string | null;
 }
 
+export interface RouteCapabilities {
+  /** `hold` makes new requests wait. Without it, requests that arrive during a handover may fail. */
+  readonly holdsRequests: boolean;
+  /** `open` and `drain` answer real counts. Without it, the engine waits for the whole drain time. */
+  readonly countsOpenRequests: boolean;
+  /** `observe` sees which member answered. Without it, the engine relies on the status and on `read`. */
+  readonly identifiesMember: boolean;
+}
+
 /** The route of one target in the proxy. Other routes are never touched (F9). */
 export interface RoutePort {
+  /** Left out: it has all of them. */
+  readonly capabilities?: RouteCapabilities;
   /** What the proxy says it serves; `absent` when it is reachable and has no such route. */
   read(route: string): Promise<Evidence<RouteState>>;
   /** Renders, validates and acknowledges a snapshot with exactly these members, not yet served (F26). */

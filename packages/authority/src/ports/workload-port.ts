@@ -1,16 +1,17 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { Activation, Expected, IncarnationKey, ObservedRuntime, RuntimeIdentity } from '@idunn/readiness';
+import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { HealthContract, LaunchContract, RehearsalContract, StartKind, StateContract } from '@idunn/release';
+import type { DriverHandle, WorkloadHandle } from './handle.ts';
 
-/** A versioned handle that a later daemon can take up again. */
-export interface WorkloadHandle {
-  readonly version: 1;
-  readonly driver: 'process';
-  readonly target: string;
-  readonly activation: string;
-  readonly identity: RuntimeIdentity;
-  /** Digest of argv as it was launched, where the driver knows it: the observed argv is held against it (I2). */
-  readonly argv?: Digest;
+export type { WorkloadHandle };
+
+export interface WorkloadCapabilities {
+  /** `stop` can see that no descendant is left. Without it, only single processes may be fenced by their end. */
+  readonly provesAllProcessesGone: boolean;
+  /** It can rehearse a program and hold it back until its grant. Without it, the engine refuses gated plans. */
+  readonly canGate: boolean;
+  /** Its programs may outlive a reboot of the daemon's machine, so a reboot does not explain their end. */
+  readonly survivesReboot: boolean;
 }
 
 export interface MintRequest {
@@ -73,14 +74,16 @@ export type WorkloadEvent = { readonly kind: 'died'; readonly target: string; re
  * Starts, finds, observes and stops processes. Every call may be repeated; none takes the caller's word for an
  * identity.
  */
-export interface WorkloadPort {
+export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> {
+  /** Left out: it proves ends and gates, and nothing survives a reboot. */
+  readonly capabilities?: WorkloadCapabilities;
   /**
    * Makes the activation directory with keys, documents and secrets, and picks a port. A repeat returns the first
    * answer.
    */
   mint(request: MintRequest): Promise<Outcome<Activation>>;
   /** Starts the program once per activation: an earlier start is found and returned, never doubled. */
-  start(request: LaunchRequest): Promise<Outcome<WorkloadHandle>>;
+  start(request: LaunchRequest): Promise<Outcome<Handle>>;
   /**
    * Runs the program on a copy of its state until its probe reads well, then ends it. The state itself is only read.
    * Whatever was begun is gone when it answers, also what a rehearsal that a crash cut off has left. Refused as
@@ -91,16 +94,16 @@ export interface WorkloadPort {
   /** Whether the operator's files hold other secrets now than the activation was given; absent: nobody knows. */
   secretsChanged?(activation: string, launch: LaunchContract): Promise<boolean>;
   /** `absent` only when no process of the activation can exist any more. A launch of another target is `unknown`. */
-  find(target: string, activation: string): Promise<Evidence<WorkloadHandle>>;
+  find(target: string, activation: string): Promise<Evidence<Handle>>;
   /**
    * Every launch of the target of which a process may still run, by what the driver itself keeps of its launches,
    * whatever any record knows. One that cannot be judged is among them (I10).
    */
   running(target: string): Promise<Evidence<readonly RunningLaunch[]>>;
   /** Identity checked, then what runs; `absent` when this exact process is gone. */
-  observe(handle: WorkloadHandle, release: Digest): Promise<Evidence<ObservedRuntime>>;
+  observe(handle: Handle, release: Digest): Promise<Evidence<ObservedRuntime<Handle['identity']>>>;
   /** Asks the tree to end, waits `graceMs`, kills it, and answers what was then seen (F12, F15, F25). */
-  stop(handle: WorkloadHandle, graceMs: number): Promise<StopAnswer>;
+  stop(handle: Handle, graceMs: number): Promise<StopAnswer>;
   /** Removes the activation directory; the activation can never be used again. */
   retire(target: string, activation: string): Promise<void>;
   /** The last lines of the activation's log, secrets never among them (F7). */
@@ -108,6 +111,6 @@ export interface WorkloadPort {
   /** How the activation's process ended; `null` while it lives, and where another daemon had started it. */
   lastExit(activation: string): Promise<Exit | null>;
   /** Watches a (perhaps re-adopted) process: one `died` event when it has ended. */
-  watch(handle: WorkloadHandle): void;
+  watch(handle: Handle): void;
   subscribe(listener: (event: WorkloadEvent) => void): void;
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import type { Outcome } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { LeasePort, LeaseRow, LeaseRows, OwnerClaim, SwapRequest } from '../ports/lease-port.ts';
+import { must } from './answers.ts';
 
 /** A lease and a state root in which nothing was prepared yet. */
 export interface LeaseHarness {
@@ -132,8 +132,3 @@ async function rowsOf(lease: LeasePort, state: StateContract): Promise<LeaseRows
 }
 
 const holder = ({ activation }: LeaseRow): string | null => activation;
-
-function must<T>(outcome: Outcome<T>): T {
-  if (!outcome.ok) throw new Error(`${outcome.refusal.code}: ${outcome.refusal.reason}`);
-  return outcome.value;
-}

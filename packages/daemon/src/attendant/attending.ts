@@ -1,5 +1,5 @@
 import type { WorkloadHandle } from '@idunn/authority';
-import type { AttendantDriver, ProcessDriver } from '@idunn/drivers';
+import type { AttendantDriver, WorkloadDriver } from '@idunn/drivers';
 
 /** Programs that are handed to the attendant at once; the others wait their turn. */
 const AT_ONCE = 8;
@@ -14,7 +14,7 @@ export interface Attending {
  * restarted daemon took up. Who has died is attended no more.
  */
 export function attendWatched(
-  workload: Pick<ProcessDriver, 'isAttended' | 'onWatch' | 'subscribe'>,
+  workload: Pick<WorkloadDriver<WorkloadHandle>, 'isAttended' | 'onWatch' | 'subscribe'>,
   attendant: Pick<AttendantDriver, 'open' | 'close'>,
   log: (text: string) => void,
 ): Attending {

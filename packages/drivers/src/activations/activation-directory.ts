@@ -6,7 +6,7 @@ import { namesIn } from '../files.ts';
 export const SOCKET_PATH_LIMIT_BYTES = 107;
 
 /**
- * The files of an activation, all of them: what is not named here is never deleted. `directory` is the program's, and
+ * The files that every driver gives an activation; a supervisor may add more. `directory` is the program's, and
  * belongs to its user where it has one; `own` is the authority's, and nothing that it relies on lies anywhere else.
  */
 export interface ActivationFiles {
@@ -27,20 +27,6 @@ export interface ActivationFiles {
   readonly socket: string;
   /** Made by a program that serves on a Unix socket. */
   readonly endpoint: string;
-  /** A fifo whose write end the program inherits: its end of file tells the death. */
-  readonly alive: string;
-  /** Created exclusively before the one start. */
-  readonly ticket: string;
-  /** Identity of the started process. */
-  readonly process: string;
-  /** What a launcher is told. */
-  readonly orders: string;
-  /** Made by the launcher, which listens there for its grant. */
-  readonly gate: string;
-  /** Made by the launcher before it becomes the program. */
-  readonly opened: string;
-  /** Says of an activation that was retired that nobody was left of it. */
-  readonly gone: string;
 }
 
 interface KeyFiles {
@@ -56,8 +42,10 @@ const keysIn = (directory: string): KeyFiles => ({
 });
 
 /** The directory's name is short because a socket's path is: 16 hexadecimal digits of the activation id's digest. */
+export const directoryName = (activation: string): string => digestBytes(activation).slice(7, 23);
+
 export const activationFiles = (runtime: string, activation: string): ActivationFiles =>
-  filesNamed(runtime, digestBytes(activation).slice(7, 23));
+  filesNamed(runtime, directoryName(activation));
 
 /** The files under one name of `keptNames`, whatever activation they are of. */
 export function filesNamed(runtime: string, name: string): ActivationFiles {
@@ -74,13 +62,6 @@ export function filesNamed(runtime: string, name: string): ActivationFiles {
     keptSecrets: `${own}/secrets`,
     socket: `${directory}/channel.sock`,
     endpoint: endpointSocketIn(directory),
-    alive: `${own}/alive`,
-    ticket: `${own}/ticket.json`,
-    process: `${own}/process.json`,
-    orders: `${directory}/orders.json`,
-    gate: `${directory}/gate.sock`,
-    opened: `${directory}/opened.json`,
-    gone: join(runtime, 'gone', name),
   };
 }
 

@@ -5,6 +5,8 @@ import { isErrno } from '../errors.ts';
 import { unlinkIfThere } from '../files.ts';
 import { type LogLimits, logFiles, type Redactor, rotateIfLarge } from './log-file.ts';
 
+const LOOK_MS = 250;
+
 interface Kept {
   readonly limits: LogLimits;
   watcher: FSWatcher | null;
@@ -20,7 +22,7 @@ export class LogKeeper {
   readonly #lookMs: number;
   readonly #kept = new Map<string, Kept>();
 
-  constructor(timers: Timers, lookMs: number) {
+  constructor(timers: Timers, lookMs = LOOK_MS) {
     this.#timers = timers;
     this.#lookMs = lookMs;
   }

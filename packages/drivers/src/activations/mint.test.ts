@@ -4,8 +4,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Envelope, publicKeyOf, signedBy, verificationKey } from '@idunn/kernel';
+import { processFiles } from '../process/process-files.ts';
 import { Bench, codeOf, must } from '../process/testing/bench.ts';
-import { activationFiles } from './activation-directory.ts';
 import { presenceEveryMs } from './launch-document.ts';
 
 const tokenSecret = (bench: Bench) => [{ name: 'token', file: join(bench.root, 'token') }];
@@ -14,7 +14,7 @@ test('a minted activation has its directory, documents and 0600 keys', async (t)
   const bench = new Bench(t);
   const launch = bench.launch('polite', { secrets: tokenSecret(bench) });
   const activation = await bench.mint(launch);
-  const files = activationFiles(bench.options.roots.runtime, activation.activation);
+  const files = processFiles(bench.options.roots.runtime, activation.activation);
   assert.equal(statSync(files.directory).mode & 0o777, 0o700);
   for (const file of [
     ...Object.values(files.keys.program),
@@ -51,7 +51,7 @@ test('I6: a repeated mint returns the first answer, also from a later daemon; an
 test('a mint that died before its launch document is made whole, with one key', async (t) => {
   const bench = new Bench(t);
   const request = bench.mintRequest(bench.launch('polite'));
-  const files = activationFiles(bench.options.roots.runtime, request.activation);
+  const files = processFiles(bench.options.roots.runtime, request.activation);
   must(await bench.driver.mint(request));
   unlinkSync(files.launch);
   const again = must(await bench.driver.mint(request));
@@ -135,7 +135,7 @@ test('an activation knows its secrets again, and that a file holds another now o
 test('retiring removes the named files, and a program’s own file keeps its place', async (t) => {
   const bench = new Bench(t);
   const activation = await bench.mint(bench.launch('polite', { secrets: tokenSecret(bench) }));
-  const files = activationFiles(bench.options.roots.runtime, activation.activation);
+  const files = processFiles(bench.options.roots.runtime, activation.activation);
   writeFileSync(join(files.directory, 'notes'), 'kept');
   await bench.driver.retire('game', activation.activation);
   assert.deepEqual(readdirSync(files.directory), ['notes']);

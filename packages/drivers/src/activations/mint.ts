@@ -4,7 +4,6 @@ import type { MintRequest } from '@idunn/authority';
 import {
   canonicalJson,
   freshSeed,
-  type Header,
   headerSchema,
   type Outcome,
   ok,
@@ -19,14 +18,21 @@ import {
 } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { z } from 'zod';
-import { makeDirectory, makeFifo, namesIn, placePrivate, readIfThere } from '../files.ts';
-import type { ProcessDriverOptions } from '../process/options.ts';
+import { makeDirectory, placePrivate, readIfThere, readOwnIfThere } from '../files.ts';
+import type { Supervisor } from '../supervisor/port.ts';
 import { chooseUser } from '../user/choose.ts';
 import { checkPassable, giveTo, letPass, takeBack } from '../user/give.ts';
 import type { RunsAs } from '../user/words.ts';
-import { type ActivationFiles, activationFiles, checkSocketPath } from './activation-directory.ts';
+import {
+  type ActivationFiles,
+  activationFiles,
+  checkSocketPath,
+  filesNamed,
+  keptNames,
+} from './activation-directory.ts';
 import { activationStatement, launchDocument, type Minted } from './launch-document.ts';
-import type { Ports } from './ports.ts';
+import type { WorkloadDriverOptions } from './options.ts';
+import { Ports } from './ports.ts';
 import { probeWords } from './probe-words.ts';
 import { type GatheredSecret, gatherSecrets } from './secrets.ts';
 
@@ -45,13 +51,14 @@ const statementSchema = z.strictObject({
 
 /** Mints activations: directory, keys, documents, secrets and port. */
 export class Mint {
-  readonly #options: ProcessDriverOptions;
-  readonly #ports: Ports;
+  readonly #options: WorkloadDriverOptions;
+  readonly #supervisor: Pick<Supervisor, 'prepare' | 'recall'>;
+  readonly ports = new Ports(() => this.#keptPorts());
   readonly #minting = new Map<string, Promise<Outcome<Activation>>>();
 
-  constructor(options: ProcessDriverOptions, ports: Ports) {
+  constructor(options: WorkloadDriverOptions, supervisor: Pick<Supervisor, 'prepare' | 'recall'>) {
     this.#options = options;
-    this.#ports = ports;
+    this.#supervisor = supervisor;
   }
 
   mint(request: MintRequest): Promise<Outcome<Activation>> {
@@ -66,10 +73,10 @@ export class Mint {
     const files = activationFiles(this.#options.roots.runtime, request.activation);
     const fits = checkSocketPath(files.socket);
     if (!fits.ok) return fits;
-    if ((await readIfThere(files.launch)) !== null) return this.#earlier(files, request);
+    if ((await readIfThere(files.launch)) !== null) return this.#earlier(request);
     const keys = await this.#gather(request);
     if (!keys.ok) return keys;
-    const port = await this.#ports.promise(request.activation, request.launch.endpoint, request.takenPorts);
+    const port = await this.ports.promise(request.activation, request.launch.endpoint, request.takenPorts);
     if (!port.ok) return port;
     const activationSeed = freshSeed();
     const activationKey = signingKeyFromSeed(activationSeed);
@@ -101,8 +108,8 @@ export class Mint {
   }
 
   /** What was answered before, from the signed record; never a second key for one activation. */
-  async #earlier(files: ActivationFiles, request: MintRequest): Promise<Outcome<Activation>> {
-    const activation = await readActivation(files, this.#audience(), this.#options.authorityKey, request.activation);
+  async #earlier(request: MintRequest): Promise<Outcome<Activation>> {
+    const activation = await readActivation(this.#options, request.activation);
     if (!activation.ok) return activation;
     if (activation.value.incarnation !== request.incarnation) {
       return refused(
@@ -112,7 +119,7 @@ export class Mint {
         ),
       );
     }
-    if (activation.value.endpoint !== null) this.#ports.remember(request.activation, activation.value.endpoint.port);
+    if (activation.value.endpoint !== null) this.ports.remember(request.activation, activation.value.endpoint.port);
     return activation;
   }
 
@@ -131,13 +138,12 @@ export class Mint {
     keys: Credentials & { readonly activationSeed: string },
     runs: RunsAs | null,
   ): Promise<void> {
-    const { authorityKey, observerEndpoint } = this.#options;
-    const audience = this.#audience();
+    const { authorityKey, observerEndpoint, fleet, machine } = this.#options;
     const minted: Minted = {
       ...said,
       socket: files.endpoint,
       observer: observerEndpoint(said.activation.target),
-      audience,
+      audience: { fleet, machine },
       authorityKey,
     };
     const envelope = (payload: unknown): string => `${canonicalJson(signEnvelope(payload, [authorityKey]))}\n`;
@@ -150,7 +156,7 @@ export class Mint {
       placePrivate(seeds.activation, `${keys.activationSeed}\n`),
       placePrivate(seeds.signer, `${keys.signerSeed}\n`),
       placePrivate(files.activation, envelope(activationStatement(minted))),
-      makeFifo(files.alive),
+      this.#supervisor.prepare?.(said.activation.activation),
       ...(attended ? [] : [placePrivate(files.document, document)]),
       ...keys.secrets.flatMap(({ name, bytes }) =>
         [files.secrets, files.keptSecrets].map((secrets) => placePrivate(join(secrets, name), bytes)),
@@ -165,20 +171,34 @@ export class Mint {
   async #usersInTurn(): Promise<readonly number[]> {
     const { runtime } = this.#options.roots;
     const kept = await Promise.all(
-      (await namesIn(join(runtime, 'a'))).map(async (name) => {
-        const status = await lstat(join(runtime, 'a', name)).catch(() => null);
+      (await keptNames(runtime)).map(async (name) => {
+        const files = filesNamed(runtime, name);
+        const status = await lstat(files.directory).catch(() => null);
         if (status === null) return null;
-        return {
-          uid: status.uid,
-          atMs: status.birthtimeMs,
-          lives: await livesAs(join(runtime, 'own', name), status.uid),
-        };
+        const said = saidIn(files);
+        const lives = said !== null && this.#supervisor.recall(said.activation)?.status === 'running';
+        return { uid: status.uid, atMs: status.birthtimeMs, lives };
       }),
     );
     return kept
       .filter((one) => one !== null)
       .toSorted((one, other) => Number(one.lives) - Number(other.lives) || one.atMs - other.atMs)
       .map(({ uid }) => uid);
+  }
+
+  /**
+   * The ports that earlier daemons promised, by activation. A program that has ended keeps none, so that the next one
+   * of a target that cannot overlap gets the same port.
+   */
+  async #keptPorts(): Promise<ReadonlyMap<string, number>> {
+    const { runtime } = this.#options.roots;
+    const kept = new Map<string, number>();
+    for (const name of await keptNames(runtime)) {
+      const said = saidIn(filesNamed(runtime, name));
+      if (said === null || said.endpoint === null) continue;
+      if (this.#supervisor.recall(said.activation)?.status !== 'ended') kept.set(said.activation, said.endpoint.port);
+    }
+    return kept;
   }
 
   /** Everything that the program itself has to reach. */
@@ -199,18 +219,6 @@ export class Mint {
     }
     return ok('passable');
   }
-
-  #audience(): Header['audience'] {
-    return { fleet: this.#options.fleet, machine: this.#options.machine };
-  }
-}
-
-/** Whether the recorded process of an activation runs as that user. */
-async function livesAs(own: string, uid: number): Promise<boolean> {
-  const text = await readIfThere(join(own, 'process.json'));
-  if (text === null) return false;
-  const { pid } = JSON.parse(text) as { readonly pid: number };
-  return (await lstat(`/proc/${pid}`).catch(() => null))?.uid === uid;
 }
 
 interface Credentials {
@@ -222,11 +230,10 @@ interface Credentials {
  * The activation as this authority minted it: from its own signed record, never from a file that a program may write.
  */
 export async function readActivation(
-  files: ActivationFiles,
-  audience: Header['audience'],
-  authorityKey: SigningKey,
+  { roots, fleet, machine, authorityKey }: WorkloadDriverOptions,
   activation: string,
 ): Promise<Outcome<Activation>> {
+  const files = activationFiles(roots.runtime, activation);
   const text = await readIfThere(files.activation);
   if (text === null) {
     return refused(refusal('activation-not-minted', `Activation ${activation} has no directory ${files.directory}.`));
@@ -236,13 +243,29 @@ export async function readActivation(
     keys: [verificationKeyOf(authorityKey)],
     schema: 'idunn.activation/v1',
     shape: statementSchema,
-    audience,
+    audience: { fleet, machine },
     subject: activation,
   });
   if (opened.ok) return ok(opened.value.payload.record);
   return refused(
     refusal('activation-damaged', `The record of activation ${activation} is not valid: ${opened.refusal.reason}`),
   );
+}
+
+const launchSchema = z.looseObject({ header: headerSchema, attended: z.looseObject({}).optional() });
+
+/** Whether a readable launch document, signed by this authority, says that the program is attended. */
+export async function isAttended(options: WorkloadDriverOptions, activation: string): Promise<boolean> {
+  const text = await readIfThere(activationFiles(options.roots.runtime, activation).launch);
+  const opened = openEnvelope({
+    envelope: parseOrNull(text ?? ''),
+    keys: [verificationKeyOf(options.authorityKey)],
+    schema: 'idunn.launch/v1',
+    shape: launchSchema,
+    audience: { fleet: options.fleet, machine: options.machine },
+    subject: activation,
+  });
+  return opened.ok && opened.value.payload.attended !== undefined;
 }
 
 function parseOrNull(text: string): unknown {
@@ -257,7 +280,8 @@ function parseOrNull(text: string): unknown {
  * What a record of `readActivation` says, without a look at who signed it: for what a false word could only be careful
  * about. `null` where it says nothing.
  */
-export function saidIn(text: string): Activation | null {
+function saidIn(files: ActivationFiles): Activation | null {
+  const text = readOwnIfThere(files.activation) ?? '';
   const envelope = z.object({ payload: z.string() }).safeParse(parseOrNull(text));
   const payload = parseOrNull(Buffer.from(envelope.data?.payload ?? '', 'base64').toString());
   return statementSchema.safeParse(payload).data?.record ?? null;

@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import type { ChannelEvent, WorkloadHandle } from '@idunn/authority';
+import { channelPortContract } from '@idunn/authority/testing';
 import { publicKeyOf, randomIds } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { Bench, must } from '../process/testing/bench.ts';
@@ -157,4 +158,10 @@ test('a handover that is withdrawn leaves the incumbent writing', async (t) => {
   assert.equal(stage.writers().length, before);
   await stage.channel.withdraw(incumbent.activation, 'rq-1');
   while (stage.writers().length === before) await new Promise((resolve) => setImmediate(resolve));
+});
+
+channelPortContract('Unix sockets', async (t) => {
+  const { bench, channel, lease, state } = new Stage(t);
+  must(await lease.prepare(state));
+  return { channel, lease, state, workload: bench.driver, handle: await bench.start(bench.launch('embedding'), state) };
 });

@@ -1,5 +1,5 @@
 import { sharedRead } from '@idunn/kernel/ownership';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import type { Standpoint } from './identity.ts';
 import { processIds, readEnvironment, readStat, ticksSinceBoot } from './proc.ts';
 
@@ -66,7 +66,7 @@ const scan = carrierScan();
  * Processes that carry an activation's public id in their environment. They can be found so; their absence proves
  * nothing, because a program may overwrite its own environment.
  */
-export async function carriersOf(activation: string, from: Standpoint): Promise<readonly RuntimeIdentity[]> {
+export async function carriersOf(activation: string, from: Standpoint): Promise<readonly ProcessIdentity[]> {
   const carriers = (await scan()).get(activation) ?? [];
   return carriers.map((carrier) => ({ kind: 'linux-process', controlGroup: null, ...carrier, ...from }));
 }

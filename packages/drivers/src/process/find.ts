@@ -1,18 +1,19 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import type { RuntimeIdentity } from '@idunn/readiness';
-import type { ActivationFiles } from '../activations/activation-directory.ts';
+import type { ProcessIdentity } from '@idunn/readiness';
 import { isDirectory } from '../files.ts';
+import type { RecalledStart } from '../supervisor/port.ts';
 import { carriersOf } from './carriers.ts';
 import { type Hierarchy, members, populated } from './control-group.ts';
 import { identify, type Standpoint, vital } from './identity.ts';
 import { readStat } from './proc.ts';
+import type { ProcessFiles } from './process-files.ts';
 import { readProcess, readTicket, type Ticket } from './ticket.ts';
 
 export interface Search {
   readonly activation: string;
-  readonly files: ActivationFiles;
+  readonly files: ProcessFiles;
   readonly from: Standpoint;
   readonly unified: Hierarchy | null;
   /** Where this activation's group would be, had one been made; `null` where no groups can be made. */
@@ -21,7 +22,7 @@ export interface Search {
 
 /** What was found: the process that was started, and whether anybody of its tree can be left. */
 export interface FoundProcess {
-  readonly identity: RuntimeIdentity;
+  readonly identity: ProcessIdentity;
   /** `ended`: the started process is gone, but its tree is not. */
   readonly main: 'alive' | 'ended';
 }
@@ -46,6 +47,14 @@ export async function findProcess(search: Search): Promise<Evidence<FoundProcess
   return byEnvironment(search, ticket, 'it had no control group, so a descendant may live');
 }
 
+/** Judges the recorded process alone, without any search. */
+export function statusOf(ticket: Ticket, files: ProcessFiles, from: Standpoint): RecalledStart['status'] {
+  if (ticket.bootId !== from.bootId) return 'ended';
+  const recorded = readProcess(files);
+  if (recorded === null || recorded === 'damaged') return 'unknown';
+  return ({ seen: 'running', absent: 'ended', unknown: 'unknown' } as const)[vital(recorded, from).kind];
+}
+
 /**
  * Without a ticket nothing was ever spawned, as long as the directory itself is there to say so; what was retired and
  * seen gone is gone.
@@ -63,7 +72,7 @@ async function findWithoutTicket(search: Search): Promise<Evidence<FoundProcess>
 async function inGroup(
   search: Search,
   group: string,
-  recorded: RuntimeIdentity | null,
+  recorded: ProcessIdentity | null,
 ): Promise<Evidence<FoundProcess>> {
   if (search.unified === null) return unknown('the control group hierarchy is not mounted any more');
   const directory = join(search.unified.mount, group);
@@ -85,7 +94,7 @@ async function byEnvironment(search: Search, ticket: Ticket | null, because: str
   return ticket?.singleProcess === true ? absent : unknown(because);
 }
 
-function eldest(identities: readonly RuntimeIdentity[]): Evidence<FoundProcess> | null {
+function eldest(identities: readonly ProcessIdentity[]): Evidence<FoundProcess> | null {
   const [first] = identities.toSorted((a, b) => {
     const byStart = BigInt(a.startTime) - BigInt(b.startTime);
     // Within one clock tick a parent still comes before its child.

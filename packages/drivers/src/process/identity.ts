@@ -1,5 +1,5 @@
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import { isErrno, messageOf } from '../errors.ts';
 import { hasOtherThreads, ownPidNamespace, readStat } from './proc.ts';
 
@@ -12,7 +12,7 @@ export interface Standpoint {
 export const ownStandpoint = (bootId: string): Standpoint => ({ bootId, pidNamespace: ownPidNamespace() });
 
 /** The identity of a process that lives now. */
-export function identify(pid: number, controlGroup: string | null, from: Standpoint): Evidence<RuntimeIdentity> {
+export function identify(pid: number, controlGroup: string | null, from: Standpoint): Evidence<ProcessIdentity> {
   const stat = readStat(pid);
   if (stat.kind !== 'seen') return stat;
   return seen({ kind: 'linux-process', pid, startTime: stat.value.startTime, controlGroup, ...from });
@@ -22,7 +22,7 @@ export function identify(pid: number, controlGroup: string | null, from: Standpo
  * Whether exactly this process lives (F12): `absent` when it is proven gone, another process under its pid included;
  * `unknown` when /proc cannot answer for it (another namespace, hidepid).
  */
-export function vital(identity: RuntimeIdentity, from: Standpoint): Evidence<'alive'> {
+export function vital(identity: ProcessIdentity, from: Standpoint): Evidence<'alive'> {
   if (identity.bootId !== from.bootId) return absent;
   if (identity.pidNamespace !== from.pidNamespace) {
     return unknown(`process ${identity.pid} belongs to another pid namespace, ${identity.pidNamespace}`);
@@ -57,7 +57,7 @@ function confirmAbsence(pid: number, startTime: string): Evidence<'alive'> {
 }
 
 /** Signals exactly this process, or nobody: the identity is read again immediately before (F12). */
-export function signal(identity: RuntimeIdentity, name: 'SIGTERM' | 'SIGKILL', from: Standpoint): void {
+export function signal(identity: ProcessIdentity, name: 'SIGTERM' | 'SIGKILL', from: Standpoint): void {
   if (vital(identity, from).kind !== 'seen') return;
   try {
     process.kill(identity.pid, name);

@@ -1,4 +1,3 @@
-export type { ObserverEndpoint } from '../activations/launch-document.ts';
 export { delegatedGroup } from './delegated-group.ts';
 export { createProcessDriver, type ProcessDriver } from './driver.ts';
 export type { ProcessDriverOptions } from './options.ts';

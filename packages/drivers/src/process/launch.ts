@@ -1,17 +1,17 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, constants, mkdirSync, openSync, readlinkSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
+import { basename } from 'node:path';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
-import type { ActivationFiles } from '../activations/activation-directory.ts';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import { isErrno, messageOf } from '../errors.ts';
 import { bornInside, type Hierarchy } from './control-group.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
+import type { ProcessFiles } from './process-files.ts';
 import { notStartable } from './program-file.ts';
 
 export interface Birth {
   readonly words: LaunchWords;
-  readonly files: ActivationFiles;
+  readonly files: ProcessFiles;
   readonly log: string;
   /** Every group that the program is to be born in. */
   readonly groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[];
@@ -28,19 +28,13 @@ export const ALIVE_DESCRIPTOR = 3;
  */
 export const ALIVE_PAST_LAUNCHER = 20;
 
-/** Opens a program's log for appending; the directory is the target's own. */
-export function openLog(log: string): number {
-  mkdirSync(dirname(log), { recursive: true, mode: 0o700 });
-  return openSync(log, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND, 0o600);
-}
-
 /**
  * Spawns the program, detached, inside its groups, with the fifo's write end and nothing else of ours.
  * The clean environment is the contract's (F30). Nobody waits here: pid and death are known at once.
  */
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
   const [program, ...args] = [...birth.wrapper, ...birth.words.argv];
-  const log = openLog(birth.log);
+  const log = openSync(birth.log, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND, 0o600);
   const ends = openBothEnds(birth.files.alive);
   try {
     const child = bornInside(birth.groups, () =>

@@ -1,5 +1,6 @@
 import { type Evidence, seen, unknown } from '@idunn/kernel';
-import { filesNamed, isSegment, keptNames } from '../activations/activation-directory.ts';
+import { isSegment, keptNames } from '../activations/activation-directory.ts';
+import { processFilesNamed } from './process-files.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
 /** The launches that are kept, by their tickets. A ticket never changes, so that of each is read once. */
@@ -19,7 +20,7 @@ export class Launches {
     const kept = new Map<string, Pick<Ticket, 'target' | 'activation'>>();
     for (const name of await keptNames(this.#runtime)) {
       if (!isSegment(name)) continue;
-      const files = filesNamed(this.#runtime, name);
+      const files = processFilesNamed(this.#runtime, name);
       const ticket = this.#read.get(name) ?? readTicket(files);
       if (ticket === 'damaged') return unknown(`the ticket in ${files.own} cannot be read`);
       if (ticket !== null) kept.set(name, { target: ticket.target, activation: ticket.activation });

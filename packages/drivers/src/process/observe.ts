@@ -1,20 +1,20 @@
 import { readlink, stat } from 'node:fs/promises';
-import type { WorkloadHandle } from '@idunn/authority';
+import type { ProcessHandle } from '@idunn/authority';
 import { absent, type Digest, digestJson, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { ActivationFiles } from '../activations/activation-directory.ts';
 import { messageOf } from '../errors.ts';
 import type { FileDigests } from './file-digests.ts';
 import { gateStateOf } from './gate/standing.ts';
 import { type Standpoint, vital } from './identity.ts';
 import { asLaunched } from './launched.ts';
+import type { ProcessFiles } from './process-files.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
 /** What `env`, `nice` and their like stay at most on the way from a start script to its program, in milliseconds. */
 const PASSING_MS = 100;
 
 interface ObservationSite {
-  readonly files: ActivationFiles;
+  readonly files: ProcessFiles;
   readonly digests: FileDigests;
   readonly from: Standpoint;
   readonly timers: Timers;
@@ -22,10 +22,10 @@ interface ObservationSite {
 
 /** What runs under a handle (I2); `absent` when exactly this process is gone. */
 export async function observeProcess(
-  handle: WorkloadHandle,
+  handle: ProcessHandle,
   release: Digest,
   site: ObservationSite,
-): Promise<Evidence<ObservedRuntime>> {
+): Promise<Evidence<ObservedRuntime<ProcessHandle['identity']>>> {
   const living = vital(handle.identity, site.from);
   if (living.kind !== 'seen') return living;
   const ticket = readTicket(site.files);
@@ -48,10 +48,10 @@ export async function observeProcess(
  * that stands at its gate.
  */
 async function look(
-  { identity }: WorkloadHandle,
+  { identity }: ProcessHandle,
   ticket: Ticket,
   { files, digests, from }: ObservationSite,
-): Promise<Evidence<ObservedRuntime>> {
+): Promise<Evidence<ObservedRuntime<ProcessHandle['identity']>>> {
   try {
     const executablePath = `/proc/${identity.pid}/exe`;
     const before = await gateStateOf(identity.pid, ticket, files);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import { members } from './control-group.ts';
 import { identify, type Standpoint, signal, vital } from './identity.ts';
 import { processIds, readStat } from './proc.ts';
@@ -9,9 +9,9 @@ import type { ProcessHost } from './start.ts';
 /** What came of processes that should not be. */
 export interface OthersEnded {
   /** Seen gone after our signal. */
-  readonly ended: readonly RuntimeIdentity[];
+  readonly ended: readonly ProcessIdentity[];
   /** Still there, or not to be judged. */
-  readonly left: readonly RuntimeIdentity[];
+  readonly left: readonly ProcessIdentity[];
 }
 
 /** Between two looks at processes that were killed. */
@@ -19,13 +19,13 @@ const LOOK_MS = 2;
 
 /** Kills exactly these processes (F12) and answers what was then seen of each; looked at for at least `killMs`. */
 export async function endAll(
-  identities: readonly RuntimeIdentity[],
+  identities: readonly ProcessIdentity[],
   { from, timers, killMs }: { readonly from: Standpoint; readonly timers: Timers; readonly killMs: number },
 ): Promise<OthersEnded> {
   const living = identities.filter((identity) => vital(identity, from).kind !== 'absent');
   if (living.length === 0) return { ended: [], left: [] };
   for (const identity of living) signal(identity, 'SIGKILL', from);
-  const remaining = (): readonly RuntimeIdentity[] =>
+  const remaining = (): readonly ProcessIdentity[] =>
     living.filter((identity) => vital(identity, from).kind !== 'absent');
   for (let waitedMs = 0; waitedMs < killMs && remaining().length > 0; waitedMs += LOOK_MS) {
     await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
@@ -35,14 +35,14 @@ export async function endAll(
 }
 
 /** Whether a process belongs to the tree of another: by its control group, or where it has none by its parents. */
-export function insideTree(identity: RuntimeIdentity, room: ProcessHost['room']): (pid: number) => boolean {
+export function insideTree(identity: ProcessIdentity, room: ProcessHost['room']): (pid: number) => boolean {
   if (identity.controlGroup === null || room === null) return (pid) => descendsFrom(pid, identity.pid);
   const inside = new Set(members(join(room.hierarchy.mount, identity.controlGroup)));
   return (pid) => inside.has(pid);
 }
 
 /** Who lives below a process; nobody once it is gone. */
-export function descendants(identity: RuntimeIdentity, from: Standpoint): readonly RuntimeIdentity[] {
+export function descendants(identity: ProcessIdentity, from: Standpoint): readonly ProcessIdentity[] {
   const { pid: ancestor } = identity;
   const below = processIds().filter((pid) => pid !== ancestor && descendsFrom(pid, ancestor));
   if (vital(identity, from).kind !== 'seen') return [];

@@ -3,8 +3,8 @@ import { existsSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { digestBytes, digestJson, ok } from '@idunn/kernel';
-import { activationFiles } from '../activations/activation-directory.ts';
 import { createPrivate, readIfThere } from '../files.ts';
+import { processFiles } from './process-files.ts';
 import { Bench, codeOf, must, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';
 
@@ -29,7 +29,7 @@ for (const controlGroups of ['when-available', 'never'] as const) {
     const activation = await bench.mint(launch);
     const request = bench.launchRequest(activation, launch);
     const first = must(await bench.driver.start(request));
-    unlinkSync(activationFiles(bench.options.roots.runtime, activation.activation).process);
+    unlinkSync(processFiles(bench.options.roots.runtime, activation.activation).process);
     const later = new Bench(t, { ...bench.options });
     const found = await later.driver.find('game', activation.activation);
     assert.deepEqual(found, { kind: 'seen', value: first });
@@ -42,7 +42,7 @@ test('I6: a ticket appears whole or not at all, and a draft that a dead daemon l
   const bench = new Bench(t);
   const launch = bench.sleep();
   const activation = await bench.mint(launch);
-  const { ticket, directory } = activationFiles(bench.options.roots.runtime, activation.activation);
+  const { ticket, directory } = processFiles(bench.options.roots.runtime, activation.activation);
   writeFileSync(`${ticket}.of-a-dead-daemon.draft`, '');
   assert.equal((await bench.driver.find('game', activation.activation)).kind, 'absent');
   // Whoever looks while it is written sees nothing, then all of it.
@@ -89,7 +89,7 @@ test('I6, I9: what was retired and seen gone stays absent for later daemons; wha
     await bench.driver.stop(handle, 20_000);
     await bench.driver.retire('game', handle.activation);
   }
-  const { own } = activationFiles(bench.options.roots.runtime, lone.activation);
+  const { own } = processFiles(bench.options.roots.runtime, lone.activation);
   assert.equal(existsSync(own), false);
   const later = new Bench(t, bench.options);
   assert.equal((await later.driver.find('game', lone.activation)).kind, 'absent');
@@ -113,7 +113,7 @@ test('I1, I10: tickets tell what may run of a target, and what cannot be judged 
   await plain.driver.stop(forking, 20_000);
   const unjudged = [{ activation: forking.activation, pid: null }];
   assert.deepEqual(await plain.driver.running('game'), { kind: 'seen', value: unjudged });
-  writeFileSync(activationFiles(plain.options.roots.runtime, forking.activation).ticket, 'torn');
+  writeFileSync(processFiles(plain.options.roots.runtime, forking.activation).ticket, 'torn');
   assert.deepEqual(await plain.driver.running('game'), { kind: 'seen', value: unjudged }, 'what was read stands');
   assert.equal((await new Bench(t, { ...plain.options }).driver.running('another')).kind, 'unknown');
 });
@@ -130,7 +130,7 @@ test('F12: what another target has launched is found for nobody else', async (t)
 test('I5: a ticket of an earlier boot means that nobody is left', async (t) => {
   const bench = new Bench(t, { controlGroups: 'never' });
   const handle = await bench.start(bench.sleep());
-  const { ticket } = activationFiles(bench.options.roots.runtime, handle.activation);
+  const { ticket } = processFiles(bench.options.roots.runtime, handle.activation);
   const text = readFileSync(ticket, 'utf8');
   writeFileSync(ticket, text.replace(bench.options.clock.bootId, '00000000-0000-0000-0000-000000000000'));
   assert.equal((await bench.driver.find('game', handle.activation)).kind, 'absent');
@@ -195,7 +195,7 @@ test('slots are filled and the environment is the contract’s own and nothing e
     ASSETS: `${bench.root}/release/app`,
     MODE: 'test',
     IDUNN_ACTIVATION: handle.activation,
-    IDUNN_ACTIVATION_DIRECTORY: activationFiles(bench.options.roots.runtime, handle.activation).directory,
+    IDUNN_ACTIVATION_DIRECTORY: processFiles(bench.options.roots.runtime, handle.activation).directory,
   });
   assert.match(environment['PORT'] ?? '', /^2934\d$/);
 });

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import type { LaunchRequest, WorkloadHandle } from '@idunn/authority';
+import type { ProcessHandle } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
-import { type ActivationFiles, isSegment } from '../activations/activation-directory.ts';
-import { type LaunchWords, launchWords } from '../activations/launch-words.ts';
-import { readOwnIfThere } from '../files.ts';
+import { isSegment } from '../activations/activation-directory.ts';
+import type { LaunchWords } from '../activations/launch-words.ts';
+import type { StartRequest } from '../supervisor/port.ts';
 import { ownerOf } from '../user/give.ts';
 import { type RunsAs, userWords } from '../user/words.ts';
 import { type Hierarchy, makeGroup, removeGroup } from './control-group.ts';
@@ -17,6 +17,7 @@ import { ALIVE_DESCRIPTOR, ALIVE_PAST_LAUNCHER, type Birth, giveBirth, whenExece
 import { marksOf } from './launched.ts';
 import { dropLimits, holdLimits, type LimitPlan } from './limits.ts';
 import type { ProcessDriverOptions } from './options.ts';
+import { type ProcessFiles } from './process-files.ts';
 import { executedWords, notStartable } from './program-file.ts';
 import { readTicket, recordProcess, type Ticket, takeTicket } from './ticket.ts';
 
@@ -32,8 +33,7 @@ export interface ProcessHost {
 export interface StartSite {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
-  readonly files: ActivationFiles;
-  readonly log: string;
+  readonly files: ProcessFiles;
   /** Absent where nobody will observe what runs. */
   readonly digests?: FileDigests;
   /** Puts another program in front of the launch contract's own. */
@@ -43,12 +43,9 @@ export interface StartSite {
 }
 
 /** Starts the program of an activation once, ever: an earlier start is found and returned (I1, I6). */
-export async function startProgram(request: LaunchRequest, site: StartSite): Promise<Outcome<WorkloadHandle>> {
+export async function startProgram(request: StartRequest, site: StartSite): Promise<Outcome<ProcessHandle>> {
   const { activation } = request.activation;
   const { files, machine } = site;
-  if (readOwnIfThere(files.launch) === null) {
-    return refused(refusal('activation-not-minted', `Activation ${activation} has no launch document.`));
-  }
   const expectedGroup = groupOf(machine, activation);
   const unified = machine.room?.hierarchy ?? null;
   const earlier = await findProcess({ activation, files, from: machine.from, unified, expectedGroup });
@@ -63,24 +60,16 @@ export async function startProgram(request: LaunchRequest, site: StartSite): Pro
 }
 
 async function startFirst(
-  request: LaunchRequest,
+  request: StartRequest,
   site: StartSite,
   group: string | null,
-): Promise<Outcome<WorkloadHandle>> {
+): Promise<Outcome<ProcessHandle>> {
   const { files, machine, options } = site;
   const { activation } = request.activation;
-  const named = launchWords({
-    launch: request.launch,
-    state: request.state,
-    activation: request.activation,
-    activationDirectory: files.directory,
-    artifactFile: (artifact, path) => options.artifactFile(request.release, artifact, path),
-  });
-  if (!named.ok) return named;
-  const [program] = named.value.argv;
-  const argv = executedWords(named.value.argv, named.value.environment['PATH']);
+  const [program] = request.command.argv;
+  const argv = executedWords(request.command.argv, request.command.environment['PATH']);
   if (!argv.ok) return argv;
-  const words: LaunchWords = { ...named.value, argv: argv.value };
+  const words: LaunchWords = { ...request.command, argv: argv.value };
   const marks = site.digests === undefined ? ok({}) : await marksOf(program, words, site.digests);
   if (!marks.ok) return marks;
   const prepared = prepareGroups(request.launch, activation, machine, group, options.fleet);
@@ -98,7 +87,7 @@ async function startFirst(
   if (!(await takeTicket(files, ticket))) return spent(activation);
   const birth: Birth = {
     files,
-    log: site.log,
+    log: request.log,
     groups,
     ...(launcher === null
       ? site.dress === undefined
@@ -114,7 +103,7 @@ async function startFirst(
   const identity = identify(child.value.pid, group, machine.from);
   child.value.on('exit', site.onExit);
   if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
-  const handle: WorkloadHandle = {
+  const handle: ProcessHandle = {
     version: 1,
     driver: 'process',
     target: request.target,
@@ -167,7 +156,7 @@ export const groupOf = ({ room }: ProcessHost, activation: string): string | nul
 const legacyName = (fleet: string, activation: string): string => join(`idunn-${fleet}`, activation);
 
 function ticketFor(
-  request: LaunchRequest,
+  request: StartRequest,
   words: LaunchWords,
   from: Standpoint,
   group: string | null,
@@ -187,17 +176,17 @@ function ticketFor(
     argv: digestJson(words.argv),
     argvBytes: words.argv.reduce((bytes, word) => bytes + Buffer.byteLength(word) + 1, 0),
     entry: words.entry,
-    log: { bytes: launch.limits.logBytes, files: launch.limits.logFiles },
+    log: request.logLimits,
     ...(launcher === null ? {} : { gate: launcher.gate }),
     ...(runs === null ? {} : { runs, alone: isAlone(request), ...(state === null ? {} : { state }) }),
   };
 }
 
 /** Two users take turns; what waits at a gate runs when the one before it is gone. */
-const isAlone = ({ launch, start }: LaunchRequest): boolean => launch.identity?.users.length === 2 || start === 'gated';
+const isAlone = ({ launch, start }: StartRequest): boolean => launch.identity?.users.length === 2 || start === 'gated';
 
 /** The user that the mint chose is whose the activation's directory is. */
-export async function runsAs({ launch, state }: LaunchRequest, files: ActivationFiles): Promise<RunsAs | null> {
+export async function runsAs({ launch, state }: StartRequest, files: ProcessFiles): Promise<RunsAs | null> {
   const { identity } = launch;
   if (identity === undefined) return null;
   const uid = await ownerOf(files.directory);
@@ -211,9 +200,9 @@ export async function runsAs({ launch, state }: LaunchRequest, files: Activation
 export function handleOf(
   target: string,
   activation: string,
-  identity: WorkloadHandle['identity'],
-  files: ActivationFiles,
-): WorkloadHandle {
+  identity: ProcessHandle['identity'],
+  files: ProcessFiles,
+): ProcessHandle {
   const ticket = readTicket(files);
   const argv = ticket === null || ticket === 'damaged' ? {} : { argv: ticket.argv };
   return { version: 1, driver: 'process', target, activation, identity, ...argv };

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { StopAnswer, WorkloadHandle } from '@idunn/authority';
+import type { ProcessHandle, StopAnswer } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import { carriersOf } from './carriers.ts';
 import { type Hierarchy, killGroup, members, populated, whenEmpty } from './control-group.ts';
 import { watchPipe } from './death-pipe.ts';
@@ -20,7 +20,7 @@ export interface StopSite {
 }
 
 /** Ends a tree and answers what was then seen (F15); every wait ends with the evidence (F25). */
-export function stopTree(handle: WorkloadHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
+export function stopTree(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
   const { identity } = handle;
   if (identity.bootId !== site.from.bootId) {
     // Nothing outlives a boot.
@@ -60,7 +60,7 @@ function askMembers(directory: string, from: Standpoint): void {
 }
 
 /** Without a control group: whoever can be found of the tree is asked, then killed (F15). */
-async function stopAlone(handle: WorkloadHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
+async function stopAlone(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
   const asked = await end(handle, 'SIGTERM', graceMs, site);
   const killed = asked.kind === 'left' ? await end(handle, 'SIGKILL', site.killMs, site, asked.processes) : asked;
   if (killed.kind === 'unknown') return killed;
@@ -76,7 +76,7 @@ async function stopAlone(handle: WorkloadHandle, graceMs: number, site: StopSite
 
 type Ended =
   | { readonly kind: 'gone' }
-  | { readonly kind: 'left'; readonly processes: readonly RuntimeIdentity[] }
+  | { readonly kind: 'left'; readonly processes: readonly ProcessIdentity[] }
   | { readonly kind: 'unknown'; readonly because: string };
 
 /**
@@ -84,15 +84,15 @@ type Ended =
  * time is over. A program that never forks is not kept from its signal by a search for others.
  */
 async function end(
-  { activation, identity }: WorkloadHandle,
+  { activation, identity }: ProcessHandle,
   name: 'SIGTERM' | 'SIGKILL',
   withinMs: number,
   site: StopSite,
-  known: readonly RuntimeIdentity[] = [],
+  known: readonly ProcessIdentity[] = [],
 ): Promise<Ended> {
   const over = new AbortController();
   const withdraw = site.timers.after(withinMs, () => over.abort());
-  const told = new Map<string, RuntimeIdentity>();
+  const told = new Map<string, ProcessIdentity>();
   try {
     for (let first = true; ; first = false) {
       const main = vital(identity, site.from);
@@ -105,7 +105,7 @@ async function end(
         told.set(key, one);
         signal(one, name, site.from);
       }
-      const living = (): RuntimeIdentity[] => [...told.values()].filter((one) => vital(one, site.from).kind === 'seen');
+      const living = (): ProcessIdentity[] => [...told.values()].filter((one) => vital(one, site.from).kind === 'seen');
       const processes = living();
       if (processes.length === 0) return { kind: 'gone' };
       await Promise.all(processes.map((one) => whenGone(one, over.signal, site)));
@@ -121,7 +121,7 @@ const SOON_MS = 2;
 const SLOW_MS = 100;
 
 /** Resolves when exactly this process is gone, or when the time is over. */
-function whenGone(identity: RuntimeIdentity, over: AbortSignal, { from, timers, fifo }: StopSite): Promise<void> {
+function whenGone(identity: ProcessIdentity, over: AbortSignal, { from, timers, fifo }: StopSite): Promise<void> {
   return new Promise((resolve) => {
     let everyMs: number = SLOW_MS;
     let withdrawLook = (): void => {};

@@ -1,9 +1,9 @@
 import { DIGEST_PATTERN, type Digest } from '@idunn/kernel';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
-import type { ActivationFiles } from '../activations/activation-directory.ts';
 import { createPrivate, placePrivate, readOwnIfThere } from '../files.ts';
+import type { ProcessFiles } from './process-files.ts';
 
 const digest = z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value));
 
@@ -64,18 +64,18 @@ const processSchema = z.strictObject({
 });
 
 /** `false` when the ticket was taken before. */
-export const takeTicket = (files: ActivationFiles, ticket: Ticket): Promise<boolean> =>
+export const takeTicket = (files: ProcessFiles, ticket: Ticket): Promise<boolean> =>
   createPrivate(files.ticket, `${JSON.stringify(ticket)}\n`);
 
 /** `null` without a ticket, `damaged` when it was not written whole. */
-export const readTicket = ({ ticket }: Pick<ActivationFiles, 'ticket'>): Ticket | null | 'damaged' =>
+export const readTicket = ({ ticket }: Pick<ProcessFiles, 'ticket'>): Ticket | null | 'damaged' =>
   readRecord(ticket, ticketSchema);
 
-export const recordProcess = (files: ActivationFiles, identity: RuntimeIdentity): Promise<void> =>
+export const recordProcess = (files: ProcessFiles, identity: ProcessIdentity): Promise<void> =>
   placePrivate(files.process, `${JSON.stringify(identity)}\n`);
 
 /** The identity that the start recorded; `null` when it died before it could. */
-export const readProcess = (files: ActivationFiles): RuntimeIdentity | null | 'damaged' =>
+export const readProcess = (files: ProcessFiles): ProcessIdentity | null | 'damaged' =>
   readRecord(files.process, processSchema);
 
 function readRecord<T>(file: string, schema: z.ZodType<T>): T | null | 'damaged' {

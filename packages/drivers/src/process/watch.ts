@@ -1,4 +1,4 @@
-import type { WorkloadEvent, WorkloadHandle } from '@idunn/authority';
+import type { ProcessHandle, WorkloadEvent } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
 import { isErrno } from '../errors.ts';
 import { watchPipe } from './death-pipe.ts';
@@ -15,7 +15,7 @@ const AFTER_END_MS = [1, 2, 4, 8, 16, 32, 64] as const;
 const LOOKED_AT = 12;
 
 interface Watched {
-  readonly handle: WorkloadHandle;
+  readonly handle: ProcessHandle;
   close: () => void;
   /** Its pipe has ended, and it was seen to live on. */
   isUntold: boolean;
@@ -45,7 +45,7 @@ export class DeathWatch {
     this.#listeners.push(listener);
   }
 
-  watch(handle: WorkloadHandle, fifo: string): void {
+  watch(handle: ProcessHandle, fifo: string): void {
     if (this.#watched.has(handle.activation)) return;
     const watched: Watched = { handle, close: () => {}, isUntold: false };
     this.#watched.set(handle.activation, watched);

@@ -146,6 +146,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
   }
 
   return {
+    capabilities: { holdsRequests: true, countsOpenRequests: true, identifiesMember: true },
     link: keeper,
     async ensure() {
       return withOutdated(await keeper.ensure(), build);

@@ -1,1 +1,2 @@
 export { lostBecause, stands } from '../helper/testing/stands.ts';
+export { supervisorContract } from '../supervisor/testing/contract.ts';

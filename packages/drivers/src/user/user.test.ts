@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { seen, unknown } from '@idunn/kernel';
 import type { LaunchContract, StateContract } from '@idunn/release';
-import { activationFiles } from '../activations/activation-directory.ts';
+import { processFiles } from '../process/process-files.ts';
 import { Bench, codeOf, must } from '../process/testing/bench.ts';
 import { logged } from '../process/testing/logs.ts';
 import { chooseUser } from './choose.ts';
@@ -90,7 +90,7 @@ test('F30: a program has its user, no group, no capability and no way to any; it
   assert.equal(line('Groups'), '');
   for (const name of ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb']) assert.equal(Number(line(name)), 0, name);
   assert.equal(line('NoNewPrivs'), '1');
-  const files = activationFiles(made.options.roots.runtime, handle.activation);
+  const files = processFiles(made.options.roots.runtime, handle.activation);
   assert.deepEqual(kept(files.directory), [ONE, GROUP, 0o700]);
   for (const file of [files.keys.program.activation, files.keys.program.signer, join(files.secrets, 'token')]) {
     assert.deepEqual(kept(file), [ONE, GROUP, 0o600], file);
@@ -105,7 +105,7 @@ test('F30: a program has its user, no group, no capability and no way to any; it
 test('F15: retiring never follows what a program put in the place of its files', { skip }, async (t) => {
   const { bench: made } = bench(t);
   const handle = await made.start(made.sleep({ identity }));
-  const files = activationFiles(made.options.roots.runtime, handle.activation);
+  const files = processFiles(made.options.roots.runtime, handle.activation);
   const elsewhere = join(made.root, 'elsewhere');
   mkdirSync(elsewhere);
   writeFileSync(join(elsewhere, 'token'), 'kept');

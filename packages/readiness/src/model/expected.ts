@@ -46,8 +46,8 @@ export interface Activation {
 }
 
 /** What the driver saw to run: the observer holds the presence against it. */
-export interface ObservedRuntime {
-  readonly identity: RuntimeIdentity;
+export interface ObservedRuntime<Identity = RuntimeIdentity> {
+  readonly identity: Identity;
   readonly executable: Digest;
   /** Digest of argv as RFC 8785 JSON of its words. */
   readonly argv: Digest;
@@ -59,8 +59,10 @@ export interface ObservedRuntime {
   readonly gate?: 'waiting';
 }
 
-/** Kind-tagged, so that systemd units, containers and other machines can join. */
-export interface RuntimeIdentity {
+/** A union tagged by `kind`, with one member for each workload driver. */
+export type RuntimeIdentity = ProcessIdentity;
+
+export interface ProcessIdentity {
   readonly kind: 'linux-process';
   readonly pid: number;
   /** Field 22 of /proc/PID/stat, in clock ticks since boot, as decimal text. */

@@ -50,14 +50,16 @@ export const activationSchema = z.strictObject({
 }) satisfies z.ZodType<Activation>;
 
 export const observedRuntimeSchema = z.strictObject({
-  identity: z.strictObject({
-    kind: z.literal('linux-process'),
-    pid: z.int().positive(),
-    startTime: z.string().regex(/^[0-9]{1,20}$/),
-    bootId: z.string().min(1).max(64),
-    controlGroup: z.string().max(4096).nullable(),
-    pidNamespace: z.string().min(1).max(64),
-  }),
+  identity: z.discriminatedUnion('kind', [
+    z.strictObject({
+      kind: z.literal('linux-process'),
+      pid: z.int().positive(),
+      startTime: z.string().regex(/^[0-9]{1,20}$/),
+      bootId: z.string().min(1).max(64),
+      controlGroup: z.string().max(4096).nullable(),
+      pidNamespace: z.string().min(1).max(64),
+    }),
+  ]),
   executable: digest,
   argv: digest,
   entry: z.strictObject({ device: z.string().max(64), inode: z.string().max(64), digest }).nullable(),

@@ -69,6 +69,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
     return ok('published');
   };
   return {
+    capabilities: { holdsRequests: true, countsOpenRequests: true, identifiesMember: true },
     read: (name) =>
       life.look((): Evidence<RouteState> => {
         const route = world.routes.get(name);

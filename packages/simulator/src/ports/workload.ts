@@ -45,6 +45,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
     return ok(process.handle);
   };
   return {
+    capabilities: { provesAllProcessesGone: true, canGate: true, survivesReboot: false },
     mint: (request) =>
       life.effect(
         'mint',

@@ -5,21 +5,21 @@ import { existsSync, readdirSync, readFileSync, readlinkSync, unlinkSync } from 
 import { createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { WorkloadHandle } from '@idunn/authority';
+import type { ProcessHandle } from '@idunn/authority';
 import { digestBytes, digestJson } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
-import { type ActivationFiles, activationFiles } from '../../activations/activation-directory.ts';
 import { FileDigests } from '../file-digests.ts';
 import { ownStandpoint } from '../identity.ts';
 import { observeProcess } from '../observe.ts';
+import { type ProcessFiles, processFiles } from '../process-files.ts';
 import { codeOf, must, RELEASE } from '../testing/bench.ts';
 import { logged } from '../testing/logs.ts';
 import { GatedBench } from './testing/gated-bench.ts';
 
 const NODE = digestBytes(readFileSync(process.execPath));
 
-const filesOf = (bench: GatedBench, { activation }: WorkloadHandle): ActivationFiles =>
-  activationFiles(bench.options.roots.runtime, activation);
+const filesOf = (bench: GatedBench, { activation }: ProcessHandle): ProcessFiles =>
+  processFiles(bench.options.roots.runtime, activation);
 
 /** A launcher of `polite` that listens at its gate, and its prepared lease file. */
 async function waiting(t: TestContext, more: Partial<LaunchContract> = {}) {
@@ -28,7 +28,7 @@ async function waiting(t: TestContext, more: Partial<LaunchContract> = {}) {
   return { bench, handle, files: filesOf(bench, handle) };
 }
 
-const runs = async (bench: GatedBench, { activation }: WorkloadHandle): Promise<number> =>
+const runs = async (bench: GatedBench, { activation }: ProcessHandle): Promise<number> =>
   (await bench.driver.logTail('game', activation, 100)).filter((line) => line.startsWith('up')).length;
 
 test('I2: a launcher waits as itself; after its grant the same process is the program, and only that', async (t) => {

@@ -1,11 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ActivationFiles } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import { placePrivate } from '../../files.ts';
 import { leaseFileOf } from '../../sqlite-lease/lease-carriers.ts';
 import type { RunsAs } from '../../user/words.ts';
+import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 import type { GateOrders } from './orders.ts';
 
@@ -31,7 +31,7 @@ export async function orderLauncher(
   request: LaunchRequest,
   words: LaunchWords,
   wrapper: readonly string[],
-  files: ActivationFiles,
+  files: ProcessFiles,
   runs: RunsAs | null,
 ): Promise<Outcome<LauncherBirth>> {
   const { memoryBytes, processes } = request.launch.limits;

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import type { WorkloadHandle } from '@idunn/authority';
+import type { ProcessHandle } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import type { ActivationFiles } from '../../activations/activation-directory.ts';
 import { reach } from '../../channel/reach.ts';
 import { messageOf } from '../../errors.ts';
 import { type Standpoint, vital } from '../identity.ts';
+import type { ProcessFiles } from '../process-files.ts';
 import { readTicket } from '../ticket.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateRefusal } from './orders.ts';
 import { type GateState, gateStateOf, openedFor } from './standing.ts';
@@ -16,7 +16,7 @@ const GATE_MS = 10_000;
 const LOOK_MS = 1;
 
 export interface GateSite {
-  readonly files: ActivationFiles;
+  readonly files: ProcessFiles;
   readonly from: Standpoint;
   readonly timers: Timers;
 }
@@ -25,7 +25,7 @@ export interface GateSite {
  * Lets exactly this process become its program under the epoch, and answers once it has. A repeat finds it open; a
  * launcher that was told of a grant which its lease row does not name goes on waiting.
  */
-export async function openGate(handle: WorkloadHandle, epoch: number, site: GateSite): Promise<Outcome<'open'>> {
+export async function openGate(handle: ProcessHandle, epoch: number, site: GateSite): Promise<Outcome<'open'>> {
   const before = await whenGateStateKnown(handle, site);
   if (!before.ok) return before;
   if (before.value === 'waiting') {
@@ -43,7 +43,7 @@ export async function openGate(handle: WorkloadHandle, epoch: number, site: Gate
 }
 
 /** Who stands in the process of a gated start, as soon as that can be told. */
-export async function whenGateStateKnown(handle: WorkloadHandle, site: GateSite): Promise<Outcome<GateState>> {
+export async function whenGateStateKnown(handle: ProcessHandle, site: GateSite): Promise<Outcome<GateState>> {
   const { activation, identity } = handle;
   const ticket = readTicket(site.files);
   if (ticket === null || ticket === 'damaged') return closed(handle, 'its ticket cannot be read');
@@ -60,7 +60,7 @@ export async function whenGateStateKnown(handle: WorkloadHandle, site: GateSite)
   }
 }
 
-async function tell(handle: WorkloadHandle, epoch: number, site: GateSite): Promise<Outcome<'told'>> {
+async function tell(handle: ProcessHandle, epoch: number, site: GateSite): Promise<Outcome<'told'>> {
   const { identity, activation } = handle;
   const { files, from, timers } = site;
   const reached = await reach(
@@ -100,5 +100,5 @@ function becauseIn(line: string): string {
   }
 }
 
-const closed = (handle: WorkloadHandle, because: string): Outcome<never> =>
+const closed = (handle: ProcessHandle, because: string): Outcome<never> =>
   refused(refusal('gate-stays-closed', `The gate of ${handle.activation} stays closed: ${because}.`));

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { digestJson, type Evidence, seen, unknown } from '@idunn/kernel';
 import { z } from 'zod';
-import type { ActivationFiles } from '../../activations/activation-directory.ts';
 import { readIfThere } from '../../files.ts';
 import { SETPRIV } from '../../user/words.ts';
 import { readArgv } from '../proc.ts';
+import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 
 /** Who stands in the process of a gated start. */
@@ -18,7 +18,7 @@ export type GateState = 'waiting' | 'program';
 export async function gateStateOf(
   pid: number,
   ticket: Ticket,
-  files: ActivationFiles,
+  files: ProcessFiles,
 ): Promise<Evidence<{ readonly standing: GateState; readonly words: readonly string[] }>> {
   const words = await readArgv(pid);
   if (words.length === 0 || words[0] === SETPRIV) return unknown(BECOMING);
@@ -41,7 +41,7 @@ const openedSchema = z.strictObject({
 });
 
 /** The epoch that the gate was opened for; `null` while it is closed. */
-export async function openedFor(files: ActivationFiles): Promise<number | null> {
+export async function openedFor(files: ProcessFiles): Promise<number | null> {
   const text = await readIfThere(files.opened);
   return text === null ? null : openedSchema.parse(JSON.parse(text)).epoch;
 }

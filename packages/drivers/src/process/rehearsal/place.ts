@@ -1,8 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type ActivationFiles, activationFiles, isSegment } from '../../activations/activation-directory.ts';
+import { isSegment } from '../../activations/activation-directory.ts';
 import { namesIn } from '../../files.ts';
 import { removeTree } from '../../user/tree.ts';
+import { type ProcessFiles, processFiles } from '../process-files.ts';
 
 const PREFIX = 'rehearsal-';
 
@@ -13,7 +14,7 @@ export interface RehearsalPaths {
   readonly directory: string;
   readonly copy: string;
   readonly log: string;
-  readonly files: ActivationFiles;
+  readonly files: ProcessFiles;
   /** Written by the rehearser. */
   readonly result: string;
 }
@@ -33,7 +34,7 @@ export class RehearsalDirectories {
   of(name: string): RehearsalPaths {
     const id = `${PREFIX}${name}`;
     const directory = join(this.#directory, id);
-    const files = activationFiles(this.#runtime, id);
+    const files = processFiles(this.#runtime, id);
     const result = join(files.own, 'result.json');
     return { id, directory, copy: join(this.#copies, id, 'state'), log: join(directory, 'program.log'), files, result };
   }

@@ -2,9 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { LaunchContract } from '@idunn/release';
+import { prepareStart } from '../../activations/driver.ts';
 import { redactorFor, tailOf } from '../../activations/log-file.ts';
-import type { LogKeeper } from '../../activations/log-keeper.ts';
+import { LogKeeper } from '../../activations/log-keeper.ts';
+import type { Ports } from '../../activations/ports.ts';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { carriersOf } from '../carriers.ts';
 import { findProcess } from '../find.ts';
@@ -29,14 +30,12 @@ const LAST_LINES = 20;
 export interface RehearsalSite {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
-  readonly logs: LogKeeper;
-  /** A port that no activation was promised, until it is returned. */
-  readonly borrowPort: (id: string, endpoint: LaunchContract['endpoint']) => Promise<Outcome<number | null>>;
-  readonly returnPort: (id: string) => void;
+  readonly ports: () => Ports;
 }
 
 /** Runs programs on copies of their state, and leaves nothing of it. */
 export class Rehearsals {
+  readonly logs: LogKeeper;
   readonly #site: RehearsalSite;
   readonly #rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>;
   readonly #places: RehearsalDirectories;
@@ -46,6 +45,7 @@ export class Rehearsals {
 
   constructor(site: RehearsalSite, rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>) {
     this.#site = site;
+    this.logs = new LogKeeper(site.options.timers, site.options.logLookMs);
     this.#rehearsal = rehearsal;
     this.#findSandbox = rehearsal.sandbox ?? createSandboxFinder(() => findBubblewrap());
     this.#places = new RehearsalDirectories(rehearsal.directory, site.options.roots.runtime, rehearsal.copies);
@@ -107,8 +107,8 @@ export class Rehearsals {
     sandbox: string | null,
     signal: AbortSignal,
   ): Promise<Outcome<'passed'>> {
-    const { options, machine, logs, borrowPort } = this.#site;
-    const port = await borrowPort(place.id, request.launch.endpoint);
+    const { options, machine, ports } = this.#site;
+    const port = await ports().promise(place.id, request.launch.endpoint, []);
     if (!port.ok) return port;
     const staged = await stage({
       request:
@@ -124,27 +124,22 @@ export class Rehearsals {
     });
     if (!staged.ok) return staged;
     const { launch, dress } = staged.value;
+    const start = await prepareStart(options, launch, place.log);
+    if (!start.ok) return start;
     const over = Promise.withResolvers<void>();
     const finish = (): void => over.resolve();
     const withdraw = options.timers.after(request.rehearsal.timeoutMs + REHEARSER_MS, finish);
     signal.addEventListener('abort', finish, { once: true });
     try {
-      const started = await startProgram(launch, {
-        options,
-        machine,
-        files: place.files,
-        log: place.log,
-        dress,
-        onExit: finish,
-      });
+      const started = await startProgram(start.value, { options, machine, files: place.files, dress, onExit: finish });
       if (!started.ok) return started;
-      logs.keep(place.log, { bytes: launch.launch.limits.logBytes, files: launch.launch.limits.logFiles });
+      this.logs.keep(place.log, start.value.logLimits);
       if (!signal.aborted) await over.promise;
       return signal.aborted ? failed(request, WITHDRAWN) : await this.#verdict(request, place);
     } finally {
       withdraw();
       signal.removeEventListener('abort', finish);
-      logs.drop(place.log);
+      this.logs.drop(place.log);
     }
   }
 
@@ -164,7 +159,7 @@ export class Rehearsals {
 
   /** Ends every process that carries the place's id, then removes it. Answers why not, with the place left as it is. */
   async #end(place: RehearsalPaths): Promise<string | null> {
-    const { options, machine, returnPort } = this.#site;
+    const { options, machine, ports } = this.#site;
     const { from } = machine;
     const { killMs = KILL_MS, timers, fleet } = options;
     const { id, files } = place;
@@ -181,7 +176,7 @@ export class Rehearsals {
     if (left.length > 0) return `rehearsal ${id} cannot be ended: process ${left.map(({ pid }) => pid).join(', ')}`;
     clearGroups(id, machine, group, fleet);
     await removePlace(place);
-    returnPort(id);
+    ports().forget(id);
     return null;
   }
 }

@@ -2,7 +2,7 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { LaunchRequest, MintRequest, WorkloadEvent, WorkloadHandle } from '@idunn/authority';
+import type { LaunchRequest, MintRequest, ProcessHandle, WorkloadEvent } from '@idunn/authority';
 import {
   type Digest,
   digestBytes,
@@ -63,7 +63,7 @@ export class Bench {
   readonly authorityKey = signingKeyFromSeed(freshSeed());
   readonly signerKey = signingKeyFromSeed(freshSeed());
   /** Ended with the test. */
-  protected readonly handles: WorkloadHandle[] = [];
+  protected readonly handles: ProcessHandle[] = [];
 
   constructor(t: TestContext, more: More = {}) {
     t.after(() => this.#close());
@@ -155,7 +155,7 @@ export class Bench {
     };
   }
 
-  async start(launch: LaunchContract, state: StateContract | null = null): Promise<WorkloadHandle> {
+  async start(launch: LaunchContract, state: StateContract | null = null): Promise<ProcessHandle> {
     const activation = await this.mint(launch, state);
     const handle = must(await this.driver.start(this.launchRequest(activation, launch, state)));
     this.handles.push(handle);

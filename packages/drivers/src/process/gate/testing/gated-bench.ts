@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { LaunchRequest, WorkloadHandle } from '@idunn/authority';
+import type { LaunchRequest, ProcessHandle } from '@idunn/authority';
 import type { LaunchContract, StateContract } from '@idunn/release';
-import { activationFiles } from '../../../activations/activation-directory.ts';
 import { reach } from '../../../channel/reach.ts';
 import { createSqliteLease } from '../../../sqlite-lease/driver.ts';
 import { leaseFileOf } from '../../../sqlite-lease/lease-carriers.ts';
 import { ownStandpoint } from '../../identity.ts';
 import type { ProcessDriverOptions } from '../../options.ts';
+import { processFiles } from '../../process-files.ts';
 import { Bench, must } from '../../testing/bench.ts';
 
 /** A bench with a state of one directory, whose lease row lies in a file. */
@@ -32,14 +32,14 @@ export class GatedBench extends Bench {
     };
   }
 
-  async startGated(launch: LaunchContract): Promise<WorkloadHandle> {
+  async startGated(launch: LaunchContract): Promise<ProcessHandle> {
     const handle = must(await this.driver.start(await this.#gatedRequest(launch)));
     this.handles.push(handle);
     return handle;
   }
 
   /** The same by a daemon of its own process, which is killed as soon as it has answered. */
-  async startGatedAndDie(launch: LaunchContract): Promise<WorkloadHandle> {
+  async startGatedAndDie(launch: LaunchContract): Promise<ProcessHandle> {
     const request = await this.#gatedRequest(launch);
     const script = new URL('../../testing/first-daemon.ts', import.meta.url).pathname;
     const daemon = spawn(process.execPath, ['--conditions=source', script], { stdio: ['pipe', 'pipe', 'inherit'] });
@@ -48,13 +48,13 @@ export class GatedBench extends Bench {
     const [line] = (await once(daemon.stdout, 'data')) as [Buffer];
     daemon.kill('SIGKILL');
     await once(daemon, 'exit');
-    const handle = JSON.parse(line.toString()) as WorkloadHandle;
+    const handle = JSON.parse(line.toString()) as ProcessHandle;
     this.handles.push(handle);
     return handle;
   }
 
   /** Moves the lease row to the activation at an epoch. */
-  async grant({ activation }: WorkloadHandle, epoch: number): Promise<void> {
+  async grant({ activation }: ProcessHandle, epoch: number): Promise<void> {
     const rows = must(await this.lease.prepare(this.state));
     const from = Object.values(rows)[0];
     if (from === undefined) throw new Error('a lease has a row');
@@ -75,8 +75,8 @@ export class GatedBench extends Bench {
   }
 
   /** Does what a daemon does that is killed between its grant and the answer. */
-  async sendGrantAndDie({ activation, identity }: WorkloadHandle, epoch: number): Promise<void> {
-    const { gate } = activationFiles(this.options.roots.runtime, activation);
+  async sendGrantAndDie({ activation, identity }: ProcessHandle, epoch: number): Promise<void> {
+    const { gate } = processFiles(this.options.roots.runtime, activation);
     const { timers, clock } = this.options;
     const from = ownStandpoint(clock.bootId);
     const socket = must(await reach({ identity, path: gate, from, timers, abandoned: () => false }, 10_000));

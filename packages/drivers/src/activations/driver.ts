@@ -1,0 +1,152 @@
+import { dirname, join } from 'node:path';
+import type { DriverHandle, LaunchRequest, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Activation } from '@idunn/readiness';
+import { isDirectory, makeDirectory, readOwnIfThere } from '../files.ts';
+import type { StartRequest, Supervisor } from '../supervisor/port.ts';
+import { activationFiles, isSegment } from './activation-directory.ts';
+import { launchWords } from './launch-words.ts';
+import { redactorFor, tailOf } from './log-file.ts';
+import { LogKeeper, scrubLogs } from './log-keeper.ts';
+import { forgetOldLogs } from './log-retention.ts';
+import { isAttended, Mint, readActivation } from './mint.ts';
+import type { WorkloadDriverOptions } from './options.ts';
+import type { Ports } from './ports.ts';
+import { removeActivation } from './retire.ts';
+import { secretsChanged } from './secrets.ts';
+
+/** The engine's workload port, and what the rest of the daemon asks about activations. */
+export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPort<Handle> {
+  readonly capabilities: WorkloadCapabilities;
+  /** The TCP ports that activations and rehearsals were promised. */
+  readonly ports: Ports;
+  /** Where an activation's program listens for the authority. */
+  socketPath(activation: string): string;
+  /** The activation as it was minted, from the authority's own signed record. */
+  activation(activation: string): Promise<Outcome<Activation>>;
+  /** Documents, keys and secrets for whoever speaks for an attended program; the program itself cannot reach them. */
+  activationDirectory(activation: string): string;
+  /** Whether the activation's launch document says that its program is attended. */
+  isAttended(activation: string): Promise<boolean>;
+  /** Rotated files end in `.1`, `.2`, … Show its text through `redact` only: it may hold secrets. */
+  logPath(target: string, activation: string): string;
+  redact(activation: string, text: string): Promise<string>;
+  /** Tells every process that is watched from then on, once each time that it is. */
+  onWatch(listener: (handle: Handle) => void): void;
+  /** Ends watching; nothing that runs is touched. */
+  close(): void;
+}
+
+/** Makes a whole workload driver of a supervisor, by adding keys, signed documents, secrets, ports and logs. */
+export function createWorkloadDriver<Handle extends DriverHandle>(
+  options: WorkloadDriverOptions,
+  supervisor: Supervisor<Handle>,
+): WorkloadDriver<Handle> {
+  const mint = new Mint(options, supervisor);
+  const logs = new LogKeeper(options.timers, options.logLookMs);
+  const watchers: ((handle: Handle) => void)[] = [];
+  const starting = new Map<string, Promise<Outcome<Handle>>>();
+  const filesOf = (activation: string) => activationFiles(options.roots.runtime, activation);
+  const redactorOf = (activation: string) => redactorFor(filesOf(activation).keptSecrets);
+
+  function logPath(target: string, activation: string): string {
+    if (!isSegment(target) || !isSegment(activation)) throw new TypeError('a log is named by plain path segments');
+    return join(options.roots.logs, target, `${activation}.log`);
+  }
+
+  async function start(request: LaunchRequest): Promise<Outcome<Handle>> {
+    const prepared = await prepareStart(options, request, logPath(request.target, request.activation.activation));
+    return prepared.ok ? supervisor.start(prepared.value) : prepared;
+  }
+
+  /** Throws when the activation's tree is seen to live: retiring it would lose the means to find it. */
+  async function retire(target: string, activation: string): Promise<void> {
+    const found = await supervisor.find(target, activation);
+    if (found.kind === 'seen') throw new Error(`activation ${activation} is retired while it lives`);
+    const started = supervisor.recall(activation);
+    const log = logPath(target, activation);
+    logs.drop(log);
+    if (started !== null) {
+      logs.finish(log, started.logLimits);
+      await scrubLogs(log, started.logLimits.files, await redactorOf(activation));
+    }
+    await removeActivation(filesOf(activation), () => supervisor.forget(activation, found.kind));
+    mint.ports.forget(activation);
+    if (started !== null) await forgetOldLogs(dirname(log), (other) => isDirectory(filesOf(other).own));
+  }
+
+  function watch(handle: Handle): void {
+    supervisor.watch(handle);
+    try {
+      const started = supervisor.recall(handle.activation);
+      if (started !== null) logs.keep(logPath(handle.target, handle.activation), started.logLimits);
+    } catch {
+      // `observe` reports a record that cannot be read.
+    }
+    for (const listener of watchers) listener(handle);
+  }
+
+  return {
+    capabilities: supervisor.capabilities,
+    ports: mint.ports,
+    mint: (request) => mint.mint(request),
+    start(request) {
+      const { activation } = request.activation;
+      const started = starting.get(activation) ?? start(request).finally(() => starting.delete(activation));
+      starting.set(activation, started);
+      return started;
+    },
+    async stop(handle, graceMs) {
+      const answer = await supervisor.stop(handle, graceMs);
+      // Where one ends before the next starts, the next may have the same port.
+      if (answer.kind === 'gone') mint.ports.forget(handle.activation);
+      return answer;
+    },
+    async rehearse(request, signal) {
+      if (supervisor.rehearse === undefined) throw new TypeError('this supervisor cannot rehearse');
+      return supervisor.rehearse(request, signal);
+    },
+    find: (target, activation) => supervisor.find(target, activation),
+    running: (target) => supervisor.running(target),
+    observe: (handle, release) => supervisor.observe(handle, release),
+    lastExit: (activation) => supervisor.lastExit(activation),
+    subscribe: (listener) => supervisor.subscribe(listener),
+    watch,
+    onWatch: (listener) => void watchers.push(listener),
+    retire,
+    activation: (activation) => readActivation(options, activation),
+    isAttended: (activation) => isAttended(options, activation),
+    activationDirectory: (activation) => filesOf(activation).own,
+    socketPath: (activation) => filesOf(activation).socket,
+    secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets),
+    logPath,
+    logTail: async (target, id, lines) => tailOf(logPath(target, id), lines, await redactorOf(id)),
+    async redact(activation, text) {
+      const redactor = await redactorOf(activation);
+      return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
+    },
+    close() {
+      supervisor.close();
+      logs.close();
+    },
+  };
+}
+
+/** Fills the slots of a minted activation's command, and makes the directory of its log. */
+export async function prepareStart(
+  options: WorkloadDriverOptions,
+  request: LaunchRequest,
+  log: string,
+): Promise<Outcome<StartRequest>> {
+  const { activation } = request.activation;
+  const files = activationFiles(options.roots.runtime, activation);
+  if (readOwnIfThere(files.launch) === null) {
+    return refused(refusal('activation-not-minted', `Activation ${activation} has no launch document.`));
+  }
+  const artifactFile = (artifact: string, path: string) => options.artifactFile(request.release, artifact, path);
+  const command = launchWords({ ...request, activationDirectory: files.directory, artifactFile });
+  if (!command.ok) return command;
+  if (!isDirectory(dirname(log))) await makeDirectory(dirname(log));
+  const { logBytes, logFiles } = request.launch.limits;
+  return ok({ ...request, command: command.value, log, logLimits: { bytes: logBytes, files: logFiles } });
+}

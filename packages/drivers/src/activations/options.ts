@@ -1,0 +1,24 @@
+import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
+import type { ObserverEndpoint } from './launch-document.ts';
+
+/** What every workload driver is made of. Paths are absolute and belong to this machine. */
+export interface WorkloadDriverOptions {
+  readonly fleet: string;
+  readonly machine: string;
+  readonly roots: {
+    /** Activation directories; keep it short, a socket path has 107 bytes. */
+    readonly runtime: string;
+    readonly logs: string;
+  };
+  readonly authorityKey: SigningKey;
+  /** The service signer of a target that its Expected names, for `signer.key`. */
+  readonly signerKeyFor: (target: string, keyId: string) => Promise<Outcome<SigningKey>>;
+  /** Where the target's programs reach the observer; `null` for the observer itself. */
+  readonly observerEndpoint: (target: string) => ObserverEndpoint | null;
+  /** Absolute path of a file of an installed release; an empty `path` names the artifact itself. */
+  readonly artifactFile: (release: Digest, artifact: string, path: string) => string;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Shortest time between two looks at one log's size, in milliseconds. */
+  readonly logLookMs?: number;
+}

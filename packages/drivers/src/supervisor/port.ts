@@ -1,0 +1,73 @@
+import type { DriverHandle, LaunchRequest, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import type { Outcome } from '@idunn/kernel';
+import type { MemberProcess } from '@idunn/router';
+import type { LaunchWords } from '../activations/launch-words.ts';
+import type { LogLimits } from '../activations/log-file.ts';
+
+export interface StartRequest extends LaunchRequest {
+  /** What to run, with every slot filled. The program gets this environment and no other. */
+  readonly command: LaunchWords;
+  /** The file that takes the program's output. Its directory exists. Open it for appending: rotation truncates it. */
+  readonly log: string;
+  readonly logLimits: LogLimits;
+}
+
+/** What a supervisor remembers of a start, over a restart of the daemon too. */
+export interface RecalledStart {
+  /** Of the main process. */
+  readonly status: 'running' | 'ended' | 'unknown';
+  readonly logLimits: LogLimits;
+}
+
+/** What each workload driver writes: see docs/drivers.md. The picked methods reach the engine as they are. */
+export interface Supervisor<Handle extends DriverHandle = DriverHandle>
+  extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,
+    Partial<GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle>> {
+  readonly capabilities: WorkloadCapabilities;
+  /** Does during the mint what would otherwise delay the start. */
+  prepare?(activation: string): Promise<void>;
+  /** Starts the program once, ever (I1). A repeat answers the same handle, or `activation-spent` after the end. */
+  start(request: StartRequest): Promise<Outcome<Handle>>;
+  /** Answers from local records, without waiting; `null` where no start is recorded. */
+  recall(activation: string): RecalledStart | null;
+  /** Deletes all that it keeps of a retired activation. What `find` answered `absent` for must stay absent. */
+  forget(activation: string, found: 'absent' | 'unknown'): Promise<void>;
+  /** Ends watching. The programs run on. */
+  close(): void;
+}
+
+/** Needed where `canGate` is declared. */
+export interface GatedStarts<Handle> extends Pick<WorkloadPort, 'rehearse'> {
+  /**
+   * Lets the launcher of a gated start become its program: exactly this process, and only while the lease row names its
+   * activation at this epoch. Answers once the program runs; safe to repeat.
+   */
+  openGate(handle: Handle, grant: { readonly epoch: number }): Promise<Outcome<'open'>>;
+  /** Ends the rehearsals that a crashed daemon left. Answers, in words, what cannot be ended. */
+  endRehearsals(): Promise<readonly string[]>;
+}
+
+/** Needed for bindings that give a program a user of its own. */
+export interface SeparateUsers {
+  /**
+   * Opens its state to the user of an activation that the lease row names, and to nobody else; called before the grant
+   * is delivered, safe to repeat. Nothing happens where the daemon's own user runs the program.
+   */
+  openState(activation: string): Promise<Outcome<'open'>>;
+  /** Whom an activation runs as; `null`: the daemon's own user. */
+  runsAs(activation: string): Promise<Separation | null>;
+}
+
+/** The user of an activation, and whether another one of its target may run as the same at the same time. */
+export interface Separation {
+  readonly uid: number;
+  readonly separation: 'user-per-target' | 'user-per-workload';
+}
+
+/** Needed by the built-in router and channel, which check who owns a socket. */
+export interface LocalProcesses<Handle extends DriverHandle> {
+  /** The process that an activation's listener has to belong to. */
+  processOf(activation: string): Promise<MemberProcess>;
+  /** Ends processes that carry the activation's id but stand outside its tree: an activation is one launch (I1). */
+  endOthers(handle: Handle): Promise<Readonly<Record<'ended' | 'left', readonly Handle['identity'][]>>>;
+}

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import type { MintRequest, WorkloadHandle } from '@idunn/authority';
+import { channelPortContract, minted, must, routePortContract, workloadPortContract } from '@idunn/authority/testing';
+import { deriveExpected, incarnationKey } from '@idunn/readiness';
+import { dice } from '../seed.ts';
+import { VirtualTime } from '../virtual-time.ts';
+import { Clients } from '../world/clients.ts';
+import { OUR_FLEET, planFor, refOf, sealedFor } from '../world/sources.ts';
+import { World } from '../world/world.ts';
+import { fakeChannel } from './channel.ts';
+import { fakeLease } from './lease.ts';
+import { Life } from './life.ts';
+import { fakeRoute } from './route.ts';
+import { fakeWorkload } from './workload.ts';
+
+const NAME = 'the simulator’s fake';
+
+/** A world without faults, in which virtual time passes until the test ends. */
+function simulated(t: TestContext, stores: number) {
+  const time = new VirtualTime();
+  const world = new World(time, dice(1));
+  const life = new Life(world, { fate: () => 'go', garbles: () => false }, () => {});
+  const over = new AbortController();
+  t.after(() => over.abort());
+  void (async () => {
+    while (!over.signal.aborted) await setImmediate(await time.run(() => false, time.nowMs + 10));
+  })();
+  const until = async (holds: () => boolean): Promise<void> => {
+    while (!holds()) await time.sleep(1);
+  };
+  const planOf = (target: string, ref = refOf('good', 0)) => planFor(target, ref, { stores, routed: true }, 'v1');
+  const processOf = ({ activation }: { readonly activation: string }) =>
+    world.processes.get(activation) ?? assert.fail(`${activation} was not started`);
+  const daemon = () => fakeWorkload(world, life, () => OUR_FLEET);
+  const begun = (handle: WorkloadHandle) =>
+    until(() => processOf(handle).state === (stores > 0 ? 'warming' : 'active'));
+
+  function request(): MintRequest {
+    const ref = refOf('good', world.plans.size);
+    const plan = planOf('game', ref);
+    world.plans.set(plan.source.commit, plan);
+    world.refs.set(plan.source.commit, ref);
+    const sealed = sealedFor(plan);
+    const expected = must(deriveExpected({ plan, planDigest: sealed.plan, sealed }));
+    const names = { requestId: ref, activation: `act-${world.plans.size}`, incarnation: incarnationKey(expected) };
+    return { ...plan, ...names, expected, start: 'embedded', takenPorts: [] };
+  }
+
+  async function start(): Promise<WorkloadHandle> {
+    const workload = daemon();
+    const handle = must(await workload.start(await minted(workload, request())));
+    await begun(handle);
+    return handle;
+  }
+  return { world, life, until, planOf, processOf, daemon, begun, request, start };
+}
+
+workloadPortContract<WorkloadHandle>(NAME, (t) => {
+  const { world, processOf, ...harness } = simulated(t, 0);
+  return {
+    ...harness,
+    lives: (handle) => processOf(handle).alive,
+    crash: (handle) => world.end(processOf(handle), false),
+  };
+});
+
+channelPortContract(NAME, async (t) => {
+  const { world, life, planOf, daemon, start } = simulated(t, 1);
+  const lease = fakeLease(world, life);
+  const state = planOf('game').state ?? assert.fail();
+  must(await lease.prepare(state));
+  return { channel: fakeChannel(world, life), lease, state, workload: daemon(), handle: await start() };
+});
+
+routePortContract(NAME, async (t) => {
+  const { world, life, until, planOf, processOf, start } = simulated(t, 0);
+  const member = async () => {
+    const { incarnation, activation, endpoint } = processOf(await start()).activation;
+    return { incarnation, activation, backend: endpoint ?? assert.fail() };
+  };
+  const members = [await member(), await member()] as const;
+  const clients = new Map<string, Clients>();
+  return {
+    route: fakeRoute(world, life, clients),
+    contracts: [planOf('game').route ?? assert.fail(), planOf('other').route ?? assert.fail()],
+    members,
+    async sendHeld() {
+      const client = new Clients(world, 'game');
+      clients.set('game', client);
+      client.begin();
+      client.stop();
+      const answer = async (): Promise<string> => {
+        const busy = () => members.find((one) => processOf(one).open > 0);
+        await until(() => busy() !== undefined);
+        const { activation } = busy() ?? assert.fail();
+        await until(() => busy() === undefined);
+        return activation;
+      };
+      return { answer: answer() };
+    },
+    async sendEndless() {
+      processOf(members[0]).open += 1;
+    },
+  };
+});
