@@ -107,7 +107,8 @@ async function end(
       }
       const living = (): ProcessIdentity[] => [...told.values()].filter((one) => vital(one, site.from).kind === 'seen');
       const processes = living();
-      if (processes.length === 0) return { kind: 'gone' };
+      // A main process that dies at once must not skip the search for what it left behind.
+      if (processes.length === 0 && !isAlone) return { kind: 'gone' };
       await Promise.all(processes.map((one) => whenGone(one, over.signal, site)));
       if (over.signal.aborted && living().length > 0) return { kind: 'left', processes: living() };
     }
