@@ -76,6 +76,12 @@ export interface RouteCapabilities {
   readonly identifiesMember: boolean;
 }
 
+export const ROUTE_DEFAULTS: RouteCapabilities = {
+  holdsRequests: true,
+  countsOpenRequests: true,
+  identifiesMember: true,
+};
+
 /** The route of one target in the proxy. Other routes are never touched (F9). */
 export interface RoutePort {
   /** Left out: it has all of them. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { absent, seen } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
-import type { RouteMember, RoutePort } from '../ports/route-port.ts';
+import { ROUTE_DEFAULTS, type RouteMember, type RoutePort } from '../ports/route-port.ts';
 import { codeOf, LIMIT, must, mustSee } from './answers.ts';
 
 /** A proxy without routes, two HTTP routes for it, and two programs that answer 200. */
@@ -16,11 +16,16 @@ export interface RouteHarness {
   sendEndless(): Promise<void>;
 }
 
-/** What the engine relies on of every route driver. */
-export function routePortContract(name: string, make: (t: TestContext) => Promise<RouteHarness>): void {
+/** What the engine relies on of every route driver. `can` is what the driver declares. */
+export function routePortContract(
+  name: string,
+  make: (t: TestContext) => Promise<RouteHarness>,
+  can = ROUTE_DEFAULTS,
+): void {
   async function serving(t: TestContext) {
     const harness = await make(t);
     const { route, contracts, members } = harness;
+    assert.deepEqual(route.capabilities, can);
     const stage = async (member: RouteMember, to = contracts[0]) => must(await route.stage(to.name, to, [member]));
     const served = async (by = contracts[0]) => mustSee(await route.read(by.name)).members;
     assert.deepEqual(await route.read(contracts[0].name), absent);
@@ -39,7 +44,7 @@ export function routePortContract(name: string, make: (t: TestContext) => Promis
       assert.equal(mustSee(await route.read(web)).generation, staged.generation);
       const { status, incarnation } = mustSee(await route.observe(web, '/'));
       assert.equal(status, 200);
-      if (route.capabilities?.identifiesMember !== false) assert.equal(incarnation, next.incarnation);
+      if (can.identifiesMember) assert.equal(incarnation, next.incarnation);
     });
 
     test('a stage that a newer one replaced is refused', LIMIT, async (t) => {
@@ -59,26 +64,28 @@ export function routePortContract(name: string, make: (t: TestContext) => Promis
       assert.deepEqual(await served(harness.contracts[1]), [next]);
     });
 
-    test('holdsRequests: release lets a request go to the old member, publish to the new one', LIMIT, async (t) => {
-      const { harness, route, stage, web, old, next } = await serving(t);
-      if (route.capabilities?.holdsRequests === false) return t.skip('not declared');
-      for (const member of [old, next]) {
-        const staged = await stage(next);
-        must(await route.hold(web, harness.contracts[0].holdMs));
-        const { answer } = await harness.sendHeld();
-        must<string>(await (member === old ? route.release(web) : route.publish(staged)));
-        assert.equal(await answer, member.activation);
-      }
-      assert.partialDeepStrictEqual(mustSee(await route.switchReport(web)), { held: 1, failed: 0 });
-    });
+    if (can.holdsRequests) {
+      test('holdsRequests: release lets a request go to the old member, publish to the new one', LIMIT, async (t) => {
+        const { harness, route, stage, web, old, next } = await serving(t);
+        for (const member of [old, next]) {
+          const staged = await stage(next);
+          must(await route.hold(web, harness.contracts[0].holdMs));
+          const { answer } = await harness.sendHeld();
+          must<string>(await (member === old ? route.release(web) : route.publish(staged)));
+          assert.equal(await answer, member.activation);
+        }
+        assert.partialDeepStrictEqual(mustSee(await route.switchReport(web)), { held: 1, failed: 0 });
+      });
+    }
 
-    test('countsOpenRequests: a request still counts for a member that has left', LIMIT, async (t) => {
-      const { harness, route, stage, web, old, next } = await serving(t);
-      if (route.capabilities?.countsOpenRequests === false) return t.skip('not declared');
-      await harness.sendEndless();
-      must(await route.publish(await stage(next)));
-      assert.deepEqual(await route.open(web, old.incarnation), seen(1));
-      assert.deepEqual(await route.open(web, next.incarnation), seen(0));
-    });
+    if (can.countsOpenRequests) {
+      test('countsOpenRequests: a request still counts for a member that has left', LIMIT, async (t) => {
+        const { harness, route, stage, web, old, next } = await serving(t);
+        await harness.sendEndless();
+        must(await route.publish(await stage(next)));
+        assert.deepEqual(await route.open(web, old.incarnation), seen(1));
+        assert.deepEqual(await route.open(web, next.incarnation), seen(0));
+      });
+    }
   });
 }
