@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { checkGolden } from '@idunn/kernel/testing';
+import { NO_RELEASE, RELEASE } from '../e2e/lib/released.ts';
 import { editedSinceRelease, registeredKinds } from './lib/golden.ts';
 import { ROOT, readRepository } from './lib/repository.ts';
 
@@ -32,7 +33,7 @@ test('a reader is held to its golden file: one that is missing, or comes out oth
 });
 
 test('no golden file was edited since it was released', () => {
-  assert.deepEqual(editedSinceRelease(ROOT), []);
+  assert.deepEqual(editedSinceRelease(ROOT, NO_RELEASE ? [] : [RELEASE]), []);
 });
 
 test('an edited, a removed and a renamed golden file are seen, a new one is let through', () => {

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { RecordKind } from '@idunn/kernel';
 import { type Repository, ROOT } from './repository.ts';
@@ -31,15 +31,16 @@ export async function registeredKinds(repository: Repository): Promise<readonly 
 /** Folders whose files are written once: golden records, and vectors that other languages are held to. */
 const WRITTEN_ONCE = ['packages/*/golden/*', 'packages/*/src/golden/*', 'packages/*/vectors/*'];
 
-/** Every golden file of a released version that is gone or says something else now. */
-export function editedSinceRelease(root: string): readonly string[] {
+/** Every golden file of a released version that is gone or says something else now. It may move with its code. */
+export function editedSinceRelease(root: string, untagged: readonly string[] = []): readonly string[] {
   const git = (...args: string[]): readonly string[] =>
     execFileSync('git', args, { cwd: root, encoding: 'utf8' })
       .split('\n')
       .filter((line) => line !== '');
-  return git('tag', '--list', 'v*').flatMap((tag) =>
-    git('diff', '--name-only', '--no-renames', '--diff-filter=MDT', tag, '--', ...WRITTEN_ONCE).map(
-      (file) => `${file} (since ${tag})`,
-    ),
+  return [...untagged, ...git('tag', '--list', 'v*')].flatMap((tag) =>
+    git('diff', '--name-status', '-M100%', '--diff-filter=MDTR', tag, '--', ...WRITTEN_ONCE).flatMap((line) => {
+      const [, file = '', movedTo = ''] = line.split('\t');
+      return basename(movedTo) === basename(file) ? [] : [`${file} (since ${tag})`];
+    }),
   );
 }

@@ -2,14 +2,20 @@ import { DatabaseSync } from 'node:sqlite';
 import type { Versions } from '../batch.ts';
 import { EMPTY_HISTORY, following, type HistoryHead, readEntry } from '../history.ts';
 import { StoreFault } from '../port.ts';
+import { writeFault } from './faults.ts';
+import { createPrivateFile, publishFile, removeFile } from './files.ts';
 
 /** "Idun" in ASCII: says that the file is ours. */
 const APPLICATION_ID = 0x4964756e;
-/** Version of the tables. A store with another one is refused, never converted in passing. */
-const TABLES_VERSION = 1;
 /** How long an opener waits for a reader that is just recovering the file. */
 const BUSY_TIMEOUT_MS = 2_000;
 
+/** Turns a store into the next format. It runs inside a transaction, which it must not end. */
+export type StoreMigration = (database: DatabaseSync) => void;
+/** The first leads from format 1 to 2, and so on. The list only grows, and each format has a golden store. */
+const MIGRATIONS: readonly StoreMigration[] = [];
+
+/** Format 1. A new store runs the migrations too, so it cannot differ from a migrated one. */
 const TABLES = `
   CREATE TABLE record (
     space TEXT NOT NULL, kind TEXT NOT NULL, id TEXT NOT NULL, generation INTEGER NOT NULL, value TEXT NOT NULL,
@@ -22,7 +28,6 @@ const TABLES = `
     catalogue INTEGER NOT NULL, journal INTEGER NOT NULL, sequence INTEGER NOT NULL, digest TEXT NOT NULL
   ) STRICT;
   PRAGMA application_id = ${APPLICATION_ID};
-  PRAGMA user_version = ${TABLES_VERSION};
 `;
 
 /** Where the store stands: what the next batch rises from. */
@@ -34,35 +39,76 @@ export interface Head {
 const EMPTY_STORE: Head = { versions: { catalogue: 0, journal: 0 }, history: EMPTY_HISTORY };
 
 /**
- * Opens the database and makes sure that it is a whole store of this version: SQLite's own check, our tables, and the
- * last history entry against the head. An empty file becomes a store only where `mayCreate` says so (F28).
+ * Opens the database and makes sure that it is a whole store: SQLite's own check, our tables, and the last history
+ * entry against the head. Migrates an older format and refuses a newer one. An empty file becomes a store only where
+ * `mayCreate` says so: a lost store must not pass for a new one.
  */
 export function openDatabase(
   file: string,
   { mayCreate, maxBytes }: { readonly mayCreate: boolean; readonly maxBytes: number },
+  migrations = MIGRATIONS,
 ): DatabaseSync {
+  const newest = migrations.length + 1;
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
   try {
     const isNew = one(database, 'PRAGMA page_count') === 0;
     if (isNew && !mayCreate) {
       throw new StoreFault('store-unreadable', `The record store ${file} was here and is gone or empty.`);
     }
-    if (!isNew) requireWhole(database, file);
+    const format = isNew ? 1 : requireWhole(database, file, newest);
     if (one(database, 'PRAGMA journal_mode = WAL') !== 'wal') {
       throw new StoreFault('store-unreadable', `The record store ${file} cannot be kept in WAL mode.`);
     }
     const maxPages = Math.floor(maxBytes / Number(one(database, 'PRAGMA page_size')));
     database.exec(`PRAGMA synchronous = FULL; PRAGMA trusted_schema = OFF; PRAGMA max_page_count = ${maxPages}`);
-    if (isNew) {
-      database.exec(`BEGIN IMMEDIATE; ${TABLES}`);
-      writeHead(database, EMPTY_STORE);
-      database.exec('COMMIT');
+    if (isNew) migrate(database, [createTables, ...migrations], newest);
+    else if (format < newest) {
+      keepCopy(database, `${file}.format-${format}`, format);
+      migrate(database, migrations.slice(format - 1), newest);
     }
     requireChainHead(database);
     return database;
   } catch (error) {
     database.close();
     throw error;
+  }
+}
+
+function createTables(database: DatabaseSync): void {
+  database.exec(TABLES);
+  writeHead(database, EMPTY_STORE);
+}
+
+/** One transaction holds all steps and the number of the format: a crash leaves the old store or the new one (I6). */
+function migrate(database: DatabaseSync, steps: readonly StoreMigration[], format: number): void {
+  try {
+    database.exec('BEGIN IMMEDIATE');
+    for (const step of steps) step(database);
+    database.exec(`PRAGMA user_version = ${format}; COMMIT`);
+  } catch (error) {
+    throw writeFault(error);
+  }
+}
+
+/** Writes a verified, durable copy. It replaces that of an earlier attempt, for the store may have changed since. */
+function keepCopy(database: DatabaseSync, file: string, format: number): void {
+  const draft = `${file}.draft`;
+  try {
+    removeFile(draft);
+    createPrivateFile(draft);
+    database.prepare('VACUUM INTO ?').run(draft);
+    const copy = new DatabaseSync(draft, { readOnly: true });
+    try {
+      requireWhole(copy, draft, format);
+      verifyChain(copy, EMPTY_HISTORY);
+    } finally {
+      copy.close();
+    }
+    removeFile(file);
+    publishFile(draft, file);
+  } catch (error) {
+    removeFile(draft);
+    throw writeFault(error);
   }
 }
 
@@ -81,18 +127,19 @@ export function writeHead(database: DatabaseSync, { versions, history }: Head): 
     .run(versions.catalogue, versions.journal, history.sequence, history.digest);
 }
 
-/** SQLite's own check of the whole file, and that it is a store of this version. */
-export function requireWhole(database: DatabaseSync, file: string): void {
+/** SQLite's own check of the whole file, and that it is a store of a known format. Answers the format. */
+function requireWhole(database: DatabaseSync, file: string, newest: number): number {
   if (one(database, 'PRAGMA application_id') !== APPLICATION_ID) {
     throw new StoreFault('store-unreadable', `${file} is not a record store.`);
   }
-  const version = one(database, 'PRAGMA user_version');
-  if (version !== TABLES_VERSION) {
-    throw new StoreFault('store-version-unknown', `The record store ${file} has version ${String(version)}.`);
+  const format = Number(one(database, 'PRAGMA user_version'));
+  if (format < 1 || format > newest) {
+    throw new StoreFault('store-version-unknown', `The record store ${file} has version ${format}.`);
   }
   const verdict = one(database, 'PRAGMA quick_check(1)');
   if (verdict !== 'ok')
     throw new StoreFault('store-unreadable', `The record store ${file} is damaged: ${String(verdict)}.`);
+  return format;
 }
 
 function requireChainHead(database: DatabaseSync): void {
