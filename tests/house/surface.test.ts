@@ -26,6 +26,7 @@ const RELEASED: Surface = {
     Status: { health: "'down' | 'up'", 'note?': 'string', parts: { '[]': 'Status' } },
   },
   values: { load: { '(1)?': 'Options', '()': { Answer: { T: 'Status' } } } },
+  exports: { '@idunn/release': 'Plan | seal' },
   documents: { 'idunn.load/v1': { at: 'string' } },
   commands: { 'idunn up': { 'word 1?': 'any', '--ref?': 'value', '--wait?': 'flag' } },
   routes: { 'GET /v1/status': 'route' },
@@ -70,6 +71,7 @@ test('what is gone, means something else or has to be given is named', () => {
     [{ types: { Options: { log: 'string' } } }, 'load (1) log may no longer be left out'],
     [{ values: { load: { '()': { Answer: { T: 'Status' } } } } }, 'load (1) is gone'],
     [{ values: { load: { '(1)?': 'Options', '()': 'null | Status' } } }, 'load () may be null now'],
+    [{ exports: { '@idunn/release': 'BuildPlan | seal' } }, '@idunn/release is no longer Plan'],
     [{ documents: { 'idunn.load/v1': { 'at?': 'string' } } }, 'idunn.load/v1 at may be missing now'],
     [{ commands: { 'idunn up': { 'word 1?': 'any', '--wait?': 'flag' } } }, 'idunn up --ref is gone'],
     [
@@ -86,7 +88,7 @@ test('what is gone, means something else or has to be given is named', () => {
 
 test('whatever is taken away from the release is named', () => {
   const released = releasedSurface();
-  const nothing = { types: {}, values: {}, documents: {}, commands: {}, routes: {}, files: {} };
+  const nothing = { types: {}, values: {}, exports: {}, documents: {}, commands: {}, routes: {}, files: {} };
   const named = new Set(breaksOf(released, nothing));
   const names = Object.values(released).flatMap((entries) => Object.keys(entries));
   assert.ok(names.length > 500);

@@ -2,6 +2,7 @@ import {
   type Answer,
   type Client,
   createClient,
+  type DeepReadonly,
   type FleetDirectories,
   fleetDirectories,
   type Located,
@@ -56,7 +57,7 @@ export async function openContext(environment: Environment, options: CommonOptio
 /**
  * Prints a refusal where its reader looks (JSON on standard output, words on standard error); answers the exit code.
  */
-export function refuse(environment: Environment, json: boolean, refusal: RefusalAnswer): number {
+export function refuse(environment: Environment, json: boolean, refusal: DeepReadonly<RefusalAnswer>): number {
   if (json) {
     printJson(environment, { schema: 'idunn.refusal/v1', refusal });
   } else {
@@ -79,7 +80,7 @@ export async function show<T>(
 }
 
 /** Adds the target that was probably meant. */
-export function withSuggestion(refusal: RefusalAnswer): RefusalAnswer {
+export function withSuggestion<R extends DeepReadonly<RefusalAnswer>>(refusal: R): R {
   if (refusal.code !== 'target-unknown' || typeof refusal.detail !== 'object' || refusal.detail === null)
     return refusal;
   const { targets } = refusal.detail as { targets?: readonly string[] };

@@ -57,5 +57,5 @@ const FAILURES: ReadonlySet<string> = new Set([
   'stop-not-durable',
 ]);
 
-export const exitOfRefusal = (refusal: RefusalAnswer): number =>
+export const exitOfRefusal = (refusal: Pick<RefusalAnswer, 'code'>): number =>
   FAILURES.has(refusal.code) ? EXIT.failed : EXIT.refused;

@@ -39,7 +39,7 @@ export async function run(environment: Environment): Promise<number> {
 }
 
 /** A file that the system does not let us read or write is nothing of ours: no trace, but what to do. */
-const unusable = ({ message }: Error): RefusalAnswer => refusal('files-unusable', message) as RefusalAnswer;
+const unusable = ({ message }: Error) => refusal('files-unusable', message);
 
 /** `--fleet` names a directory; for a stop, with nothing after it, it means every target of the fleet. */
 function wholeFleet(argv: readonly string[]): readonly string[] {

@@ -1,3 +1,5 @@
+import type { Json } from '@idunn/kernel';
+import type { JSONType } from 'zod';
 import type { RefusalAnswer } from './schemas/common.ts';
 
 /** What a daemon answered: a value, or a refusal with reason and remedy. A dead daemon is a refusal too. */
@@ -11,3 +13,8 @@ export const declined = (code: string, reason: string, remedy: string): Answer<n
   ok: false,
   refusal: { code, reason, remedy },
 });
+
+/** A document for code that only reads it. */
+export type DeepReadonly<T> = {
+  readonly [K in keyof T]: JSONType extends T[K] ? Json | Extract<T[K], undefined> : DeepReadonly<T[K]>;
+};

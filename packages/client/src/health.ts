@@ -1,7 +1,8 @@
+import type { DeepReadonly } from './answer.ts';
 import type { IncarnationStatus, TargetHealth, TargetStatus } from './schemas/status.ts';
 
 /** One word for a target. Never-run, unknown, waiting and healthy are never confused (I4, I10). */
-export function targetHealthOf(target: Omit<TargetStatus, 'health'>): TargetHealth {
+export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
   if (target.transaction !== null) return target.transaction.waitingOn === null ? 'deploying' : 'waiting';
   if (target.admitted === null) return target.incidents.length > 0 ? 'unhealthy' : neverOrDown(target);
   if (target.route?.absent !== undefined && target.route.members.length === 0) return 'unhealthy';
@@ -12,7 +13,7 @@ export function targetHealthOf(target: Omit<TargetStatus, 'health'>): TargetHeal
   return presentHealth(current, target.incidents.length > 0);
 }
 
-function presentHealth(current: IncarnationStatus, incident: boolean): TargetHealth {
+function presentHealth(current: DeepReadonly<IncarnationStatus>, incident: boolean): TargetHealth {
   switch (current.present?.state) {
     case 'failed':
       return 'unhealthy';
@@ -27,5 +28,5 @@ function presentHealth(current: IncarnationStatus, incident: boolean): TargetHea
   }
 }
 
-const neverOrDown = (target: Omit<TargetStatus, 'health'>): TargetHealth =>
+const neverOrDown = (target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth =>
   target.desired === 'up' || target.lease !== null ? 'down' : 'never-run';

@@ -82,5 +82,5 @@ const answerOf = (one: AcceptedAuthorization): AuthorizationAnswer => ({
   acceptedAt: new Date(one.acceptedAtMs).toISOString(),
   actor: one.actor,
   repeated: one.repeated,
-  envelope: { ...one.envelope, signatures: one.envelope.signatures.map((signature) => ({ ...signature })) },
+  envelope: { ...one.envelope, signatures: [...one.envelope.signatures] },
 });

@@ -11,7 +11,7 @@ import {
   WHOLE_FLEET,
   writeStop,
 } from '@idunn/authority';
-import type { RefusalAnswer } from '@idunn/client';
+import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
 import { type Evidence, refusal } from '@idunn/kernel';
 import { boundTargets } from '../bound.ts';
 import { type CommonOptions, openContext, refuse, withSuggestion } from '../context.ts';
@@ -62,7 +62,7 @@ export async function changeStop(
   const { about, own, clearedBy } = found;
   if (verb !== 'status') {
     const made = own ? await makeStopDirectory(dirname(about.file)) : null;
-    if (made?.ok === false) return refuse(environment, json, made.refusal as RefusalAnswer);
+    if (made?.ok === false) return refuse(environment, json, made.refusal);
     const written = await writeStop(about, {
       state: verb === 'engage' ? 'engaged' : 'clear',
       by: environment.user.name,
@@ -70,7 +70,7 @@ export async function changeStop(
       since: new Date(environment.nowMs()).toISOString(),
       freshId: environment.freshId('draft'),
     });
-    if (!written.ok) return refuse(environment, json, written.refusal as RefusalAnswer);
+    if (!written.ok) return refuse(environment, json, written.refusal);
   }
   const read = await readStop(about);
   const also = own && target !== undefined ? await fleetWide(about) : [];
@@ -114,7 +114,7 @@ async function placeOf(
   kind: StopKind,
   target: string | undefined,
   options: StopOptions,
-): Promise<Found | RefusalAnswer> {
+): Promise<Found | DeepReadonly<RefusalAnswer>> {
   if (options.store !== undefined) return storeOf(environment, kind, target, options, options.store);
   if (options.targetId !== undefined || options.ownerUser !== undefined) {
     return wrong('--target-id and --owner-user belong to --store.');
@@ -148,7 +148,7 @@ async function ownerOf({ user }: Environment, ...directories: readonly string[])
  * A stop on a target that there is not would be believed, and stop nothing. Where bindings cannot be listed it is
  * written all the same, and one that lies there already can be cleared.
  */
-async function unknownTarget(fleet: string, target: string, file: string): Promise<RefusalAnswer | null> {
+async function unknownTarget(fleet: string, target: string, file: string): Promise<DeepReadonly<RefusalAnswer> | null> {
   const targets = await boundTargets(fleet);
   if (targets === null || target === OBSERVER || targets.includes(target)) return null;
   const lies = await access(file).then(
@@ -157,7 +157,7 @@ async function unknownTarget(fleet: string, target: string, file: string): Promi
   );
   if (lies) return null;
   const reason = `this fleet has no binding for the target ${target}`;
-  return withSuggestion(refusal('target-unknown', reason, { detail: { targets } }) as RefusalAnswer);
+  return withSuggestion(refusal('target-unknown', reason, { detail: { targets } }));
 }
 
 async function storeOf(
@@ -166,7 +166,7 @@ async function storeOf(
   target: string | undefined,
   { targetId, ownerUser, wholeFleet }: StopOptions,
   file: string,
-): Promise<Found | RefusalAnswer> {
+): Promise<Found | DeepReadonly<RefusalAnswer>> {
   if (target !== undefined || wholeFleet === true || targetId === undefined) {
     return wrong('--store takes the target as --target-id ID, and no other.');
   }
@@ -181,5 +181,5 @@ async function storeOf(
   return wrong(`${ownerUser} ${account.kind === 'absent' ? 'is no account here' : `is unknown: ${account.because}`}.`);
 }
 
-const wrong = (reason: string): RefusalAnswer =>
-  refusal('words-invalid', reason, { remedy: 'Run the command with --help for its usage.' }) as RefusalAnswer;
+const wrong = (reason: string): DeepReadonly<RefusalAnswer> =>
+  refusal('words-invalid', reason, { remedy: 'Run the command with --help for its usage.' });

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import type { RefusalAnswer } from '@idunn/client';
-import { type Outcome, ok, ownUser, type Refusal, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import { type Outcome, ok, ownUser, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import {
   type Auditing,
   type AuditTrail,
@@ -67,7 +66,7 @@ export async function withLadder(
     timers: systemTimers,
     fleets: (place) => operateFleet(environment, place),
   });
-  if (!open.ok) return refuse(environment, json, shown(open.refusal));
+  if (!open.ok) return refuse(environment, json, open.refusal);
   printLines(environment.err, open.value.notes);
   const log = open.value.audit === null ? null : openFileTrail(open.value.audit);
   const auditing = {
@@ -105,16 +104,12 @@ export const answer = async (
 ): Promise<number> => told(environment, options.json ?? false, await work());
 
 function told(environment: Environment, json: boolean, answered: Outcome<Answered>): number {
-  if (!answered.ok) return refuse(environment, json, shown(answered.refusal));
+  if (!answered.ok) return refuse(environment, json, answered.refusal);
   const { lines, value, exit = 0 } = answered.value;
   if (json) printJson(environment, value);
   else printLines(environment.out, lines);
   return exit;
 }
-
-/** A refusal as the daemon would have answered it. */
-const shown = ({ detail, ...rest }: Refusal): RefusalAnswer =>
-  detail === undefined ? rest : { ...rest, detail: structuredClone(detail) as RefusalAnswer['detail'] };
 
 /** The API server that a cluster names to its pods. */
 function ownClusterOf(environment: Environment): { readonly ownCluster?: string } {

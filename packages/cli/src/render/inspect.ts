@@ -1,4 +1,4 @@
-import type { AuthorizationAnswer, IncarnationStatus, Inspect, TargetStatus, TransactionAnswer } from '@idunn/client';
+import type { Inspect, Inspected, TransactionAnswer } from '@idunn/client';
 import { authorizationLines } from './authorization.ts';
 import { renderDossier, section } from './dossier.ts';
 import { renderRefusal } from './refusal.ts';
@@ -8,10 +8,10 @@ import { duration } from './words.ts';
 
 /** Everything about one id, as a page: how it stands now, then what was sealed and runs. */
 export function renderInspect(answer: Inspect, nowMs: number, style: Style): string[] {
-  const { kind, id, value, dossier } = answer;
+  const { kind, id, dossier } = answer;
   return [
     `${style.dim(kind)} ${style.bold(id)}`,
-    ...standing(kind, value, nowMs, style),
+    ...standing(answer as Inspect & Inspected, nowMs, style),
     ...(dossier === null ? unsealed(kind) : renderDossier(dossier, style)),
   ];
 }
@@ -19,18 +19,18 @@ export function renderInspect(answer: Inspect, nowMs: number, style: Style): str
 const unsealed = (kind: Inspect['kind']): string[] =>
   kind === 'authorization' ? [] : ['', 'It has no sealed release on record.'];
 
-function standing(kind: Inspect['kind'], value: Inspect['value'], nowMs: number, style: Style): string[] {
+function standing({ kind, value }: Inspected, nowMs: number, style: Style): string[] {
   switch (kind) {
     case 'target':
-      return ['', ...renderTarget(value as unknown as TargetStatus, nowMs, style)];
+      return ['', ...renderTarget(value, nowMs, style)];
     case 'transaction':
-      return transactionLines(value as unknown as TransactionAnswer, style);
+      return transactionLines(value, style);
     case 'incarnation':
-      return ['', ...truthTable([value as unknown as IncarnationStatus], nowMs, style)];
+      return ['', ...truthTable([value], nowMs, style)];
     case 'release':
       return [];
     case 'authorization':
-      return ['', ...authorizationLines(value as unknown as AuthorizationAnswer)];
+      return ['', ...authorizationLines(value)];
   }
 }
 

@@ -1,14 +1,14 @@
-import type { Fault, RefusalAnswer } from '@idunn/client';
+import type { DeepReadonly, Fault, RefusalAnswer } from '@idunn/client';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 
-type Detail = RefusalAnswer['detail'];
+type Detail = DeepReadonly<RefusalAnswer>['detail'];
 
 /** Log lines, probe bodies and the like are shown up to here; `idunn logs` has the rest. */
 const SHOWN_LINES = 30;
 
 /** A refusal for a person: code and reason, the evidence that it rests on, and what to do next (F5, F7, F11). */
-export function renderRefusal(refusal: RefusalAnswer, style: Style): string[] {
+export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style): string[] {
   const faults = faultsOf(refusal.detail);
   return [
     `${style.bad(refusal.code)}: ${refusal.reason.split('\n').map(printable).join('\n')}`,
@@ -57,7 +57,7 @@ function renderDetail(detail: Detail, indent: string, style: Style): string[] {
   });
 }
 
-function renderList(list: Extract<Detail, unknown[]>, indent: string, style: Style): string[] {
+function renderList(list: Extract<Detail, readonly unknown[]>, indent: string, style: Style): string[] {
   const hidden = list.length - SHOWN_LINES;
   const shown = hidden > 0 ? list.slice(-SHOWN_LINES) : list;
   return [

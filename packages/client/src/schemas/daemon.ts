@@ -1,6 +1,9 @@
 import { z } from 'zod';
+import type { AuthorizationAnswer } from './authorization.ts';
 import { fault, instant, refusal } from './common.ts';
-import { dossier } from './sealed.ts';
+import { dossier, type SealedReleaseAnswer } from './sealed.ts';
+import type { IncarnationStatus, TargetStatus } from './status.ts';
+import type { TransactionAnswer } from './transaction.ts';
 
 /** Who answers on a socket. `api` rises when an answer's shape changes in a way that old readers cannot take. */
 export const version = z.object({
@@ -79,6 +82,13 @@ export type Version = z.infer<typeof version>;
 export type FleetAnswer = z.infer<typeof fleet>;
 export type LogLines = z.infer<typeof logLines>;
 export type Inspect = z.infer<typeof inspect>;
+/** What `value` of an `Inspect` holds, by its `kind`. */
+export type Inspected =
+  | { kind: 'target'; value: TargetStatus }
+  | { kind: 'transaction'; value: TransactionAnswer }
+  | { kind: 'release'; value: SealedReleaseAnswer }
+  | { kind: 'incarnation'; value: IncarnationStatus }
+  | { kind: 'authorization'; value: AuthorizationAnswer };
 export type DoctorCheck = z.infer<typeof doctorCheck>;
 export type Doctor = z.infer<typeof doctor>;
 export type KeyAnswer = z.infer<typeof key>;

@@ -1,4 +1,4 @@
-import { API_HEADER, API_VERSION, type Problem } from '@idunn/client';
+import { API_HEADER, API_VERSION, type DeepReadonly, type Problem } from '@idunn/client';
 import { type Code, type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyReply } from 'fastify';
 import type { z } from 'zod';
@@ -14,10 +14,7 @@ export function send<T>(reply: FastifyReply, outcome: Outcome<T>): FastifyReply 
 export const invalid = (reply: FastifyReply, why = 'the request cannot be read'): FastifyReply =>
   send(reply, refused(refusal('request-invalid', why)));
 
-export const problemOf = (why: Refusal): Problem => ({
-  schema: 'idunn.refusal/v1',
-  refusal: why as Problem['refusal'],
-});
+export const problemOf = (why: Refusal): DeepReadonly<Problem> => ({ schema: 'idunn.refusal/v1', refusal: why });
 
 function statusOf(code: Code): number {
   if (code.endsWith('-unknown') || code === 'log-absent') return 404;

@@ -1,5 +1,5 @@
-import type { Inspect } from '@idunn/client';
-import { isDigest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { DeepReadonly, Inspect, Inspected } from '@idunn/client';
+import { isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiParts } from './parts.ts';
 import { targetStatusOf, transactionAnswerOf } from './views.ts';
 
@@ -7,35 +7,35 @@ import { targetStatusOf, transactionAnswerOf } from './views.ts';
  * Everything that is known about one id: a target, a transaction, a release digest, an incarnation key, or the first
  * digits that status shows of an incarnation, its activation or its release.
  */
-export async function inspect(parts: ApiParts, word: string): Promise<Outcome<Inspect>> {
+export async function inspect(parts: ApiParts, word: string): Promise<Outcome<DeepReadonly<Inspect>>> {
   const id = await wholeId(parts, word);
-  const answer = async (kind: Inspect['kind'], value: unknown, incarnation: string | null): Promise<Outcome<Inspect>> =>
-    ok({
+  const answer = async (found: DeepReadonly<Inspected>, incarnation: string | null) =>
+    ok<DeepReadonly<Inspect>>({
       schema: 'idunn.inspect/v1',
-      kind,
+      kind: found.kind,
       id,
-      value: value as Json as Inspect['value'],
-      dossier: kind === 'release' ? await parts.dossier({ release: id }) : await dossier(parts, incarnation),
+      value: found.value,
+      dossier: found.kind === 'release' ? await parts.dossier({ release: id }) : await dossier(parts, incarnation),
     });
   if (isDigest(id)) {
     const release = await parts.release(id);
-    if (release.ok) return answer('release', release.value, null);
+    if (release.ok) return answer({ kind: 'release', value: release.value }, null);
     const authorization = await parts.authorization(id);
-    return authorization === null ? release : answer('authorization', authorization, null);
+    return authorization === null ? release : answer({ kind: 'authorization', value: authorization }, null);
   }
   const at = id.indexOf('@sha256:');
   const view = await parts.engine.target(at === -1 ? id : id.slice(0, at));
   if (at !== -1) {
     const incarnation = view?.incarnations.find((one) => one.incarnation === id);
-    return incarnation === undefined ? unknownSubject(id) : answer('incarnation', incarnation, id);
+    return incarnation === undefined ? unknownSubject(id) : answer({ kind: 'incarnation', value: incarnation }, id);
   }
-  if (view !== null) return answer('target', targetStatusOf(view), view.admitted?.incarnation ?? null);
+  if (view !== null) return answer({ kind: 'target', value: targetStatusOf(view) }, view.admitted?.incarnation ?? null);
   const transaction = await parts.engine.transaction(id);
   if (transaction === null) return unknownSubject(id);
-  return answer('transaction', transactionAnswerOf(transaction), transaction.incarnation);
+  return answer({ kind: 'transaction', value: transactionAnswerOf(transaction) }, transaction.incarnation);
 }
 
-const dossier = (parts: ApiParts, incarnation: string | null): Promise<Inspect['dossier']> =>
+const dossier = (parts: ApiParts, incarnation: string | null) =>
   incarnation === null ? Promise.resolve(null) : parts.dossier({ incarnation });
 
 const unknownSubject = (id: string): Outcome<never> =>

@@ -4,6 +4,7 @@ import type {
   AuthorizationAnswer,
   Authorizations,
   BuildAnswer,
+  DeepReadonly,
   DoctorCheck,
   DossierAnswer,
   ExportedBuild,
@@ -52,7 +53,9 @@ export interface ApiParts {
   outdatedPlan(target: string): Promise<Plan | null>;
   release(digest: string): Promise<Outcome<SealedRelease>>;
   /** What is on record of an incarnation, given by its key or by the release that it runs. */
-  dossier(of: { readonly incarnation: string } | { readonly release: string }): Promise<DossierAnswer | null>;
+  dossier(
+    of: { readonly incarnation: string } | { readonly release: string },
+  ): Promise<DeepReadonly<DossierAnswer> | null>;
   verify(target: string, options: { readonly source: boolean }, signal: AbortSignal): Promise<Outcome<Verify>>;
   history(options: { subject?: string; limit: number }): Promise<readonly HistoryEntry[]>;
   /** Open incidents, and with `all` those that are over, of one subject or of the fleet. */

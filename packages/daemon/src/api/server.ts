@@ -1,5 +1,5 @@
 import { type Requester, type TargetView, WHOLE_FLEET } from '@idunn/authority';
-import type { Status } from '@idunn/client';
+import type { DeepReadonly, Doctor, Incidents, Keys, Status } from '@idunn/client';
 import { authorizationRequest, commandRequest, keyRequest, planRequest, takeBuildRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
@@ -125,13 +125,13 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     if (!known.ok) return send(reply, known);
     const { fleet } = await parts.version();
     const asked = { all: all === 'true', ...(subject === undefined ? {} : { subject }) };
-    return send(reply, ok({ schema: 'idunn.incidents/v1', fleet, incidents: await parts.incidents(asked) }));
+    return send(reply, ok<Incidents>({ schema: 'idunn.incidents/v1', fleet, incidents: await parts.incidents(asked) }));
   });
   server.get('/v1/doctor', async (_request, reply) =>
-    send(reply, ok({ schema: 'idunn.doctor/v1', checks: await parts.doctor() })),
+    send(reply, ok<DeepReadonly<Doctor>>({ schema: 'idunn.doctor/v1', checks: await parts.doctor() })),
   );
   server.get('/v1/keys', async (_request, reply) =>
-    send(reply, ok({ schema: 'idunn.keys/v1', ...(await parts.keys()) })),
+    send(reply, ok<Keys>({ schema: 'idunn.keys/v1', ...(await parts.keys()) })),
   );
   server.post('/v1/keys', async (request, reply) => {
     const body = readBody(keyRequest, request.body);
@@ -176,7 +176,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   return server;
 }
 
-async function status(parts: ApiParts): Promise<Status> {
+async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
   const { version, pid, startedAt, fleet, machine, directory } = await parts.version();
   // The files first: the engine answers for what they name now. One that cannot be read hides nothing that runs.
   const bound = await parts.fleet();

@@ -1,40 +1,78 @@
-import type { OperationReceipt, TargetView, TransactionView } from '@idunn/authority';
+import type { EngineApi, EngineEvent, OperationReceipt, TargetView, TransactionView } from '@idunn/authority';
 import {
+  type DeepReadonly,
+  type EventAnswer,
   type History,
+  type HistoryEntryAnswer,
+  type Incidents,
   type OperationReceiptAnswer,
+  type PlanAnswer,
+  type RefusalAnswer,
+  type SealedReleaseAnswer,
   type TargetStatus,
   type TransactionAnswer,
   targetHealthOf,
 } from '@idunn/client';
-import type { HistoryEntry } from '@idunn/kernel';
+import type { HistoryEntry, Json, Refusal } from '@idunn/kernel';
+import type { Plan, SealedRelease } from '@idunn/release';
 
 /** A target's status: the engine's view with the one word for it. */
 export function targetStatusOf(
   view: TargetView,
   attended: TargetStatus['attended'] = [],
   runsAs?: TargetStatus['runsAs'],
-): TargetStatus {
-  const status = { ...structuredClone(view), attended, ...(runsAs === undefined ? {} : { runsAs }) } as unknown as Omit<
-    TargetStatus,
-    'health'
-  >;
+): DeepReadonly<TargetStatus> {
+  const status = { ...view, attended, ...(runsAs === undefined ? {} : { runsAs }) };
   return { ...status, health: targetHealthOf(status) };
 }
 
-export const transactionAnswerOf = (view: TransactionView): TransactionAnswer =>
-  ({ schema: 'idunn.transaction-view/v1', ...view }) as unknown as TransactionAnswer;
+export const transactionAnswerOf = (view: TransactionView): DeepReadonly<TransactionAnswer> => ({
+  schema: 'idunn.transaction-view/v1',
+  ...view,
+});
 
-export const receiptAnswerOf = (receipt: OperationReceipt): OperationReceiptAnswer =>
-  ({ schema: 'idunn.operation-receipt/v1', ...receipt }) as unknown as OperationReceiptAnswer;
+export const receiptAnswerOf = (receipt: OperationReceipt): DeepReadonly<OperationReceiptAnswer> => ({
+  schema: 'idunn.operation-receipt/v1',
+  ...receipt,
+});
 
-export function historyOf(fleet: string, entries: readonly HistoryEntry[]): History {
+export function historyOf(fleet: string, entries: readonly HistoryEntry[]): DeepReadonly<History> {
   return {
     schema: 'idunn.history-view/v1',
     fleet,
-    entries: entries.map((entry) => ({
-      ...entry,
-      at: new Date(entry.atMs).toISOString(),
-      body: entry.body as History['entries'][number]['body'],
-    })),
+    entries: entries.map((entry) => ({ ...entry, at: new Date(entry.atMs).toISOString() })),
   };
 }
+
+/**
+ * The values that the API passes on whole, each with its schema. An assignment lets a field through that the schema
+ * lacks. This list does not: the compiler names the field.
+ */
+export type UndeclaredFields = [
+  None<Undeclared<TargetView, Omit<TargetStatus, 'health' | 'attended'>>>,
+  None<Undeclared<TransactionView, Omit<TransactionAnswer, 'schema'>>>,
+  None<Undeclared<OperationReceipt, Omit<OperationReceiptAnswer, 'schema'>>>,
+  None<Undeclared<HistoryEntry, Omit<HistoryEntryAnswer, 'at'>>>,
+  None<Undeclared<ReturnType<EngineApi['incidents']>[number], Omit<Incidents['incidents'][number], 'closedAt'>>>,
+  None<Undeclared<EngineEvent, EventAnswer>>,
+  None<Undeclared<Refusal, RefusalAnswer>>,
+  None<Undeclared<Plan, PlanAnswer>>,
+  None<Undeclared<SealedRelease, SealedReleaseAnswer>>,
+];
+
+type None<Paths extends never> = Paths;
+type Undeclared<View extends DeepReadonly<Schema>, Schema> = ExtraPaths<View, DeepReadonly<Schema>, ''>;
+
+/** The path of each field of `View` that `Schema` lacks. Of a union, only the members that the view fits count. */
+type ExtraPaths<View, Schema, Path extends string> = Json extends Schema
+  ? never
+  : View extends readonly (infer Item)[]
+    ? ExtraPaths<Item, Field<View, Schema, number>, `${Path}[]`>
+    : View extends object
+      ? {
+          [K in keyof View & string]: [Field<View, Schema, K>] extends [never]
+            ? `${Path}.${K}`
+            : ExtraPaths<View[K], Field<View, Schema, K>, `${Path}.${K}`>;
+        }[keyof View & string]
+      : never;
+type Field<View, Schema, K> = Schema extends unknown ? (View extends Schema ? Schema[K & keyof Schema] : never) : never;

@@ -1,5 +1,5 @@
 import type { WorkloadPort } from '@idunn/authority';
-import type { DossierAnswer } from '@idunn/client';
+import type { DeepReadonly, DossierAnswer } from '@idunn/client';
 import { releaseDirectory } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
@@ -8,19 +8,16 @@ export async function dossierAnswer(
   { record, plan, body, ready }: Dossier,
   releases: string,
   workload: Pick<WorkloadPort, 'observe'>,
-): Promise<DossierAnswer> {
+): Promise<DeepReadonly<DossierAnswer>> {
   const { incarnation, transaction, release, sealedAt } = record;
-  const answer: Pick<DossierAnswer, 'incarnation' | 'transaction' | 'sealedAt' | 'directory' | 'receipt'> = {
+  return {
     incarnation,
     transaction,
     sealedAt: new Date(sealedAt.wallMs).toISOString(),
     directory: releaseDirectory(releases, release.release),
     receipt: ready?.receipt ?? null,
-  };
-  return {
-    ...answer,
-    plan: plan as unknown as DossierAnswer['plan'],
-    release: release as unknown as DossierAnswer['release'],
+    plan,
+    release,
     process: body === null ? null : await processAnswer(body, workload, plan.launch.endpoint?.socket === true),
   };
 }

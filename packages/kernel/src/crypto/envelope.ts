@@ -20,18 +20,18 @@ export interface Header {
 export type SignedPayload = JsonObject & { readonly header: Header };
 
 /** A DSSE envelope (secure-systems-lab/dsse, protocol v1) whose payload is RFC 8785 JSON. */
-export interface Envelope {
+export type Envelope = {
   readonly payloadType: string;
   /** Base64 of the exact payload bytes. */
   readonly payload: string;
   readonly signatures: readonly Signature[];
-}
+};
 
-interface Signature {
+type Signature = {
   readonly keyid: string;
   /** Base64. */
   readonly sig: string;
-}
+};
 
 export interface SigningKey {
   readonly keyId: string;

@@ -5,6 +5,7 @@ type Way = 'given' | 'told' | 'unknown';
 const WAYS: Readonly<Record<keyof Surface, Way>> = {
   types: 'unknown',
   values: 'told',
+  exports: 'told',
   documents: 'told',
   commands: 'given',
   routes: 'given',
@@ -33,7 +34,8 @@ class Types {
   readonly #made = new Map<string, Tree>();
 
   constructor(types: Entries) {
-    this.#types = types;
+    // Zod and the kernel each have a name for any JSON.
+    this.#types = { ...types, JSONType: 'kernel.Json' };
   }
 
   follow(tree: Tree): readonly (string | Inside)[] {

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Node } from 'typescript/unstable/ast';
 import {
@@ -23,7 +23,7 @@ const DOCUMENTS = join(ROOT, 'packages/cli/src/');
 const ROUTES = join(ROOT, 'packages/daemon/src/api/');
 
 /** What the sources promise, as the compiler understands them. */
-export function sourceSurface(): Pick<Surface, 'types' | 'values' | 'documents' | 'routes'> {
+export function sourceSurface(): Omit<Surface, 'commands' | 'files'> {
   const api = new API({ cwd: ROOT });
   try {
     const config = join(import.meta.dirname, 'tsconfig.json');
@@ -33,6 +33,7 @@ export function sourceSurface(): Pick<Surface, 'types' | 'values' | 'documents' 
     const reader = new TypeReader(checker);
     return {
       ...readExports(reader, checker, program),
+      exports: readOtherExports(checker, program),
       documents: entriesBelow(program, DOCUMENTS, (node) => readDocument(reader, checker, node)),
       routes: entriesBelow(program, ROUTES, (node) => readRoute(reader, checker, node)),
     };
@@ -57,6 +58,13 @@ function readExports(reader: TypeReader, checker: Checker, program: Program): Pi
     types: Object.fromEntries(types.map(({ name, type }) => [name, reader.read(type, name)])),
     values: Object.fromEntries(values),
   };
+}
+
+/** Of the other packages only the names are held, so that a renamed export keeps an alias. */
+function readOtherExports(checker: Checker, program: Program): Entries {
+  const others = readdirSync(join(ROOT, 'packages')).filter((room) => !PUBLIC.includes(room));
+  const namesIn = (file: string): Tree => oneOf(exported(checker, program, file).map(({ name }) => name));
+  return Object.fromEntries(others.flatMap(doorsOf).map(({ door, file }) => [`@idunn/${door}`, namesIn(file)]));
 }
 
 /** What users import of a package, with the source behind it. */

@@ -14,6 +14,8 @@ export interface Surface {
   /** Types that can be imported, and the rest that can. */
   readonly types: Entries;
   readonly values: Entries;
+  /** The names that each of the other packages exports. */
+  readonly exports: Entries;
   /** What `--json` prints, by `schema`. */
   readonly documents: Entries;
   readonly commands: Entries;

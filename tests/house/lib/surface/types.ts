@@ -1,5 +1,6 @@
 import {
   type Checker,
+  ObjectFlags,
   type Signature,
   SignatureKind,
   type Symbol,
@@ -31,7 +32,9 @@ export class TypeReader {
     if (!ownName || this.#names.has(type.id)) return;
     this.#names.set(type.id, name);
     const parameters = type.getAliasTypeArguments().map((parameter) => this.#checker.typeToString(parameter));
-    const alias = parameters.length === 0 ? undefined : type.getAliasSymbol();
+    // What a mapped type holds depends on its argument, so it is read where it is used.
+    const isMapped = type.isObjectType() && (type.objectFlags & ObjectFlags.Mapped) !== 0;
+    const alias = parameters.length === 0 || isMapped ? undefined : type.getAliasSymbol();
     if (alias !== undefined) this.#generics.set(alias.id, { name, parameters });
   }
 

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { API } from 'typescript/unstable/sync';
+import { ROOT } from './lib/repository.ts';
+
+/** What is cut from a file of schemas, and the error that the compiler owes for it. */
+const CUTS: readonly (readonly [file: string, cut: string, error: RegExp])[] = [
+  ['status.ts', "'warming', ", /'TargetView' does not satisfy/],
+  ['history.ts', 'tenant: z.string(),', /^Type '"\.tenant"' does not satisfy/],
+  ['plan.ts', 'notAfter: z.string(),', /^Type '"\.source\.authorization\.notAfter"' does not satisfy/],
+  ['event.ts', ', ahead: z.int()', /^Type '"\.ahead"' does not satisfy/],
+];
+
+test('a schema that lacks a value or a field which the daemon sends does not compile', (t) => {
+  const texts = new Map(
+    CUTS.map(([file, cut]) => {
+      const path = join(ROOT, 'packages/client/src/schemas', file);
+      return [path, readFileSync(path, 'utf8').replace(cut, '')];
+    }),
+  );
+  const views = join(ROOT, 'packages/daemon/src/api/views.ts');
+  const config = join(ROOT, 'tsconfig.json');
+  texts.set(config, JSON.stringify({ extends: './tsconfig.tests.json', include: [views] }));
+  const api = new API({ cwd: ROOT, fs: { readFile: (path) => texts.get(path) } });
+  t.after(() => api.close());
+  const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+  const errors = project?.program.getSemanticDiagnostics(views).map(({ text }) => text) ?? [];
+  assert.deepEqual(
+    CUTS.filter(([, , owed]) => !errors.some((text) => owed.test(text))),
+    [],
+    errors.join('\n'),
+  );
+});
