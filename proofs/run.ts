@@ -16,6 +16,7 @@ const DEAREST_FIRST = [
   'hostile-repo',
   'restart',
   'readopt',
+  'upgrade',
   'guard',
   'wire',
   'parser',

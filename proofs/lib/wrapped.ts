@@ -46,14 +46,16 @@ createServer((request, response) => {
 
 const ALMANAC = fileURLToPath(new URL('../../examples/almanac/almanac.py', import.meta.url));
 
+export const NOTES: WrappedApp = {
+  target: 'notes',
+  interpreter: { name: 'node', path: NODE },
+  file: 'notes.mjs',
+  text: node,
+  fails: "throw new Error('cannot begin');",
+};
+
 export const APPS: readonly WrappedApp[] = [
-  {
-    target: 'notes',
-    interpreter: { name: 'node', path: NODE },
-    file: 'notes.mjs',
-    text: node,
-    fails: "throw new Error('cannot begin');",
-  },
+  NOTES,
   {
     target: 'almanac',
     interpreter: { name: 'python3', path: existsSync(PYTHON) ? realpathSync(PYTHON) : PYTHON },

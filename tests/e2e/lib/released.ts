@@ -1,6 +1,17 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import type { Fleet } from './fleet.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 export const RELEASE = 'a3f8b42';
@@ -53,3 +64,12 @@ export function builtRelease(): string {
 }
 
 export const releasedCommand = (): string => join(builtRelease(), 'packages/cli/bin/idunn.mjs');
+
+/** Commits the released SDK in place of this checkout's, which ghostlight's repository has vendored. */
+export async function vendorReleasedSdk(fleet: Fleet): Promise<void> {
+  const vendored = join(fleet.repository, 'vendor/workload');
+  rmSync(vendored, { recursive: true });
+  const filter = (path: string): boolean => !/\.map$|\.d\.ts$|\.tsbuildinfo$|\/testing$/.test(path);
+  cpSync(join(builtRelease(), 'packages/workload/dist'), vendored, { recursive: true, filter });
+  await fleet.commit({}, `The SDK of ${RELEASE}`);
+}

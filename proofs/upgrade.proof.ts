@@ -1,0 +1,129 @@
+import { fleetProcesses } from '../scripts/lib/end-fleet.mjs';
+import { type Fleet, IDUNN } from '../tests/e2e/lib/fleet.ts';
+import { NO_RELEASE, RELEASE, releasedCommand, vendorReleasedSdk } from '../tests/e2e/lib/released.ts';
+import { until } from '../tests/e2e/lib/until.ts';
+import { journal, json } from '../tests/e2e/lib/world.ts';
+import { type JournalEvent, judge } from './lib/judge.ts';
+import { Load } from './lib/load.ts';
+import { claim, type Proof, type ProofRun, round, spread } from './lib/proof.ts';
+import { portOf, withFleet } from './lib/stage.ts';
+import { addWrapped, judgeEntries, NOTES } from './lib/wrapped.ts';
+
+/** Ghostlight embeds the released SDK from first to last; notes knows nothing of Idunn. */
+const TARGETS = ['ghostlight', NOTES.target];
+const PROGRAMS = ['daemon', 'router', 'observer', 'attendant'] as const;
+const LOAD = { clients: 20, restMs: 50, name: 'upgrade' };
+
+export const proof: Proof = {
+  name: 'upgrade',
+  promise: `This build takes over a fleet of ${RELEASE} under load, touches no workload, and goes on deploying.`,
+  skip: NO_RELEASE,
+  run: (options) => withFleet((fleet) => upgrade(fleet, options)),
+};
+
+async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proof['run']> {
+  const ports = [portOf(fleet), portOf(fleet) + 19] as const;
+  const served = () => Promise.all(ports.map((port) => json<{ pid: number }>(`http://127.0.0.1:${port}`, '/version')));
+  const rounds = quick ? 1 : 10;
+  fleet.command = releasedCommand();
+  await vendorReleasedSdk(fleet);
+  const { database } = await addWrapped(fleet, NOTES, ports[1]);
+  await fleet.daemon();
+  await deploy(fleet, 1);
+  note(`${RELEASE} runs ${TARGETS.join(' and ')}`);
+
+  await using ends = new AsyncDisposableStack();
+  const stop = async (load: Load): Promise<void> => void (await load.stop());
+  const paths = { post: '/entries', read: '/version' };
+  const embedded = ends.adopt(new Load({ ...LOAD, port: ports[0] }), stop);
+  const attended = ends.adopt(new Load({ ...LOAD, port: ports[1], paths }), stop);
+  const before = await served();
+  const begunMs = performance.now();
+  const exchanged = await exchange(fleet, note);
+  const exchangeMs = round(performance.now() - begunMs);
+  const ackedInExchange = Math.min(embedded.acked, attended.acked);
+  await forEachTarget(fleet, 'verify');
+  const pidsUnchanged = (await served()).every(({ pid }, index) => pid > 0 && pid === before[index]?.pid);
+
+  for (let version = 2; version <= rounds + 1; version++) await deploy(fleet, version);
+  const replaced = (await served()).every(({ pid }, index) => pid !== before[index]?.pid);
+  const reports = await Promise.all([embedded.stop(), attended.stop()]);
+  const events = judge((await journal(fleet.url)) as JournalEvent[], reports[0].acked);
+  const entries = judgeEntries(database, reports[1].acked);
+  const failures = reports.flatMap((report) => [...report.failures, ...report.strays]);
+  for (const failure of failures.slice(0, 5)) note(`failed: ${failure}`);
+  const [lost, doubled] = [events.lost + entries.lost, events.doubled + entries.doubled];
+  return {
+    figures: {
+      exchanged,
+      exchangeMs,
+      pidsUnchanged,
+      deploys: rounds * TARGETS.length,
+      requests: reports[0].requests + reports[1].requests,
+      acked: embedded.acked + attended.acked,
+      failed: failures.length,
+      lost,
+      doubled,
+      latencyMs: spread(reports.flatMap(({ latenciesMs }) => latenciesMs)),
+    },
+    claims: [
+      claim(`${PROGRAMS.join(', ')}: each was exchanged`, exchanged.length === PROGRAMS.length),
+      claim('both workloads kept their pids across the exchange', pidsUnchanged),
+      claim('both wrote enough during the exchange to show it', ackedInExchange >= 100),
+      claim('the new daemon then deployed both', replaced),
+      claim('no request failed on its first try', failures.length === 0),
+      claim('no acknowledged write was lost', lost === 0),
+      claim('no write was doubled', doubled === 0),
+      claim('the hash chain is intact and epochs only rise', events.chainIntact && events.epochsRise),
+      claim('only deployments moved the lease', events.epochs === rounds + 1),
+    ],
+  };
+}
+
+/** Upgrades as docs/installing.md says, and waits until the old programs are gone. Answers those that run new code. */
+async function exchange(fleet: Fleet, note: ProofRun['note']): Promise<readonly string[]> {
+  const old = await programsOf(fleet);
+  if (old.daemon === undefined) throw new Error('the released daemon does not run');
+  process.kill(old.daemon.pid, 'SIGTERM');
+  fleet.command = IDUNN;
+  await fleet.daemon();
+  await until(
+    () => processesOf(fleet).flatMap(({ pid }) => PROGRAMS.filter((name) => old[name]?.pid === pid)),
+    (left) => left.length === 0,
+  );
+  await until(
+    () => fleet.client.status(),
+    (status) => status.ok && status.value.targets.every(({ health }) => health === 'healthy'),
+  );
+  const now = await programsOf(fleet);
+  note(PROGRAMS.map((name) => `${name} ${old[name]?.pid} → ${now[name]?.pid}`).join(', '));
+  return PROGRAMS.filter((name) => old[name] && now[name] && old[name].script !== now[name].script);
+}
+
+const processesOf = ({ directory, runtime }: Fleet) => fleetProcesses({ fleet: directory, runtime });
+
+/** Idunn's own programs, each with the file that it runs. The observer's lies in a release, named by its digest. */
+async function programsOf(fleet: Fleet) {
+  const version = await fleet.client.version();
+  if (!version.ok) throw new Error(version.refusal.reason);
+  const { pid, helpers } = version.value;
+  const running = processesOf(fleet).map(({ pid, words }) => ({
+    pid,
+    script: words.find((word) => word.endsWith('.js')),
+  }));
+  const pids = [pid, helpers.routerPid, helpers.observerPid, helpers.attendantPid];
+  const [daemon, router, observer, attendant] = pids.map((pid) => running.find((one) => one.pid === pid));
+  return { daemon, router, observer, attendant };
+}
+
+async function deploy(fleet: Fleet, version: number): Promise<void> {
+  await fleet.commit({ [`${NOTES.target}/${NOTES.file}`]: NOTES.text(version) });
+  await forEachTarget(fleet, 'up');
+}
+
+/** Throws with the output of a command that fails. */
+async function forEachTarget(fleet: Fleet, command: string): Promise<void> {
+  for (const { code, out, err } of await Promise.all(TARGETS.map((target) => fleet.idunn(command, target)))) {
+    if (code !== 0) throw new Error(`idunn ${command} ended with ${code}:\n${out}${err}`);
+  }
+}
