@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { after, test } from 'node:test';
 import type { RouteContract } from '@idunn/release';
-import { ask, contractOf, type Handler, wire } from '@idunn/router/testing';
+import { ask, type BackendHandler, contractOf, wire } from '@idunn/router/testing';
 import { eventually, rig, value } from './lib/rig.ts';
 
 const router = await rig({ after });
 
 let routes = 0;
-async function served(more: Partial<RouteContract>, handler?: Handler) {
+async function served(more: Partial<RouteContract>, handler?: BackendHandler) {
   const contract = await contractOf({ name: `route-${++routes}`, ...more });
   const backend = await router.backend('one', handler);
   await router.serve(contract, [backend.member]);

@@ -1,13 +1,19 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { listenerOf, lives } from '@idunn/kernel/ownership';
-import { type Activation, type Envelope, type Machine, messageOf, readActivation } from '@idunn/workload/attending';
-import { Book } from './book.ts';
+import {
+  type Envelope,
+  type LoadedActivation,
+  type Machine,
+  messageOf,
+  readActivation,
+} from '@idunn/workload/attending';
+import { AttendedBook } from './book.ts';
 import { Coalescer } from './coalescer.ts';
 import { LIMITS } from './limits.ts';
-import type { Finding } from './model/reading.ts';
+import type { ProbeResult } from './model/reading.ts';
 import type { AttendedRecord } from './model/record.ts';
+import { Prober, type ProberParts, type ProberView } from './prober.ts';
 import { Turnstile } from './probes/turnstile.ts';
-import { Subject, type SubjectParts, type SubjectView } from './subject.ts';
 
 export interface AttendantOptions {
   readonly fleet: string;
@@ -18,7 +24,7 @@ export interface AttendantOptions {
 }
 
 /** Which process of which activation is to be spoken for. */
-export type Ask = Pick<AttendedRecord, 'activation' | 'directory' | 'pid' | 'startTime'>;
+export type AttendRequest = Pick<AttendedRecord, 'activation' | 'directory' | 'pid' | 'startTime'>;
 
 export interface AttendantMetrics {
   readonly targets: number;
@@ -29,7 +35,7 @@ export interface AttendantMetrics {
   readonly residentBytes: number;
 }
 
-export interface Heard {
+export interface LatestPresence {
   readonly activation: string;
   readonly envelope: Envelope;
   readonly ageMs: number;
@@ -38,11 +44,11 @@ export interface Heard {
 /** Speaks for every program of the fleet that does not speak for itself. */
 export class Attendant {
   readonly #options: AttendantOptions;
-  readonly #subjects = new Map<string, Subject>();
-  readonly #book: Book;
+  readonly #probers = new Map<string, Prober>();
+  readonly #book: AttendedBook;
   readonly #coalescer: Coalescer;
   readonly #turnstiles = { connection: new Turnstile(LIMITS.connections), command: new Turnstile(LIMITS.commands) };
-  readonly #listeners = new Set<(heard: Heard) => void>();
+  readonly #listeners = new Set<(heard: LatestPresence) => void>();
   #probes = 0;
   #badReadings = 0;
 
@@ -50,7 +56,9 @@ export class Attendant {
     this.#options = options;
     this.#coalescer = new Coalescer(options.machine);
     const { fleet, bootId, stateFile } = options;
-    this.#book = new Book(stateFile, { fleet, bootId }, () => [...this.#subjects.values()].map(({ record }) => record));
+    this.#book = new AttendedBook(stateFile, { fleet, bootId }, () =>
+      [...this.#probers.values()].map(({ record }) => record),
+    );
   }
 
   /** Takes up what an earlier attendant of this boot attended. */
@@ -68,15 +76,15 @@ export class Attendant {
   }
 
   /** Attends a process from now on; the same one again changes nothing. Answers its newest presence, if it has one. */
-  async attend(ask: Ask): Promise<Outcome<{ readonly presence: Heard | null }>> {
-    const known = this.#subjects.get(ask.activation)?.record;
+  async attend(ask: AttendRequest): Promise<Outcome<{ readonly presence: LatestPresence | null }>> {
+    const known = this.#probers.get(ask.activation)?.record;
     if (known?.pid === ask.pid && known.startTime === ask.startTime)
       return ok({ presence: this.#newest(ask.activation) });
     const { pid, startTime } = ask;
     if (lives(pid, startTime) === 'no') {
       return refused(refusal('attended-process-gone', `Process ${pid} of ${ask.activation} is gone.`));
     }
-    if (known === undefined && this.#subjects.size >= LIMITS.targets) {
+    if (known === undefined && this.#probers.size >= LIMITS.targets) {
       return refused(refusal('attendant-limit-reached', `${LIMITS.targets} programs are attended already.`));
     }
     this.#drop(ask.activation);
@@ -95,11 +103,11 @@ export class Attendant {
 
   /** Answers once the epoch is kept: what is said under it survives this process. */
   async grant(activation: string, epoch: number): Promise<Outcome<'granted'>> {
-    const subject = this.#subjects.get(activation);
-    if (subject === undefined) {
+    const prober = this.#probers.get(activation);
+    if (prober === undefined) {
       return refused(refusal('attended-unknown', `Activation ${activation} is not attended.`));
     }
-    if (subject.grant(epoch) === 'outdated') {
+    if (prober.grant(epoch) === 'outdated') {
       return refused(refusal('attended-epoch-outdated', `Epoch ${epoch} is lower than ${activation} holds already.`));
     }
     const kept = await this.#book.keep();
@@ -107,19 +115,19 @@ export class Attendant {
   }
 
   /** A page of what is known, ordered by activation; `after` is the last one of the page before. */
-  list(after: string): readonly SubjectView[] {
-    const names = [...this.#subjects.keys()].filter((activation) => activation > after).sort();
+  list(after: string): readonly ProberView[] {
+    const names = [...this.#probers.keys()].filter((activation) => activation > after).sort();
     return names.slice(0, LIMITS.page).flatMap((activation) => this.view(activation) ?? []);
   }
 
-  view(activation: string): SubjectView | null {
-    return this.#subjects.get(activation)?.view() ?? null;
+  view(activation: string): ProberView | null {
+    return this.#probers.get(activation)?.view() ?? null;
   }
 
   metrics(): AttendantMetrics {
     const { user, system } = process.cpuUsage();
     return {
-      targets: this.#subjects.size,
+      targets: this.#probers.size,
       probes: this.#probes,
       badReadings: this.#badReadings,
       inFlight: this.#turnstiles.connection.inside + this.#turnstiles.command.inside,
@@ -129,23 +137,23 @@ export class Attendant {
   }
 
   /** Each presence as it is signed. Answers how to end it. */
-  subscribe(listener: (heard: Heard) => void): () => void {
+  subscribe(listener: (heard: LatestPresence) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
   /** Ends in order: what is attended stays in the file for who follows. */
   async close(): Promise<void> {
-    for (const subject of this.#subjects.values()) subject.stop();
+    for (const prober of this.#probers.values()) prober.stop();
     await this.#keep();
   }
 
-  #newest(activation: string): Heard | null {
-    const presence = this.#subjects.get(activation)?.presence ?? null;
+  #newest(activation: string): LatestPresence | null {
+    const presence = this.#probers.get(activation)?.presence ?? null;
     return presence === null ? null : { activation, ...presence };
   }
 
-  #take(record: AttendedRecord, delayMs: number): Outcome<Subject> {
+  #take(record: AttendedRecord, delayMs: number): Outcome<Prober> {
     const read = this.#read(record);
     if (!read.ok) return read;
     const { attended } = read.value.launch;
@@ -153,16 +161,16 @@ export class Attendant {
       return refused(refusal('attended-launch-invalid', `Activation ${record.activation} speaks for itself.`));
     }
     try {
-      const subject = new Subject(read.value, attended, record, this.#parts());
-      this.#subjects.set(record.activation, subject);
-      subject.begin(delayMs);
-      return ok(subject);
+      const prober = new Prober(read.value, attended, record, this.#parts());
+      this.#probers.set(record.activation, prober);
+      prober.begin(delayMs);
+      return ok(prober);
     } catch (error) {
       return invalid(record, error);
     }
   }
 
-  #read(record: AttendedRecord): Outcome<Activation> {
+  #read(record: AttendedRecord): Outcome<LoadedActivation> {
     try {
       const activation = readActivation(record.directory, record.activation);
       const { fleet } = activation.launch.audience;
@@ -173,7 +181,7 @@ export class Attendant {
     }
   }
 
-  #parts(): SubjectParts {
+  #parts(): ProberParts {
     const { machine, log } = this.#options;
     return {
       machine,
@@ -192,7 +200,7 @@ export class Attendant {
     };
   }
 
-  async #counted(look: () => Promise<Finding>): Promise<Finding> {
+  async #counted(look: () => Promise<ProbeResult>): Promise<ProbeResult> {
     const finding = await look();
     this.#probes += 1;
     if (!finding.good) this.#badReadings += 1;
@@ -205,8 +213,8 @@ export class Attendant {
   }
 
   #drop(activation: string): boolean {
-    this.#subjects.get(activation)?.stop();
-    return this.#subjects.delete(activation);
+    this.#probers.get(activation)?.stop();
+    return this.#probers.delete(activation);
   }
 }
 

@@ -4,7 +4,7 @@ import { type Listener, listenerOf } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
 import { healthOf, judge } from './model/health.ts';
-import { bad, type Finding } from './model/reading.ts';
+import { bad, type ProbeResult } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt } from './probes/probe.ts';
 
@@ -89,7 +89,7 @@ function listener(port: number): Promise<Listener> {
 }
 
 /** The first verdict is the only one. */
-function end(passed: boolean, { said, status, body }: Finding): void {
+function end(passed: boolean, { said, status, body }: ProbeResult): void {
   if (over) return;
   over = true;
   const draft = `${orders.result}.draft`;

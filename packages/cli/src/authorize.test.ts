@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Envelope, openReleaseAuthorization, verificationKey } from '@idunn/kernel';
 import { run } from './run.ts';
-import { type Answers, type Handler, stage } from './testing/stage.ts';
+import { type CannedAnswers, type CannedHandler, stage } from './testing/stage.ts';
 
 const COMMIT = 'd'.repeat(40);
 const LIST = 'GET /v1/targets/ghostlight/authorizations';
@@ -37,7 +37,7 @@ const answer = {
 };
 
 /** A stage, and a person with a key. */
-async function person(t: TestContext, answers: Answers = {}) {
+async function person(t: TestContext, answers: CannedAnswers = {}) {
   const at = await stage(t, { [LIST]: empty, [SUBMIT]: answer, ...answers });
   const file = join(at.fleet, 'ada/authorizer');
   assert.equal(await run(at.environment(['key', 'authorizer', file, '--json'])), 0);
@@ -83,7 +83,7 @@ test('authorize signs for the fleet, with the next number of this key, for seven
 
 test('the number rises from what the daemon knows of this very key', async (t) => {
   const known: { keyId: string } = { keyId: '' };
-  const listing: Handler = (_request, response) => {
+  const listing: CannedHandler = (_request, response) => {
     const of = (keyId: string, sequence: number) => ({ ...answer, keyId, sequence });
     response.end(JSON.stringify({ ...empty, authorizations: [of('ed25519:other', 90), of(known.keyId, 7)] }));
   };

@@ -4,7 +4,7 @@ import type { ServerResponse } from 'node:http';
 import { test } from 'node:test';
 import { status } from '@idunn/client/schemas';
 import { run } from './run.ts';
-import { type Handler, stage } from './testing/stage.ts';
+import { type CannedHandler, stage } from './testing/stage.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const STATUS = {
@@ -20,9 +20,9 @@ const STATUS = {
 };
 
 /** An answer that the test speaks into for as long as it likes. */
-function open(): { readonly handler: Handler; readonly response: Promise<ServerResponse> } {
+function open(): { readonly handler: CannedHandler; readonly response: Promise<ServerResponse> } {
   const { promise, resolve } = Promise.withResolvers<ServerResponse>();
-  const handler: Handler = (_request, response) => {
+  const handler: CannedHandler = (_request, response) => {
     response.writeHead(200);
     response.flushHeaders();
     resolve(response);
@@ -38,7 +38,7 @@ test('status --watch is drawn anew when something happens, and ends when the per
     'GET /v1/status': ((_request, response) => {
       response.end(JSON.stringify(STATUS));
       drawn.shift()?.();
-    }) satisfies Handler,
+    }) satisfies CannedHandler,
     'GET /v1/events?': events.handler,
   });
   let interrupt = (): void => undefined;

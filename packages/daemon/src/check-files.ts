@@ -5,10 +5,10 @@ import { text } from 'node:stream/consumers';
 import { createSandboxFinder, findBubblewrap } from '@idunn/drivers';
 import { systemClock, unknown } from '@idunn/kernel';
 import {
-  type Account,
   checkDraft,
   createDigestMemo,
   createHost,
+  type DirectoryOwner,
   type DraftAnswer,
   type Fleet,
   faultsOf,
@@ -27,7 +27,7 @@ const request = z.strictObject({
   binding: draft,
 });
 
-const account: Account = { root: process.geteuid?.() === 0, home: homedir(), environment: process.env };
+const account: DirectoryOwner = { root: process.geteuid?.() === 0, home: homedir(), environment: process.env };
 
 async function check(): Promise<DraftAnswer> {
   const { fleet, ...drafts } = request.parse(JSON.parse(await text(process.stdin)));

@@ -22,7 +22,7 @@ import {
   findBubblewrap,
   findProgram,
   type GitSource,
-  type ObserverLink,
+  type ObserverDriver,
   type ProcessDriver,
   type Reading,
   type RouterDriver,
@@ -60,7 +60,7 @@ export interface Drivers {
   readonly attendant: AttendantDriver;
   readonly lease: SqliteLease;
   readonly router: RouterDriver;
-  readonly link: ObserverLink;
+  readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
   /** Really starts a sandbox, as a step's runner would. */
   readonly trySandbox: () => Promise<Outcome<SandboxAbilities>>;

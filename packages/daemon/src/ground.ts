@@ -17,7 +17,7 @@ import {
   type Timers,
 } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
-import { type Account, AUTHORIZATION_KIND, type Directories } from '@idunn/release';
+import { AUTHORIZATION_KIND, type Directories, type DirectoryOwner } from '@idunn/release';
 import type { Logger } from 'pino';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
 import { type Keyring, openKeyring } from './keys/keyring.ts';
@@ -27,9 +27,9 @@ import { checkSocketPath } from './sockets.ts';
 export const OBSERVER_TARGET = 'observer';
 
 /** The machine's own edges, brought by the program. */
-export interface Machine {
+export interface DaemonHost {
   readonly name: string;
-  readonly account: Account;
+  readonly account: DirectoryOwner;
   readonly user: { readonly name: string; readonly uid: number };
   readonly clock: Clock;
   readonly timers: Timers;
@@ -38,7 +38,7 @@ export interface Machine {
 
 /** What the daemon stands on: the fleet's files, its directories, its records and its keys. */
 export interface Ground {
-  readonly machine: Machine;
+  readonly machine: DaemonHost;
   readonly fleet: FleetSource;
   readonly directories: Directories;
   readonly operatorSocket: string;
@@ -54,7 +54,7 @@ export interface Ground {
  */
 export async function openGround(
   directory: string,
-  machine: Machine,
+  machine: DaemonHost,
   logTo: (logs: string) => Logger,
 ): Promise<Outcome<Ground>> {
   const fleet = await openFleet(directory, machine.account);
@@ -120,7 +120,7 @@ async function checkTrusted(directories: Directories, uid: number): Promise<Outc
 const LOCK_WAIT = { everyMs: 50, times: 60 };
 
 /** The store's lock is the daemon's: one daemon for each fleet. One that is just ending is waited for. */
-async function openStore(file: string, { clock, timers }: Machine): Promise<Outcome<SqliteRecordStore>> {
+async function openStore(file: string, { clock, timers }: DaemonHost): Promise<Outcome<SqliteRecordStore>> {
   for (let attempt = 0; ; attempt++) {
     try {
       return ok(await openRecordStore({ file, kinds: [...RECORD_KINDS, AUTHORIZATION_KIND, BOOTSTRAP_KIND], clock }));
@@ -133,7 +133,7 @@ async function openStore(file: string, { clock, timers }: Machine): Promise<Outc
 }
 
 /** systemd wipes /run/user/UID when its user logs out; only a lingering user keeps it. */
-async function outlivesLogOut(runtime: string, user: Machine['user']): Promise<Outcome<'lasting'>> {
+async function outlivesLogOut(runtime: string, user: DaemonHost['user']): Promise<Outcome<'lasting'>> {
   if (!`${runtime}/`.startsWith(`/run/user/${user.uid}/`)) return ok('lasting');
   const lingers = await access(`/var/lib/systemd/linger/${user.name}`).then(
     () => true,

@@ -19,7 +19,7 @@ import { problemOf } from './api/answer.ts';
 import { compose } from './compose.ts';
 import { ending } from './ending.ts';
 import { fileLog } from './file-log.ts';
-import { type Machine, openGround } from './ground.ts';
+import { type DaemonHost, openGround } from './ground.ts';
 import { MACHINE } from './machine.ts';
 
 const USAGE = 'usage: main.js --fleet DIRECTORY [--ready-descriptor NUMBER]\n';
@@ -64,7 +64,7 @@ process.removeAllListeners('warning').on('warning', ({ name, message }) => {
   if (name !== 'ExperimentalWarning') process.stderr.write(`${name}: ${message}\n`);
 });
 
-const machine: Machine = {
+const machine: DaemonHost = {
   name: MACHINE,
   account: { root: process.geteuid?.() === 0, home: homedir(), environment: process.env },
   user: ownUser(),

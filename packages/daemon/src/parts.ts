@@ -12,7 +12,7 @@ import { authorizationParts, authorizerKeys } from './authorizations.ts';
 import { buildParts } from './builds.ts';
 import { admitBindings, type Drivers } from './drivers.ts';
 import { forwardedCheck } from './forwarded-check.ts';
-import { type Ground, type Machine, OBSERVER_TARGET } from './ground.ts';
+import { type DaemonHost, type Ground, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
 import { logReader } from './logs/log-reader.ts';
@@ -182,7 +182,7 @@ async function doctorChecks({ store, machine, directories, fleet }: Ground, driv
 }
 
 /** What a hostile program of one target can do to another, or to its own incumbent. */
-function separationCheck({ user }: Machine, { bindings }: Fleet): DoctorCheck {
+function separationCheck({ user }: DaemonHost, { bindings }: Fleet): DoctorCheck {
   const check = 'user separation';
   const note = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'note', detail, remedy });
   const all = 'leases and seals protect against crashes and bugs, not against a hostile workload';

@@ -2,7 +2,7 @@ import type { DoctorCheck } from '@idunn/client';
 import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Fleet } from '@idunn/release';
-import type { Machine } from './ground.ts';
+import type { DaemonHost } from './ground.ts';
 
 /** Origins on a disk that does not answer are given up then. */
 const PATIENCE_MS = 10_000;
@@ -14,7 +14,7 @@ type Git = Pick<GitSource, 'reader' | 'readable'>;
 
 /** Who reads repositories, and whether every origin of the fleet that is on this machine lets itself be read. */
 export async function readerCheck(
-  { user, timers }: Pick<Machine, 'user' | 'timers'>,
+  { user, timers }: Pick<DaemonHost, 'user' | 'timers'>,
   { bindings }: Pick<Fleet, 'bindings'>,
   git: Git,
 ): Promise<DoctorCheck> {

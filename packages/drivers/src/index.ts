@@ -11,3 +11,8 @@ export * from './router/index.ts';
 export * from './runner/index.ts';
 export * from './sqlite-lease/index.ts';
 export type * from './supervisor/port.ts';
+
+// Aliases for the names that were released.
+
+export type { ReaderAccount as Account } from './git/reader.ts';
+export type { ObserverDriver as ObserverLink } from './observer-link/observer-link.ts';

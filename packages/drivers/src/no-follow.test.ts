@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { StoreConnection } from './sqlite-lease/store-connection.ts';
+import { LeaseConnection } from './sqlite-lease/store-connection.ts';
 import { createStoreFile } from './sqlite-lease/store-file.ts';
 
 for (const [what, made, refused] of [
@@ -23,7 +23,7 @@ for (const [what, made, refused] of [
     const cwd = mkdtempSync(join(tmpdir(), 'idunn-follow-'));
     t.after(() => rmSync(cwd, { recursive: true }));
     execFileSync('sh', ['-ec', `mkdir -p state/data other; touch state/data/db other/db; ${made}`], { cwd });
-    assert.throws(() => new StoreConnection(join(cwd, 'state'), 'data/db'), refused);
+    assert.throws(() => new LeaseConnection(join(cwd, 'state'), 'data/db'), refused);
   });
 }
 

@@ -94,7 +94,7 @@ export { NETWORK_VARIABLES } from './system/network-variables.ts';
 export { ownUser } from './system/own-user.ts';
 export { type PlainFile, readPlainFile, readPlainFileSync } from './system/plain-file.ts';
 export { listenPrivately, type PrivateServer, type SocketAudience } from './system/private-socket.ts';
-export { type Held, holdLock } from './system/process-lock.ts';
+export { holdLock, type LockAttempt } from './system/process-lock.ts';
 export { replaceFile, type Written } from './system/replace-file.ts';
 export { SMALL_HEAP } from './system/small-heap.ts';
 export { systemTimers } from './system/timers.ts';
@@ -108,3 +108,7 @@ export {
   readTextFile,
   type TextFault,
 } from './text/index.ts';
+
+// Aliases for the names that were released.
+
+export type { LockAttempt as Held } from './system/process-lock.ts';

@@ -32,7 +32,7 @@ export {
 } from './data/report.ts';
 export { SQLITE_DUMP, type SqliteOptions, sqliteData } from './data/sqlite.ts';
 export type { SqliteWatermark } from './data/sqlite-database.ts';
-export { NOTHING_RUNS, type Standing } from './data/standing.ts';
+export { type AppControl, NOTHING_RUNS } from './data/standing.ts';
 export { type Discard, requiresConfirmation, type Watermark, wouldDiscard } from './data/watermark.ts';
 export { type Generation, generationsOf, newGeneration } from './generations/generation.ts';
 export {
@@ -56,12 +56,12 @@ export {
   type Move,
   type MoveOptions,
 } from './guard/guard.ts';
-export { GUARD_FLAG, GUARD_VARIABLE, type Keys, missingKeys, NO_KEYS } from './guard/keys.ts';
+export { GUARD_FLAG, GUARD_VARIABLE, type GuardKeys, missingKeys, NO_KEYS } from './guard/keys.ts';
 export { EXAMPLE_LADDER } from './ladder/example.ts';
-export { FAULT_LIMIT, type Fault } from './ladder/fault.ts';
+export { FAULT_LIMIT, type LadderFault } from './ladder/fault.ts';
 export { generationName, isOf } from './ladder/generation-name.ts';
 export { checkDataFlow, checkPromotion, type Hop, rank, requireHop } from './ladder/hop.ts';
-export { LADDER_VERSION, type Ladder, type Place, type Role, type Slot } from './ladder/model.ts';
+export { LADDER_VERSION, type Ladder, type LadderLocation, type Role, type Slot } from './ladder/model.ts';
 export { parseLadder } from './ladder/parse.ts';
 export { roleOf } from './ladder/roles.ts';
 export { guardedOperations } from './operations/guarded.ts';
@@ -93,3 +93,10 @@ export {
   type TopologyNode,
   topology,
 } from './topology/topology.ts';
+
+// Aliases for the names that were released.
+
+export type { AppControl as Standing } from './data/standing.ts';
+export type { GuardKeys as Keys } from './guard/keys.ts';
+export type { LadderFault as Fault } from './ladder/fault.ts';
+export type { LadderLocation as Place } from './ladder/model.ts';

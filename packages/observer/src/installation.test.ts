@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import { systemClock } from '@idunn/kernel';
 import { sampleWorkload } from '@idunn/readiness/testing';
 import { observerInstallation } from './installation.ts';
-import { Daemon, Home, payloadOf, RunningObserver, Wire } from './testing/running.ts';
+import { FakeDaemon, Home, LineSocket, payloadOf, RunningObserver } from './testing/running.ts';
 
 const REPOSITORY = join(import.meta.dirname, '../../..');
 const { bootId } = systemClock();
@@ -33,10 +33,10 @@ test('I2: the observer runs from the files that are listed for sealing, and from
   const running = new RunningObserver(home, odin, undefined, [join(scratch, entry)]);
   try {
     await running.logs('serving');
-    const daemon = await Daemon.link(home);
+    const daemon = await FakeDaemon.link(home);
     const ghost = sampleWorkload({ target: 'ghostlight', bootId });
     await daemon.publish(ghost);
-    const workload = await Wire.open(home.presence);
+    const workload = await LineSocket.open(home.presence);
     workload.socket.write(ghost.line(1));
     assert.equal(payloadOf(await daemon.wire.next('receipt'))['incarnation'], ghost.key);
   } finally {

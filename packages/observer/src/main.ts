@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type Program, startProgram } from './program.ts';
+import { type ObserverProgram, startProgram } from './program.ts';
 
 /**
  * The observer's command line: `main.js --store DIRECTORY --sockets DIRECTORY`, in an activation directory of Idunn.
@@ -40,7 +40,7 @@ function options(): { activationDirectory: string; storeDirectory: string; socke
   end(USAGE, 2);
 }
 
-let program: Program | null = null;
+let program: ObserverProgram | null = null;
 try {
   program = await startProgram({
     ...options(),

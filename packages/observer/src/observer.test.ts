@@ -4,12 +4,12 @@ import { FakeTime } from '@idunn/kernel/testing';
 import { MAX_LINE_BYTES } from '@idunn/readiness';
 import { audience, foreignKey, sampleWorkload } from '@idunn/readiness/testing';
 import { REFRESH_MS } from './limits.ts';
-import { openTold, signedLine, World } from './testing/world.ts';
+import { ObserverWorld, openTold, signedLine } from './testing/world.ts';
 
 const ghost = sampleWorkload({ target: 'ghostlight', freshnessMs: 5_000 });
 
-async function published(): Promise<World> {
-  const world = await World.open();
+async function published(): Promise<ObserverWorld> {
+  const world = await ObserverWorld.open();
   await world.publish(ghost);
   return world;
 }
@@ -26,7 +26,7 @@ test('I4: Present is told with the presence, and Ready once it is active and agr
 });
 
 test('I4: an activation that was not published establishes nothing, whoever signs for it', async () => {
-  const world = await World.open();
+  const world = await ObserverWorld.open();
   assert.equal(world.hear(ghost.line(1)), 'early');
   assert.deepEqual(world.news(), []);
   const { target, anchor, key, expected } = ghost;
@@ -94,7 +94,7 @@ test('I7: a candidate of the same build is given up, and the incumbent is Ready 
 test('I5: an observer that was killed refuses the replay still, and takes the next presence', async () => {
   const killed = await published();
   killed.hear(ghost.line(7));
-  const world = await World.open(killed);
+  const world = await ObserverWorld.open(killed);
   assert.equal(world.hear(ghost.line(7)), 'presence-replayed');
   assert.deepEqual(world.news(), []);
   assert.equal(world.hear(ghost.line(8)), 'accepted');
@@ -108,7 +108,7 @@ test('I5: statements of a later run have higher sequences than those of an earli
   const first = await published();
   first.hear(ghost.line(1));
   const before = first.told.map((line) => openTold(line).statementSequence);
-  const second = await World.open(first);
+  const second = await ObserverWorld.open(first);
   second.hear(ghost.line(2));
   const after = second.told.map((line) => openTold(line).statementSequence);
   assert.ok(Math.max(...before) < Math.min(...after));
@@ -117,7 +117,7 @@ test('I5: statements of a later run have higher sequences than those of an earli
 test('I5: an activation of another boot is void, whatever was published', async () => {
   const world = await published();
   world.hear(ghost.line(1));
-  const rebooted = await World.open(world, new FakeTime('boot-2'));
+  const rebooted = await ObserverWorld.open(world, new FakeTime('boot-2'));
   assert.equal(rebooted.hear(ghost.line(2)), 'early');
 });
 
@@ -125,7 +125,7 @@ test('I5: a request of the authority counts once, also after a restart', async (
   const world = await published();
   const demote = { kind: 'demote', incarnation: ghost.key, activation: ghost.activation.activation } as const;
   assert.equal(await world.request(demote, 3), 'request-replayed');
-  const restarted = await World.open(world);
+  const restarted = await ObserverWorld.open(world);
   assert.equal(await restarted.request(demote, 3), 'request-replayed');
   assert.equal(restarted.hear(ghost.line(1)), 'accepted');
 });
@@ -178,7 +178,7 @@ test('I5: a presence that is not renewed goes stale by itself and takes readines
 });
 
 test('presences that change nothing are told together, once in a while', async () => {
-  const world = await World.open();
+  const world = await ObserverWorld.open();
   const many = Array.from({ length: 200 }, (_, index) => sampleWorkload({ target: `target-${index}` }));
   for (const one of many) {
     await world.publish(one);
@@ -248,12 +248,12 @@ test('F28: when the store refuses a write, nothing is acknowledged and the obser
   void world.request({ kind: 'demote', incarnation: key, activation: activation.activation });
   await new Promise(setImmediate);
   assert.equal(world.failures.length, 1);
-  const restarted = await World.open(world);
+  const restarted = await ObserverWorld.open(world);
   assert.equal(restarted.hear(ghost.line(1)), 'accepted');
 });
 
 test('a roster names every incarnation, the bare ones too, and ends', async () => {
-  const world = await World.open();
+  const world = await ObserverWorld.open();
   const { target, anchor, key, expected } = ghost;
   assert.deepEqual(
     world.observer.roster().map((line) => openTold(line).kind),
@@ -269,7 +269,7 @@ test('a roster names every incarnation, the bare ones too, and ends', async () =
 });
 
 test('whatever the workloads claim, no line of a roster is longer than a line may be', async () => {
-  const world = await World.open();
+  const world = await ObserverWorld.open();
   const long = 'x'.repeat(190);
   const claims = Array.from({ length: 64 }, (_, index) => ({ name: `${long}${index}`, schema: long }));
   for (let index = 0; index < 150; index++) {

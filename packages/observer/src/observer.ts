@@ -17,10 +17,10 @@ import {
   isFresh,
   livingActivations,
   NO_TRAIL,
+  type ObservedStatus,
   type ObserverRequest,
   type PresenceTrail,
   type PublicationChange,
-  type Standing,
   type VerifiedPresence,
   verifyPresence,
 } from '@idunn/readiness';
@@ -45,7 +45,7 @@ interface Heard {
 }
 
 /** A presence that came over one connection; `answer` is a hint for the sender. */
-export interface Incoming {
+export interface IncomingPresence {
   readonly envelope: unknown;
   /** The activation that it claims to speak for; nothing is believed of it yet. */
   readonly claimed: string;
@@ -70,7 +70,7 @@ export interface ObserverPorts {
 
 export interface Observer {
   /** Hears a presence; `unknown-activation` when none such is current: the connection keeps the newest for later. */
-  hear(incoming: Incoming): 'heard' | 'unknown-activation';
+  hear(incoming: IncomingPresence): 'heard' | 'unknown-activation';
   /** Carries out a verified request of the authority; the signed answer comes when it is durable. */
   instruct(request: ObserverRequest, header: Header, answer: (line: SignedLine) => void): void;
   /** Everything that it holds, as signed lines. */
@@ -210,7 +210,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     });
   }
 
-  function standingOf(key: IncarnationKey): Standing {
+  function standingOf(key: IncarnationKey): ObservedStatus {
     const heard = byKey.get(key);
     const present = heard?.told?.present ?? null;
     return {
@@ -231,7 +231,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     };
   }
 
-  function accepted(incoming: Incoming, heard: Heard): Outcome<VerifiedPresence> {
+  function accepted(incoming: IncomingPresence, heard: Heard): Outcome<VerifiedPresence> {
     const { envelope } = incoming;
     const activation = { activation: heard.activation, key: heard.activationKey };
     return verifyPresence({ envelope, activation, signer: heard.signer, audience, trail: heard.trail });

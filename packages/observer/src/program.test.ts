@@ -13,7 +13,7 @@ import {
   sampleWorkload,
   verifierOf,
 } from '@idunn/readiness/testing';
-import { Daemon, Home, payloadOf, RunningObserver, Wire } from './testing/running.ts';
+import { FakeDaemon, Home, LineSocket, payloadOf, RunningObserver } from './testing/running.ts';
 
 const { bootId } = systemClock();
 const odin = sampleWorkload({ target: 'observer', stateful: false, bootId });
@@ -42,9 +42,9 @@ async function start(home: Home, observer = odin, until = 'serving'): Promise<Ru
 test('I4: what was published, observed and signed becomes Ready over the real sockets', async () => {
   const home = newHome();
   await start(home);
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publish(ghost);
-  const workload = await Wire.open(home.presence);
+  const workload = await LineSocket.open(home.presence);
   workload.socket.write(ghost.line(1, { state: 'warming', epoch: null }));
   assert.equal(payloadOf(await daemon.wire.next('statement'))['state'], 'warming');
   workload.socket.write(ghost.line(2));
@@ -60,19 +60,19 @@ test('I4: what was published, observed and signed becomes Ready over the real so
 test('a presence that comes before its activation is published is kept, the newest of each connection', async () => {
   const home = newHome();
   await start(home);
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publishExpected(ghost);
-  const workload = await Wire.open(home.presence);
+  const workload = await LineSocket.open(home.presence);
   workload.socket.write(ghost.line(1, { state: 'warming', epoch: null }));
   workload.socket.write(ghost.line(2));
-  const stranger = await Wire.open(home.presence);
+  const stranger = await LineSocket.open(home.presence);
   const forged = signEnvelope(ghost.says(9), [foreignKey, foreignKey]);
   stranger.send('presence', forged);
   // An answer to what came after them shows that both were looked at.
   const almanac = sampleWorkload({ target: 'almanac', bootId });
   await daemon.publish(almanac);
   for (const wire of [workload, stranger]) wire.socket.write('{"type":"other"}\n');
-  const witness = await Wire.open(home.presence);
+  const witness = await LineSocket.open(home.presence);
   witness.socket.write(almanac.line(1));
   await witness.next('presence-ack');
   await daemon.must({ kind: 'publish-activation', activation: ghost.activation, observed: ghost.observed });
@@ -83,7 +83,7 @@ test('a presence that comes before its activation is published is kept, the newe
 test('I4: a request that the authority did not sign changes nothing, nor one before the hello', async () => {
   const home = newHome();
   const observer = await start(home);
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publish(ghost);
   const demote: ObserverRequest = { kind: 'demote', incarnation: ghost.key, activation: ghost.activation.activation };
   daemon.wire.send('request', daemon.signed(LINK_SCHEMAS.request, 90, { request: demote }, foreignKey));
@@ -96,10 +96,10 @@ test('I4: a request that the authority did not sign changes nothing, nor one bef
   daemon.wire.send('request', foreign);
   const unobserved = { kind: 'publish-activation', activation: ghost.activation };
   daemon.wire.send('request', daemon.signed(LINK_SCHEMAS.request, 92, { request: unobserved }));
-  const uninvited = await Wire.open(home.link);
+  const uninvited = await LineSocket.open(home.link);
   uninvited.send('request', daemon.signed(LINK_SCHEMAS.request, 93, { request: demote }));
   await observer.logs('it was not its turn');
-  const workload = await Wire.open(home.presence);
+  const workload = await LineSocket.open(home.presence);
   workload.socket.write(ghost.line(1));
   await daemon.wire.next('receipt');
 });
@@ -107,22 +107,22 @@ test('I4: a request that the authority did not sign changes nothing, nor one bef
 test('I5: killed and started again, the observer refuses the replay and keeps what was published', async () => {
   const home = newHome();
   const first = await start(home);
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publish(ghost);
-  const workload = await Wire.open(home.presence);
+  const workload = await LineSocket.open(home.presence);
   const captured = ghost.line(3);
   workload.socket.write(captured);
   await workload.next('presence-ack');
   await first.end('SIGKILL');
   await start(home, sampleWorkload({ target: 'observer', stateful: false, bootId, launch: 2 }));
-  const again = await Daemon.link(home);
+  const again = await FakeDaemon.link(home);
   const roster = payloadOf(await again.wire.next('batch')) as { kind: string; standings: { activation: string }[] };
   assert.equal(roster.kind, 'roster-end');
   assert.equal(roster.standings[0]?.activation, ghost.activation.activation);
-  const attacker = await Wire.open(home.presence);
+  const attacker = await LineSocket.open(home.presence);
   attacker.socket.write(captured);
   assert.equal((await attacker.next('presence-refused'))['code'], 'presence-replayed');
-  const back = await Wire.open(home.presence);
+  const back = await LineSocket.open(home.presence);
   back.socket.write(ghost.line(4));
   assert.equal(payloadOf(await again.wire.next('receipt'))['presenceSequence'], 4);
 });
@@ -130,13 +130,13 @@ test('I5: killed and started again, the observer refuses the replay and keeps wh
 test('a line that is too long or no JSON ends its own connection and no other', async () => {
   const home = newHome();
   await start(home);
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publish(ghost);
-  const workload = await Wire.open(home.presence);
-  const long = await Wire.open(home.presence);
+  const workload = await LineSocket.open(home.presence);
+  const long = await LineSocket.open(home.presence);
   long.socket.write('x'.repeat(MAX_LINE_BYTES + 1));
   await long.ended();
-  const odd = await Wire.open(home.presence);
+  const odd = await LineSocket.open(home.presence);
   odd.socket.write('not json\n');
   await odd.ended();
   workload.socket.write(ghost.line(1));
@@ -146,13 +146,13 @@ test('a line that is too long or no JSON ends its own connection and no other', 
 test('a flood on one connection keeps no other from being heard', async () => {
   const home = newHome();
   await start(home);
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publish(ghost);
-  const flood = await Wire.open(home.presence);
+  const flood = await LineSocket.open(home.presence);
   flood.socket.pause();
   const forged = presenceLine(signEnvelope(ghost.says(1), [foreignKey, foreignKey])).repeat(500);
   for (let sent = 0; sent < 20; sent++) flood.socket.write(forged);
-  const workload = await Wire.open(home.presence);
+  const workload = await LineSocket.open(home.presence);
   for (let sequence = 1; sequence <= 5; sequence++) {
     workload.socket.write(ghost.line(sequence));
     assert.equal((await workload.next('presence-ack'))['sequence'], sequence);
@@ -162,7 +162,7 @@ test('a flood on one connection keeps no other from being heard', async () => {
 test('the observer proves itself on its channel as any workload, and says active by itself', async () => {
   const home = newHome();
   const observer = await start(home);
-  const channel = await Wire.open(join(observer.directory, 'channel.sock'));
+  const channel = await LineSocket.open(join(observer.directory, 'channel.sock'));
   const say = (schema: string, body: object, key = authorityKey) => {
     const subject = odin.activation.activation;
     const header = { schema, issuer: key.keyId, audience, subject, requestId: 'c', sequence: 1 };
@@ -187,7 +187,7 @@ test('the observer proves itself on its channel as any workload, and says active
   assert.ok(verified.ok);
   assert.equal(verified.value.presence.state, 'active');
   // Without the proof of the counter-challenge a connection gets no presence.
-  const impostor = await Wire.open(join(observer.directory, 'channel.sock'));
+  const impostor = await LineSocket.open(join(observer.directory, 'channel.sock'));
   impostor.send('hello', say('idunn.channel-hello/v1', { challenge }));
   await impostor.next('proof');
   impostor.send('welcome', say('idunn.channel-welcome/v1', { counterChallenge }));
@@ -197,7 +197,7 @@ test('the observer proves itself on its channel as any workload, and says active
 test('an upgrade stands by, is correlated by the incumbent, and takes over when that one ends', async () => {
   const home = newHome();
   const incumbent = await start(home);
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publish(ghost);
   const candidate = new RunningObserver(
     home,
@@ -216,13 +216,13 @@ test('an upgrade stands by, is correlated by the incumbent, and takes over when 
   assert.equal(receipt['incarnation'], upgrade.key);
   assert.equal(await incumbent.end('SIGTERM'), 0);
   await candidate.logs('serving');
-  const next = await Daemon.link(home);
+  const next = await FakeDaemon.link(home);
   const roster = payloadOf(await next.wire.next('batch')) as { standings: { incarnation: string }[] };
   assert.deepEqual(
     new Set(roster.standings.map(({ incarnation }) => incarnation)),
     new Set<string>([ghost.key, upgrade.key]),
   );
-  const workload = await Wire.open(home.presence);
+  const workload = await LineSocket.open(home.presence);
   workload.socket.write(ghost.line(1));
   await next.wire.next('receipt');
 });
@@ -251,6 +251,6 @@ test('an observer whose sockets were taken away is within reach again', async ()
     assert.ok(systemClock().monotonicMs() < deadlineMs, 'both sockets are there again');
     await new Promise((resolve) => setImmediate(resolve));
   }
-  const daemon = await Daemon.link(home);
+  const daemon = await FakeDaemon.link(home);
   await daemon.publish(ghost);
 });

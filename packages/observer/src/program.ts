@@ -42,12 +42,12 @@ export interface ProgramOptions {
 }
 
 /** The running program; `close` ends it in order: sockets first, then the store, which the next observer waits for. */
-export interface Program {
+export interface ObserverProgram {
   close(): Promise<void>;
 }
 
 /** Starts the observer. Throws when its directory, keys or launch document cannot be used. */
-export async function startProgram(options: ProgramOptions): Promise<Program> {
+export async function startProgram(options: ProgramOptions): Promise<ObserverProgram> {
   const { activationDirectory: directory, socketDirectory, clock, timers, ids, pid, log } = options;
   const launch = orThrow(readLaunch(readFileSync(join(directory, 'launch.json'), 'utf8')));
   const activationKey = orThrow(await readSeedFile(join(directory, 'activation.key')));

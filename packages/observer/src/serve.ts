@@ -11,7 +11,7 @@ import {
 import { peerOf } from '@idunn/kernel/ownership';
 import { openBook } from './book/book.ts';
 import { openTrails } from './edge/sqlite-trails.ts';
-import type { Launch } from './launch/launch-document.ts';
+import type { ObserverLaunch } from './launch/launch-document.ts';
 import { daemonLinks } from './link/daemon-links.ts';
 import { createObserver } from './observer.ts';
 import { workloadConnections } from './presence/workload-connections.ts';
@@ -20,7 +20,7 @@ import { createVoice } from './voice/voice.ts';
 /** What the holder of the store needs to be the observer. */
 export interface ServePorts {
   readonly store: RecordStore;
-  readonly launch: Launch;
+  readonly launch: ObserverLaunch;
   readonly authority: VerificationKey;
   readonly signerKey: SigningKey;
   readonly storeDirectory: string;

@@ -15,10 +15,10 @@ export {
   type LinkLineType,
   MAX_ANCHOR_KEYS,
   MAX_BATCH,
+  type ObservedStatus,
   type ObserverRequest,
   observerRequestSchema,
   SILENCE_MS,
-  type Standing,
   signedRequestSchema,
   standingSchema,
   welcomeSchema,
@@ -56,3 +56,7 @@ export {
   MAX_REPLACED,
   MAX_SPENT,
 } from './publication/records.ts';
+
+// Aliases for the names that were released.
+
+export type { ObservedStatus as Standing } from './link/messages.ts';

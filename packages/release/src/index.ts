@@ -28,8 +28,8 @@ export {
   type TakenBuild,
 } from './carry/shelf.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
-export { type Fault, faultsOf, type Place, renderFaults } from './configuration/fault.ts';
-export { type Account, type Directories, resolveDirectories } from './fleet/directories.ts';
+export { type ConfigFault, type ConfigLocation, faultsOf, renderFaults } from './configuration/fault.ts';
+export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
 export { type Fleet, routeName } from './fleet/fleet.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
@@ -57,7 +57,7 @@ export {
 } from './seal/provenance.ts';
 export { readReleaseRecord } from './seal/record.ts';
 export { buildDigest, releaseDigest, sealRelease } from './seal/seal.ts';
-export { checkDraft, type Draft, type DraftAnswer } from './service/draft.ts';
+export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
 export type { InstalledTarget } from './service/installed-target.ts';
 export { createLocalReleaseService, type LocalReleaseOptions, stagesDirectory } from './service/local.ts';
 export type { ReleaseServicePorts } from './service/ports.ts';
@@ -65,3 +65,10 @@ export { createReleaseService } from './service/service.ts';
 export { staysInside } from './source/links.ts';
 export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';
 export { foldedName, unsafePath } from './source/tree-path.ts';
+
+// Aliases for the names that were released.
+
+export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
+export type { DirectoryOwner as Account } from './fleet/directories.ts';
+export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';
+export type { DraftFile as Draft } from './service/draft.ts';

@@ -8,10 +8,10 @@ import { placesOf } from './model/place.ts';
 import type { RouterState } from './model/schema.ts';
 import { decidePublish, decideStage, type MemberProcess, type Snapshot, type StageRequest } from './model/snapshot.ts';
 import { Listeners } from './proxy/listeners.ts';
-import { type Observation, Observations } from './proxy/observations.ts';
+import { type MemberResponse, Observations } from './proxy/observations.ts';
 import { LiveRoute, type RouteMetrics, type SwitchReport } from './proxy/route.ts';
 import { observeStream } from './proxy/stream-observation.ts';
-import { openState, type StateKeeper } from './state/keeper.ts';
+import { openState, type StatePersister } from './state/keeper.ts';
 import { type Inheritance, NOTHING_INHERITED } from './succession/inheritance.ts';
 import { Certificates } from './tls/certificates.ts';
 
@@ -56,7 +56,7 @@ export class Router {
   /** Contracts whose staging is under way: their certificates are in use already. */
   readonly #staging = new Set<RouteContract>();
   #generationFloor = 0;
-  #keeper: StateKeeper | null = null;
+  #keeper: StatePersister | null = null;
 
   private constructor(options: RouterOptions) {
     this.#options = options;
@@ -288,7 +288,7 @@ export class Router {
     return this.#certificates.reload();
   }
 
-  takeObservation(nonce: string): Observation | null {
+  takeObservation(nonce: string): MemberResponse | null {
     return this.#observations.take(nonce);
   }
 
@@ -336,7 +336,7 @@ export class Router {
     if (state === 'write') await this.#opened.close();
   }
 
-  get #opened(): StateKeeper {
+  get #opened(): StatePersister {
     if (this.#keeper === null) throw new Error('the router was not opened');
     return this.#keeper;
   }

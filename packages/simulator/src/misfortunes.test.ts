@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ALONE, GATED, type Misfortune, twoDeploys } from './scenario.ts';
-import { misfortunes, type Struck } from './sweep.ts';
+import { misfortunes, type StrikeResult } from './sweep.ts';
 import type { TargetShape } from './world/sources.ts';
 
 /** The rows of the table of what befalls a deployment, by the phases that each is about. */
@@ -100,7 +100,7 @@ const CODES: Readonly<Record<Misfortune, string | null>> = {
   observer: 'observer-unreachable',
 };
 
-const odd = (struck: readonly Struck[], ends: readonly string[]): readonly Struck[] =>
+const odd = (struck: readonly StrikeResult[], ends: readonly string[]): readonly StrikeResult[] =>
   struck.filter(({ outcome }) => !ends.includes(outcome));
 
 test('I6: every phase that has an effect or a write of its own is one in which Idunn died and went on', async () => {

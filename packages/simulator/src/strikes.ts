@@ -32,13 +32,13 @@ export const FAULTS = [
 export type FaultName = (typeof FAULTS)[number];
 
 export const KINDS = ['deploy', 'continuity', 'restart'] as const;
-export type KindName = (typeof KINDS)[number];
+export type StrikeKindName = (typeof KINDS)[number];
 
 export const STRUCK_PHASES: readonly (Phase | BackPhase)[] = [...PHASES, 'aborting', 'returning'];
 
 /** One fault, at the moment at which a transaction of a kind enters a phase. */
 export interface Strike {
-  readonly kind: KindName;
+  readonly kind: StrikeKindName;
   readonly phase: Phase | BackPhase;
   readonly fault: FaultName;
   /** How long a freeze, a hold or an outage lasts that strikes it; a moment, where nothing is said. */

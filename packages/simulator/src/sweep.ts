@@ -23,7 +23,7 @@ export async function sweep(scenario: Scenario): Promise<Sweep> {
 }
 
 /** What came of one misfortune: in which phase it struck, and how the last command ended. */
-export interface Struck {
+export interface StrikeResult {
   readonly at: number;
   readonly phase: string;
   readonly outcome: string;
@@ -32,9 +32,9 @@ export interface Struck {
 }
 
 /** Runs a scenario once for each crash point of its last command, or every so many, with the same misfortune there. */
-export async function misfortunes(scenario: Scenario, what: Misfortune, every = 1): Promise<readonly Struck[]> {
+export async function misfortunes(scenario: Scenario, what: Misfortune, every = 1): Promise<readonly StrikeResult[]> {
   const calm = await run(scenario);
-  const struck: Struck[] = [];
+  const struck: StrikeResult[] = [];
   for (let at = (calm.begun.at(-1) ?? 0) + 1; at <= calm.points; at += every) {
     const { struckIn, results, violations } = await run({ ...scenario, misfortune: { at, what } });
     const result = results.at(-1);

@@ -1,7 +1,15 @@
 import type { Violation } from './checkers/judged.ts';
 import { CALM, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { FAULTS, type FaultName, impossible, KINDS, type KindName, STRUCK_PHASES, type Strike } from './strikes.ts';
+import {
+  FAULTS,
+  type FaultName,
+  impossible,
+  KINDS,
+  STRUCK_PHASES,
+  type Strike,
+  type StrikeKindName,
+} from './strikes.ts';
 
 /** One cell of phase × fault × transaction kind: it was run, or says why it cannot be. */
 export type Cell = Strike &
@@ -54,7 +62,7 @@ export async function cellOf(strike: Strike): Promise<Cell> {
 
 /** The table as text: `+` ran clean, `!` broke a promise, `-` cannot be, a blank was not reached. */
 export function printed(cells: readonly Cell[]): string {
-  const at = (kind: KindName, phase: Strike['phase'], fault: FaultName): string => {
+  const at = (kind: StrikeKindName, phase: Strike['phase'], fault: FaultName): string => {
     const cell = cells.find((one) => one.kind === kind && one.phase === phase && one.fault === fault);
     if (cell === undefined) return ' ';
     if (!cell.reached) return cell.because === null ? ' ' : '-';

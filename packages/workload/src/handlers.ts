@@ -3,10 +3,10 @@ import type { Machine } from './edge/machine.ts';
 export type Handler<A> = (argument: A) => void | Promise<void>;
 
 /** `done` when no handler was asynchronous: what follows may happen in the same tick. */
-export type Running = { readonly kind: 'done' } | { readonly kind: 'running'; readonly promise: Promise<unknown> };
+export type HandlerRun = { readonly kind: 'done' } | { readonly kind: 'running'; readonly promise: Promise<unknown> };
 
 /** Calls handlers side by side; one that throws counts as a rejection. */
-export function runHandlers<A>(handlers: readonly Handler<A>[], argument: A): Running {
+export function runHandlers<A>(handlers: readonly Handler<A>[], argument: A): HandlerRun {
   try {
     const pending = handlers.map((handler) => handler(argument)).filter((result) => result instanceof Promise);
     return pending.length === 0 ? { kind: 'done' } : { kind: 'running', promise: Promise.all(pending) };

@@ -5,9 +5,9 @@ import { type Machine, realMachine } from './edge/machine.ts';
 import { type Program, realProgram } from './edge/program.ts';
 import { IdunnError, messageOf } from './errors.ts';
 import { type Handler, runHandlers, within } from './handlers.ts';
-import { type Activation, readActivation } from './launch/directory.ts';
+import { type LoadedActivation, readActivation } from './launch/directory.ts';
 import type { Endpoint, LaunchDocument } from './launch/document.ts';
-import { type Grant, LeaseHolder, type Relinquishment } from './lease/holder.ts';
+import { type GrantedLease, LeaseHolder, type Relinquishment } from './lease/holder.ts';
 import { ObserverLink } from './presence/observer-link.ts';
 import type { Capability, PresenceState } from './presence/presence.ts';
 import { Presenter } from './presence/presenter.ts';
@@ -32,12 +32,12 @@ export type GrantHandler = Handler<{ readonly epoch: number }>;
 export type RelinquishHandler = Handler<void>;
 
 /** Outside of tests always the real ones. */
-export interface Edges {
+export interface SystemPorts {
   readonly machine: Machine;
   readonly program: Program;
 }
 
-const REAL: Edges = { machine: realMachine, program: realProgram };
+const REAL: SystemPorts = { machine: realMachine, program: realProgram };
 
 /** How long asynchronous onRelinquish handlers may hold the answer back; the authority goes on without it anyway. */
 const RELINQUISH_LIMIT_MS = 1_000;
@@ -45,7 +45,7 @@ const RELINQUISH_LIMIT_MS = 1_000;
 /** A program's side of Idunn: who it is, how it is, and whether it may write. One for each process. */
 export class Idunn {
   readonly #launch: LaunchDocument;
-  readonly #activation: Activation;
+  readonly #activation: LoadedActivation;
   readonly #options: ConnectOptions;
   readonly #machine: Machine;
   readonly #program: Program;
@@ -61,7 +61,7 @@ export class Idunn {
   #health: PresenceState | 'starting' = 'starting';
   #detail = '';
   #endpoint: Endpoint | null = null;
-  #earlyGrant: Grant | null = null;
+  #earlyGrant: GrantedLease | null = null;
   #unsaidFirstWrite: { readonly epoch: number; readonly atMs: number } | null = null;
 
   /**
@@ -69,7 +69,7 @@ export class Idunn {
    * the observer. Throws `IdunnError`: `workload-not-managed` outside of Idunn, `workload-launch-invalid` and its like
    * for a directory that cannot be trusted.
    */
-  static async connect(options: ConnectOptions = {}, edges: Edges = REAL): Promise<Idunn> {
+  static async connect(options: ConnectOptions = {}, edges: SystemPorts = REAL): Promise<Idunn> {
     const directory = edges.program.environment('IDUNN_ACTIVATION_DIRECTORY');
     if (directory === undefined) {
       throw new IdunnError('workload-not-managed', 'IDUNN_ACTIVATION_DIRECTORY is not set');
@@ -88,7 +88,7 @@ export class Idunn {
   /**
    * For development, without Idunn around: the program grants itself the lease of databases that Idunn does not manage.
    */
-  static async standalone(options: StandaloneOptions & ConnectOptions, edges: Edges = REAL): Promise<Idunn> {
+  static async standalone(options: StandaloneOptions & ConnectOptions, edges: SystemPorts = REAL): Promise<Idunn> {
     const { activation, grant } = prepareStandalone(options, edges.machine);
     const idunn = new Idunn(activation, { stateSchema: activation.launch.state?.schema ?? '', ...options }, edges);
     idunn.#earlyGrant = grant;
@@ -100,7 +100,7 @@ export class Idunn {
     return program.environment('IDUNN_ACTIVATION_DIRECTORY') !== undefined;
   }
 
-  private constructor(activation: Activation, options: ConnectOptions, { machine, program }: Edges) {
+  private constructor(activation: LoadedActivation, options: ConnectOptions, { machine, program }: SystemPorts) {
     const { launch, keys } = activation;
     const write = options.log ?? ((line: string): void => program.log(line));
     const log = (line: string): void => write(activation.secrets.redact(line));
@@ -277,13 +277,13 @@ export class Idunn {
     return link;
   }
 
-  #grant(grant: Grant): void {
+  #grant(grant: GrantedLease): void {
     if (this.#health === 'starting') this.#earlyGrant = grant;
     else this.#lease.grant(grant);
   }
 
   /** Without asynchronous handlers `active` is said in the same tick: the write gap is measured through here. */
-  #granted({ epoch }: Grant): void {
+  #granted({ epoch }: GrantedLease): void {
     const running = runHandlers(this.#grantHandlers, { epoch });
     const activate = (): void => {
       if (this.#lease.epoch === epoch) this.#become('active', '');

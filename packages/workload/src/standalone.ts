@@ -2,9 +2,9 @@ import { resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { Machine } from './edge/machine.ts';
 import { IdunnError } from './errors.ts';
-import type { Activation } from './launch/directory.ts';
+import type { LoadedActivation } from './launch/directory.ts';
 import { Secrets } from './launch/secrets.ts';
-import type { Grant } from './lease/holder.ts';
+import type { GrantedLease } from './lease/holder.ts';
 import { keyFromSeed } from './words/envelope.ts';
 
 export interface StandaloneOptions {
@@ -34,7 +34,7 @@ const LEASE_TABLES = `
 export function prepareStandalone(
   options: StandaloneOptions,
   machine: Machine,
-): { readonly activation: Activation; readonly grant: Grant | null } {
+): { readonly activation: LoadedActivation; readonly grant: GrantedLease | null } {
   const fresh = (): string => machine.randomHex();
   const name = `standalone-${fresh().slice(0, 32)}`;
   const keys = [keyFromSeed(Buffer.from(fresh(), 'hex')), keyFromSeed(Buffer.from(fresh(), 'hex'))] as const;

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createBubblewrapRunner, createHostRunner, createRunner } from '@idunn/drivers';
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type RunnerGrant, type RunnerPort, type RunReport, type Step, stagePaths } from '@idunn/release';
+import { type PlannedStep, type RunnerGrant, type RunnerPort, type RunReport, stagePaths } from '@idunn/release';
 
 export const BUBBLEWRAP = '/usr/bin/bwrap';
 export const PYTHON = '/usr/bin/python3';
@@ -26,7 +26,7 @@ export type SandboxGrant = Extract<RunnerGrant, { kind: 'bubblewrap' }>;
 
 export interface StepWords {
   readonly script: string;
-  readonly step?: Partial<Step>;
+  readonly step?: Partial<PlannedStep>;
   readonly grant?: Partial<SandboxGrant>;
 }
 
@@ -103,14 +103,14 @@ export class Yard {
     return this.#run(script, step, BARE);
   }
 
-  async #run(script: string, more: Partial<Step> = {}, grant: RunnerGrant): Promise<Trial> {
+  async #run(script: string, more: Partial<PlannedStep> = {}, grant: RunnerGrant): Promise<Trial> {
     const stage = `app-${String(++this.#stages).padStart(64, '0')}`;
     const paths = stagePaths(this.stages, stage);
     for (const path of [paths.tree, paths.inputs, paths.home, paths.temporary, paths.logs])
       await mkdir(path, { recursive: true, mode: 0o700 });
     await writeFile(join(paths.inputs, 'pinned'), 'pinned', { mode: 0o444 });
     const lines: string[] = [];
-    const step: Step = {
+    const step: PlannedStep = {
       id: 'hostile',
       stage: 'build',
       profile: 'build',

@@ -6,7 +6,7 @@ import { createRouterDriver, type RouterDriver, type RouterDriverOptions } from 
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import type { RouteMetrics } from '@idunn/router';
-import { type Backend, type Handler, startBackend } from '@idunn/router/testing';
+import { type BackendHandler, startBackend, type TestBackend } from '@idunn/router/testing';
 
 export interface Rig {
   readonly directory: string;
@@ -15,7 +15,7 @@ export interface Rig {
   readonly stateFile: string;
   /** Another driver on the same router. */
   readonly another: (fleet?: string, more?: Partial<RouterDriverOptions>) => RouterDriver;
-  readonly backend: (name: string, handler?: Handler) => Promise<Backend>;
+  readonly backend: (name: string, handler?: BackendHandler) => Promise<TestBackend>;
   /** Stages and publishes. */
   readonly serve: (contract: RouteContract, members: readonly RouteMember[], target?: string) => Promise<void>;
   /** Resolves with the first event, past or coming, that fits. */

@@ -18,8 +18,8 @@ export const asks = {
   stop: z.looseObject({}),
 } as const;
 
-export type Operation = keyof typeof asks;
+export type AttendantOperation = keyof typeof asks;
 
 export const requestSchema = z.strictObject({ id: z.int().min(0), op: z.string(), ask: z.unknown() });
 
-export const isOperation = (text: string): text is Operation => Object.hasOwn(asks, text);
+export const isOperation = (text: string): text is AttendantOperation => Object.hasOwn(asks, text);

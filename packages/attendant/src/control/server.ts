@@ -4,7 +4,7 @@ import { readLines, writeLine } from '@idunn/workload/attending';
 import type { z } from 'zod';
 import type { Attendant } from '../attendant.ts';
 import { LIMITS } from '../limits.ts';
-import { asks, isOperation, type Operation, PROTOCOL, requestSchema } from './protocol.ts';
+import { type AttendantOperation, asks, isOperation, PROTOCOL, requestSchema } from './protocol.ts';
 
 export interface ControlParts {
   readonly attendant: Attendant;
@@ -16,9 +16,12 @@ export interface ControlParts {
   readonly log: (line: string) => void;
 }
 
-type Ask<O extends Operation> = z.infer<(typeof asks)[O]>;
+type Ask<O extends AttendantOperation> = z.infer<(typeof asks)[O]>;
 type Handlers = {
-  readonly [O in Operation]: (parts: ControlParts, ask: Ask<O>) => Outcome<unknown> | Promise<Outcome<unknown>>;
+  readonly [O in AttendantOperation]: (
+    parts: ControlParts,
+    ask: Ask<O>,
+  ) => Outcome<unknown> | Promise<Outcome<unknown>>;
 };
 
 const handlers: Handlers = {

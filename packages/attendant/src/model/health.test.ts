@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { type Health, healthOf, judge, stateOf, type Verdict } from './health.ts';
+import { healthOf, judge, type ProbeHealth, type ProbeVerdict, stateOf } from './health.ts';
 
 const THRESHOLDS = { successes: 2, failures: 3 };
-const after = (from: Verdict, readings: string, thresholds = THRESHOLDS): Health =>
-  readings.split('').reduce<Health>((health, reading) => judge(health, reading === '+', thresholds), healthOf(from));
+const after = (from: ProbeVerdict, readings: string, thresholds = THRESHOLDS): ProbeHealth =>
+  readings
+    .split('')
+    .reduce<ProbeHealth>((health, reading) => judge(health, reading === '+', thresholds), healthOf(from));
 
 test('F11: a verdict takes as many readings of one kind in a row as the contract says, and one bad one is none', () => {
-  const table: readonly [Verdict, string, Verdict][] = [
+  const table: readonly [ProbeVerdict, string, ProbeVerdict][] = [
     ['unproven', '+', 'unproven'],
     ['unproven', '++', 'good'],
     ['unproven', '+-+', 'unproven'],

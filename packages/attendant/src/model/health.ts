@@ -8,21 +8,21 @@ export interface Thresholds {
 }
 
 /** What the readings so far come to; `unproven` until the first verdict. */
-export type Verdict = 'unproven' | 'good' | 'bad';
+export type ProbeVerdict = 'unproven' | 'good' | 'bad';
 
-export interface Health {
-  readonly verdict: Verdict;
+export interface ProbeHealth {
+  readonly verdict: ProbeVerdict;
   /** The newest readings of one kind in a row; `null` before the first. */
   readonly run: { readonly good: boolean; readonly count: number } | null;
 }
 
-export const healthOf = (verdict: Verdict): Health => ({ verdict, run: null });
+export const healthOf = (verdict: ProbeVerdict): ProbeHealth => ({ verdict, run: null });
 
 /**
  * One reading more. A verdict changes only by as many readings of one kind in a row as the contract says (F11); a
  * program that was never good is not `bad`, it is still starting.
  */
-export function judge(health: Health, good: boolean, { successes, failures }: Thresholds): Health {
+export function judge(health: ProbeHealth, good: boolean, { successes, failures }: Thresholds): ProbeHealth {
   const count = health.run?.good === good ? health.run.count + 1 : 1;
   const run = { good, count };
   if (good) return { verdict: count >= successes ? 'good' : health.verdict, run };
@@ -30,7 +30,7 @@ export function judge(health: Health, good: boolean, { successes, failures }: Th
 }
 
 /** What bears on a program's state beside its health. */
-export interface Standing {
+export interface WritePermission {
   readonly stateful: boolean;
   /** The granted epoch; `null` before the grant, and for ever without state. */
   readonly epoch: number | null;
@@ -41,7 +41,7 @@ export interface Standing {
  * its `warming` would say that it may take the traffic over (I7). One with state waits in its launcher: it warms from
  * the begin, and is active only under its grant.
  */
-export function stateOf(health: Health, { stateful, epoch }: Standing): PresenceState | null {
+export function stateOf(health: ProbeHealth, { stateful, epoch }: WritePermission): PresenceState | null {
   if (stateful && epoch === null) return 'warming';
   switch (health.verdict) {
     case 'unproven':

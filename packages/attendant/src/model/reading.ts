@@ -1,5 +1,5 @@
 /** What one probe found. */
-export interface Finding {
+export interface ProbeResult {
   readonly good: boolean;
   /** What was asked and answered, in words: `GET /health answered 503`. */
   readonly said: string;
@@ -9,12 +9,12 @@ export interface Finding {
 }
 
 /** A finding with its time on the monotonic clock, secrets taken out (F30). */
-export interface Reading extends Finding {
+export interface ProbeReading extends ProbeResult {
   readonly atMs: number;
   readonly tookMs: number;
 }
 
-export const good = (said: string, more: Partial<Finding> = {}): Finding => ({
+export const good = (said: string, more: Partial<ProbeResult> = {}): ProbeResult => ({
   good: true,
   said,
   status: null,
@@ -22,10 +22,13 @@ export const good = (said: string, more: Partial<Finding> = {}): Finding => ({
   ...more,
 });
 
-export const bad = (said: string, more: Partial<Finding> = {}): Finding => ({ ...good(said, more), good: false });
+export const bad = (said: string, more: Partial<ProbeResult> = {}): ProbeResult => ({
+  ...good(said, more),
+  good: false,
+});
 
 /** One line for people: what was found last (F5). */
-export function sentenceOf({ said, body }: Finding): string {
+export function sentenceOf({ said, body }: ProbeResult): string {
   const shown = body?.replaceAll(/\s+/g, ' ').trim() ?? '';
   return shown === '' ? said : `${said}: ${shown}`;
 }

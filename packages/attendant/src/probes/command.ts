@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { AttendedProbe, Machine } from '@idunn/workload/attending';
 import { LIMITS } from '../limits.ts';
-import { bad, type Finding, good } from '../model/reading.ts';
+import { bad, good, type ProbeResult } from '../model/reading.ts';
 
 type CommandProbe = Extract<AttendedProbe, { kind: 'command' }>;
 
@@ -9,19 +9,19 @@ type CommandProbe = Extract<AttendedProbe, { kind: 'command' }>;
  * Runs a command as the program itself would be run, in a process group of its own, which ends with the probe whatever
  * was left in it. Its exit code is the reading.
  */
-export function probeCommand(probe: CommandProbe, timeoutMs: number, machine: Machine): Promise<Finding> {
+export function probeCommand(probe: CommandProbe, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
   const [program = '', ...args] = probe.argv;
   return new Promise((resolve) => {
     let output = '';
     let bytes = 0;
-    let verdict: Finding | null = null;
+    let verdict: ProbeResult | null = null;
     const child = begin(program, args, probe);
-    const finish = (finding: Finding): void => {
+    const finish = (finding: ProbeResult): void => {
       withdraw();
       for (const stream of [child.stdout, child.stderr]) stream?.destroy();
       resolve({ ...finding, body: output });
     };
-    const endAs = (finding: Finding): void => {
+    const endAs = (finding: ProbeResult): void => {
       if (verdict !== null) return;
       verdict = finding;
       withdraw();
@@ -43,7 +43,7 @@ export function probeCommand(probe: CommandProbe, timeoutMs: number, machine: Ma
       withdraw();
       endGroup(child);
       // What it wrote last is still in the pipes; who left the group may hold them open.
-      withdraw = machine.after(LIMITS.outputEndMs, () => finish(verdict as Finding));
+      withdraw = machine.after(LIMITS.outputEndMs, () => finish(verdict as ProbeResult));
     });
     child.on('close', () => verdict !== null && finish(verdict));
   });
@@ -53,7 +53,7 @@ function begin(program: string, args: readonly string[], { cwd, environment }: C
   return spawn(program, args, { cwd, env: { ...environment }, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-function judged(program: string, code: number | null, signal: string | null): Finding {
+function judged(program: string, code: number | null, signal: string | null): ProbeResult {
   if (code === 0) return good(`${program} ended with 0`, { status: 0 });
   return bad(code === null ? `${program} was ended by ${signal}` : `${program} ended with ${code}`, { status: code });
 }

@@ -1,7 +1,7 @@
 import { request } from 'node:http';
 import type { AttendedProbe, Machine } from '@idunn/workload/attending';
 import { LIMITS } from '../limits.ts';
-import { bad, type Finding, good } from '../model/reading.ts';
+import { bad, good, type ProbeResult } from '../model/reading.ts';
 import { type Address, connectTo } from './address.ts';
 
 type HttpProbe = Extract<AttendedProbe, { kind: 'http' }>;
@@ -10,7 +10,7 @@ type HttpProbe = Extract<AttendedProbe, { kind: 'http' }>;
  * One request on a connection of its own, so that a server that serves one connection at a time is never kept from its
  * users. A redirect is an answer like any other: it is not followed, and its goal is shown (F5).
  */
-export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, machine: Machine): Promise<Finding> {
+export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
   const { method, path } = probe;
   const asked = `${method} ${path}`;
   return new Promise((resolve) => {
@@ -60,7 +60,7 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
 const NAME_ANOTHER =
   'if that stays, name a path in [health] that answers by itself, or the host that it is asked under';
 
-function judged(probe: HttpProbe, said: string, { status }: { readonly status: number }, body: string): Finding {
+function judged(probe: HttpProbe, said: string, { status }: { readonly status: number }, body: string): ProbeResult {
   if (!probe.statuses.includes(status)) {
     return bad(status >= 300 && status < 400 ? `${said}; ${NAME_ANOTHER}` : said, { status, body });
   }

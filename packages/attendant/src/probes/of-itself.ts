@@ -1,5 +1,5 @@
 import type { Listener } from '@idunn/kernel/ownership';
-import { bad, type Finding } from '../model/reading.ts';
+import { bad, type ProbeResult } from '../model/reading.ts';
 import type { Probing } from './probe.ts';
 
 /**
@@ -7,10 +7,10 @@ import type { Probing } from './probe.ts';
  * free when it was picked may be another's by now (I5, I7).
  */
 export async function ofItself(
-  finding: Finding,
+  finding: ProbeResult,
   { probe, endpoint, socket = null }: Pick<Probing, 'probe' | 'endpoint' | 'socket'>,
   listener: (port: number) => Promise<Listener>,
-): Promise<Finding> {
+): Promise<ProbeResult> {
   if (!finding.good || endpoint === null || socket !== null || probe.kind === 'command') return finding;
   const found = await listener(endpoint.port);
   return found.kind === 'other' ? bad(`${finding.said}, and port ${endpoint.port} belongs to ${found.who}`) : finding;

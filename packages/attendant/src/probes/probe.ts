@@ -1,5 +1,5 @@
 import { type AttendedProbe, type LaunchDocument, type Machine, messageOf } from '@idunn/workload/attending';
-import { bad, type Finding } from '../model/reading.ts';
+import { bad, type ProbeResult } from '../model/reading.ts';
 import { probeCommand } from './command.ts';
 import { probeHttp } from './http.ts';
 import { probeTcp } from './tcp.ts';
@@ -16,7 +16,7 @@ export interface Probing {
 export async function lookAt(
   { probe, endpoint, socket = null, timeoutMs }: Probing,
   machine: Machine,
-): Promise<Finding> {
+): Promise<ProbeResult> {
   try {
     if (probe.kind === 'command') return await probeCommand(probe, timeoutMs, machine);
     if (endpoint === null) return bad('the program has no endpoint to be looked at');

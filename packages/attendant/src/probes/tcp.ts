@@ -1,13 +1,13 @@
 import type { Machine } from '@idunn/workload/attending';
-import { bad, type Finding, good } from '../model/reading.ts';
+import { bad, good, type ProbeResult } from '../model/reading.ts';
 import { type Address, connectTo } from './address.ts';
 
 /** A connection is accepted, and closed again in order. */
-export function probeTcp(at: Address, timeoutMs: number, machine: Machine): Promise<Finding> {
+export function probeTcp(at: Address, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
   const where = typeof at.socket === 'string' ? 'its socket' : `port ${at.port}`;
   return new Promise((resolve) => {
     const socket = connectTo(at);
-    const finish = (finding: Finding): void => {
+    const finish = (finding: ProbeResult): void => {
       withdraw();
       resolve(finding);
     };

@@ -8,7 +8,7 @@ import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import type { Facts } from '../init/facts.ts';
 import type { Proposal, Store, Wishes } from '../init/model.ts';
-import { type FleetPlace, placeInFleet } from '../init/place.ts';
+import { type FleetPlacement, placeInFleet } from '../init/place.ts';
 import { propose } from '../init/propose.ts';
 import { bindingText } from '../init/write/binding.ts';
 import { RECIPE, recipeText } from '../init/write/recipe.ts';
@@ -118,7 +118,7 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
 async function write(
   files: InitReport['files'],
   { stores }: Proposal,
-  { stateRoot }: FleetPlace,
+  { stateRoot }: FleetPlacement,
 ): Promise<Answer<boolean>> {
   for (const { path } of files) {
     if (!(await exists(path))) continue;
@@ -149,7 +149,7 @@ async function nextWords(
   directory: string,
   paths: readonly string[],
   { target }: Proposal,
-  fleet: FleetPlace,
+  fleet: FleetPlacement,
 ): Promise<string[]> {
   const inTree = paths.filter((path) => path.startsWith(`${directory}/`) && !path.startsWith(`${fleet.directory}/`));
   const named = inTree.map((path) => pasted(path.slice(directory.length + 1))).join(' ');

@@ -18,7 +18,7 @@ import { type CommonOptions, openContext, refuse, withSuggestion } from '../cont
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { renderStop, type StopAnswer } from '../render/stop.ts';
+import { renderStop, type StopDocument } from '../render/stop.ts';
 import { styleOf } from '../render/style.ts';
 
 export interface StopOptions extends CommonOptions {
@@ -86,14 +86,14 @@ export async function changeStop(
 }
 
 /** The stop on the whole fleet, where it holds the target as well. */
-async function fleetWide(about: StopFile): Promise<StopAnswer[]> {
+async function fleetWide(about: StopFile): Promise<StopDocument[]> {
   const file = join(dirname(about.file), `${WHOLE_FLEET}.json`);
   const whole = { ...about, file, target: WHOLE_FLEET };
   const answer = answerOf(whole, `idunn ${about.kind} clear --fleet`, await readStop(whole));
   return answer.state === 'engaged' || answer.state === 'unreadable' ? [answer] : [];
 }
 
-function answerOf({ kind, target, file }: StopFile, clearedBy: string, read: Evidence<Stop>): StopAnswer {
+function answerOf({ kind, target, file }: StopFile, clearedBy: string, read: Evidence<Stop>): StopDocument {
   const about = {
     schema: 'idunn.stop/v1',
     kind,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../run.ts';
-import { type Handler, RECEIPT, stage } from '../testing/stage.ts';
+import { type CannedHandler, RECEIPT, stage } from '../testing/stage.ts';
 
 const REPEATED = { ...RECEIPT, repeated: true };
 
 /** A daemon that dies with so many requests in its hands, and then answers. */
-const dying = (times: number): Handler => {
+const dying = (times: number): CannedHandler => {
   let left = times;
   return (request, response) => {
     if (left-- > 0) request.socket.destroy();

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import { ownUser } from '@idunn/kernel';
 
 /** Where text goes, and what that place can show. */
-export interface Sink {
+export interface TextOutput {
   write(text: string): void;
   readonly terminal: boolean;
   readonly columns: number;
@@ -21,8 +21,8 @@ export interface Environment {
   /** Whether we run as root, which has default directories of its own. */
   readonly root: boolean;
   variable(name: string): string | undefined;
-  readonly out: Sink;
-  readonly err: Sink;
+  readonly out: TextOutput;
+  readonly err: TextOutput;
   nowMs(): number;
   /** Calls `fire` again and again until the returned function is called. */
   every(intervalMs: number, fire: () => void): () => void;
@@ -38,7 +38,7 @@ export interface Environment {
   ask(question: string): Promise<string | null>;
 }
 
-const sinkOf = (stream: NodeJS.WriteStream): Sink => ({
+const sinkOf = (stream: NodeJS.WriteStream): TextOutput => ({
   write: (text) => void stream.write(text),
   get terminal() {
     return stream.isTTY;

@@ -1,6 +1,6 @@
 import type { ReadVariable } from './guess/environment.ts';
 import { placeOfState } from './guess/state.ts';
-import type { Doubt, Guess, Launch, Proposal, Store, Variable, Word } from './model.ts';
+import type { Doubt, Guess, Proposal, ProposedArgument, ProposedLaunch, Store, Variable } from './model.ts';
 
 interface Given {
   readonly variables: readonly Variable[];
@@ -13,7 +13,7 @@ interface Given {
 const KEEPS_NOTHING = /^(?:http-server|serve|sirv|next|nuxt|astro|vite)$/;
 
 /** What a program that a package brought is told: its sources are not here, and most servers take port and home so. */
-export function usuallyRead({ brought }: Launch): readonly ReadVariable[] {
+export function usuallyRead({ brought }: ProposedLaunch): readonly ReadVariable[] {
   if (brought === null) return [];
   const where = `${brought}, as by most servers`;
   const home = { name: 'HOME', where, fallback: null, purpose: 'state-root' } as const;
@@ -21,12 +21,12 @@ export function usuallyRead({ brought }: Launch): readonly ReadVariable[] {
 }
 
 /** Gives the variables that the program reads their slots, and says which ones are left to a person. */
-export function give(variables: readonly ReadVariable[], launch: Launch, stores: readonly Store[]): Given {
+export function give(variables: readonly ReadVariable[], launch: ProposedLaunch, stores: readonly Store[]): Given {
   const given: Variable[] = [];
   const open: Proposal['open'][number][] = [];
   const guesses: Guess[] = [];
   const doubts: Doubt[] = [];
-  const tell = (name: string, value: Word, where: string): void => {
+  const tell = (name: string, value: ProposedArgument, where: string): void => {
     const why = `read in ${where}`;
     given.push({ name, value, why });
     guesses.push({
@@ -72,7 +72,11 @@ export function give(variables: readonly ReadVariable[], launch: Launch, stores:
 }
 
 /** What the program needs to be told and nothing tells it. */
-export function unreached(launch: Launch, variables: readonly Variable[], stores: readonly Store[]): readonly Doubt[] {
+export function unreached(
+  launch: ProposedLaunch,
+  variables: readonly Variable[],
+  stores: readonly Store[],
+): readonly Doubt[] {
   const words = [...launch.args, ...[...launch.variables, ...variables].map(({ value }) => value)];
   const filled = words.map((word) => (typeof word === 'string' ? word : `{${word.slot}}`)).join(' ');
   const doubts: Doubt[] = [];

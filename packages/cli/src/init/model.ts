@@ -1,5 +1,5 @@
 /** A literal word, or a slot that Idunn fills. */
-export type Word = string | { readonly slot: string };
+export type ProposedArgument = string | { readonly slot: string };
 
 /** What was decided, and what it rests on. */
 export interface Guess {
@@ -28,13 +28,13 @@ export interface Store {
   readonly path: string;
 }
 
-export interface Capability {
+export interface ProposedCapability {
   readonly name: string;
   readonly schema: string;
 }
 
 /** `tcp`: it speaks a protocol that Idunn passes on as it is, and is well while it accepts connections. */
-export type Health =
+export type ProposedHealth =
   | {
       readonly kind: 'idunn' | 'http';
       readonly path: string;
@@ -45,7 +45,7 @@ export type Health =
 
 export interface Variable {
   readonly name: string;
-  readonly value: Word;
+  readonly value: ProposedArgument;
   /** Why it is given, for the comment beside it. */
   readonly why: string;
 }
@@ -61,7 +61,7 @@ export interface Packaged {
 }
 
 /** `[service]` of a recipe. */
-export interface Program extends Packaged {
+export interface ProposedService extends Packaged {
   readonly artifact: string;
   /** The interpreter's own words. */
   readonly interpreterArgs?: readonly string[];
@@ -70,13 +70,13 @@ export interface Program extends Packaged {
 }
 
 /** How the program is built and started, as its kind of repository shows it. */
-export interface Launch {
+export interface ProposedLaunch {
   readonly kind: 'node' | 'python' | 'go' | 'static' | 'words';
   readonly name: string;
   readonly steps: readonly BuildStep[];
   readonly artifacts: readonly { readonly id: string; readonly path: string; readonly kind: 'file' | 'directory' }[];
-  readonly service: Program;
-  readonly args: readonly Word[];
+  readonly service: ProposedService;
+  readonly args: readonly ProposedArgument[];
   readonly variables: readonly Variable[];
   /** What shows that it runs as several processes; `null`: nothing does. */
   readonly several: string | null;
@@ -89,12 +89,12 @@ export interface Launch {
 }
 
 /** Everything that the two files say. */
-export interface Proposal extends Launch {
+export interface Proposal extends ProposedLaunch {
   readonly target: string;
-  readonly health: Health;
+  readonly health: ProposedHealth;
   readonly stores: readonly Store[];
   readonly schema: string;
-  readonly capabilities: readonly Capability[];
+  readonly capabilities: readonly ProposedCapability[];
   /** Variables that the program reads and that were given no value: for a comment in the binding. */
   readonly open: readonly { readonly name: string; readonly where: string }[];
   /** The binding says that the program never starts another process. */

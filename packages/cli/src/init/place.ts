@@ -8,7 +8,7 @@ import { exists, isFreePort } from '../edge/write-once.ts';
 import { fleetText } from './write/fleet.ts';
 
 /** The fleet that a target is added to, and what it gets there. */
-export interface FleetPlace {
+export interface FleetPlacement {
   readonly directory: string;
   /** fleet.toml of a fleet that is made now; `null` for one that is there. */
   readonly text: string | null;
@@ -27,7 +27,7 @@ export async function placeInFleet(
   environment: Environment,
   options: { readonly fleet?: string; readonly port?: number },
   target: string,
-): Promise<Answer<FleetPlace>> {
+): Promise<Answer<FleetPlacement>> {
   const { directory: from, home } = environment;
   const named = options.fleet === undefined ? null : resolve(from, options.fleet);
   const fresh = named !== null && !(await exists(join(named, FLEET_FILE)));

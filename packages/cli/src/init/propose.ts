@@ -14,7 +14,7 @@ import { withoutVariables } from './guess/plain-words.ts';
 import { guessPython } from './guess/python.ts';
 import { guessStores } from './guess/state.ts';
 import { guessStatic } from './guess/static.ts';
-import type { Doubt, Guess, Health, Launch, Proposal, Wishes } from './model.ts';
+import type { Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Wishes } from './model.ts';
 
 /** What the recipe and the binding should say of a repository. Pure; every guess comes with its reason. */
 export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
@@ -78,10 +78,10 @@ const CORRECT = 'Correct the file, commit it, and run idunn init again.';
 const PLACES = /^(?:port|host|state-)/;
 const NOTHING_KEPT = { stores: [], guesses: [], doubts: [] } as const;
 
-function launchOf(facts: Facts, { start }: Wishes): Answer<Launch> {
+function launchOf(facts: Facts, { start }: Wishes): Answer<ProposedLaunch> {
   if (start.length === 0) {
     const guesses = [guessNode, guessPython, guessGo, guessProcfile, guessJava, guessStatic];
-    const found = guesses.reduce<Launch | null>((one, guess) => one ?? guess(facts), null);
+    const found = guesses.reduce<ProposedLaunch | null>((one, guess) => one ?? guess(facts), null);
     if (found !== null) return answered(preferSite(facts, found));
     const broken = manifestFault(facts);
     if (broken !== null) return declined('init-unrecognised', broken, CORRECT);
@@ -106,7 +106,7 @@ function launchOf(facts: Facts, { start }: Wishes): Answer<Launch> {
 }
 
 /** A site builder's package.json is no program of Node's. */
-const preferSite = (facts: Facts, found: Launch): Launch =>
+const preferSite = (facts: Facts, found: ProposedLaunch): ProposedLaunch =>
   found.kind === 'node' && listens(facts) === null ? (guessStatic(facts) ?? found) : found;
 
 function targetName(name: string, { repository, prefix }: Facts): string {
@@ -122,7 +122,7 @@ function targetName(name: string, { repository, prefix }: Facts): string {
 }
 
 interface HealthGuess {
-  readonly value: Health;
+  readonly value: ProposedHealth;
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
 }

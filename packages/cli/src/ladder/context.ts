@@ -43,7 +43,7 @@ export interface LadderContext {
 }
 
 /** What a command came to: what it prints, and the exit code where it is not 0. */
-export interface Answered {
+export interface CommandOutput {
   readonly lines: readonly string[];
   readonly value: object;
   readonly exit?: number;
@@ -53,7 +53,7 @@ export interface Answered {
 export async function withLadder(
   environment: Environment,
   options: LadderOptions,
-  work: (context: LadderContext) => Promise<Outcome<Answered>>,
+  work: (context: LadderContext) => Promise<Outcome<CommandOutput>>,
 ): Promise<number> {
   const json = options.json ?? false;
   const file = resolve(environment.directory, options.ladder ?? environment.variable('IDUNN_LADDER') ?? 'ladder.yaml');
@@ -100,10 +100,10 @@ export async function withLadder(
 export const answer = async (
   environment: Environment,
   options: CommonOptions,
-  work: () => Promise<Outcome<Answered>>,
+  work: () => Promise<Outcome<CommandOutput>>,
 ): Promise<number> => told(environment, options.json ?? false, await work());
 
-function told(environment: Environment, json: boolean, answered: Outcome<Answered>): number {
+function told(environment: Environment, json: boolean, answered: Outcome<CommandOutput>): number {
   if (!answered.ok) return refuse(environment, json, answered.refusal);
   const { lines, value, exit = 0 } = answered.value;
   if (json) printJson(environment, value);

@@ -1,6 +1,6 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { printable } from './print.ts';
-import type { PhaseEnd, PhaseLine, Progress } from './progress.ts';
+import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
 import { type Style, signsOf } from './style.ts';
 import { pad } from './table.ts';
 import { duration, plural, timeOf } from './words.ts';
@@ -17,7 +17,7 @@ export function renderPhase(line: PhaseLine, end: PhaseEnd, style: Style): strin
 }
 
 /** The phase at work, with its running time, its step, and the reason of a wait. */
-export function renderCurrent(progress: Progress, nowMs: number, frame: number, style: Style): string[] {
+export function renderCurrent(progress: TransactionProgress, nowMs: number, frame: number, style: Style): string[] {
   const { spinner } = signsOf(style);
   const sign = style.bold(spinner[frame % spinner.length] ?? '');
   const current = progress.phases.at(-1);
@@ -28,7 +28,7 @@ export function renderCurrent(progress: Progress, nowMs: number, frame: number, 
   return [...lines, ...renderWait(progress, style)];
 }
 
-const queuedText = ({ ahead }: Progress): string =>
+const queuedText = ({ ahead }: TransactionProgress): string =>
   ahead > 0 ? `queued behind ${plural(ahead, 'command')}` : 'queued';
 
 function currentText(line: PhaseLine, nowMs: number, style: Style): string {
@@ -47,7 +47,7 @@ export function waitText({ what, since, until, remedy }: WaitNoteAnswer): string
 const withoutStop = (sentence: string): string => sentence.replace(/\.$/, '');
 
 /** Never a silent wait (F2). */
-export function renderWait({ wait, lost }: Pick<Progress, 'wait' | 'lost'>, style: Style): string[] {
+export function renderWait({ wait, lost }: Pick<TransactionProgress, 'wait' | 'lost'>, style: Style): string[] {
   const lines: string[] = [];
   if (wait !== null) {
     lines.push(`      ${style.note('waiting')} ${waitText(wait)}`);

@@ -1,4 +1,4 @@
-import type { Environment, Sink } from '../edge/environment.ts';
+import type { Environment, TextOutput } from '../edge/environment.ts';
 
 /** What a program printed, or a person wrote, cannot steer the terminal or turn a line around; tabs stay. */
 export const printable = (text: string): string => text.replaceAll(/(?!\t)[\p{Cc}\p{Bidi_Control}]/gu, '·');
@@ -8,7 +8,7 @@ const ESCAPE = '\u001b';
 const OURS = { plain: /(\n)/, terminal: new RegExp(`(\n|${ESCAPE}\\[(?:1|2|22|31|33|36|39)m)`) };
 
 /** Every line for people passes here, so a text that its renderer forgot to make printable steers nothing either. */
-export function printLines(sink: Sink, lines: readonly string[]): void {
+export function printLines(sink: TextOutput, lines: readonly string[]): void {
   if (lines.length === 0) return;
   const pieces = `${lines.join('\n')}\n`.split(sink.terminal ? OURS.terminal : OURS.plain);
   sink.write(pieces.map((piece, index) => (index % 2 === 0 ? printable(piece) : piece)).join(''));

@@ -17,7 +17,7 @@ export interface PhaseLine {
 }
 
 /** What is known of one transaction, folded from its snapshot and events. */
-export interface Progress {
+export interface TransactionProgress {
   readonly target: string;
   readonly transaction: string;
   readonly ahead: number;
@@ -30,7 +30,7 @@ export interface Progress {
   readonly outcome: OutcomeEvent | null;
 }
 
-export const noProgress = (target: string, transaction: string): Progress => ({
+export const noProgress = (target: string, transaction: string): TransactionProgress => ({
   target,
   transaction,
   ahead: 0,
@@ -42,7 +42,7 @@ export const noProgress = (target: string, transaction: string): Progress => ({
 });
 
 /** The next progress. Told twice or told late changes nothing: a phase is known by its name. */
-export function fold(progress: Progress, followed: Followed): Progress {
+export function fold(progress: TransactionProgress, followed: Followed): TransactionProgress {
   switch (followed.kind) {
     case 'lost':
       return { ...progress, lost: followed.refusal };
@@ -53,7 +53,7 @@ export function fold(progress: Progress, followed: Followed): Progress {
   }
 }
 
-function fromSnapshot(progress: Progress, transaction: TransactionAnswer): Progress {
+function fromSnapshot(progress: TransactionProgress, transaction: TransactionAnswer): TransactionProgress {
   const phases = transaction.phases.map(({ phase, at, tookMs, note }) => ({
     phase,
     atMs: Date.parse(at),
@@ -71,7 +71,7 @@ function fromSnapshot(progress: Progress, transaction: TransactionAnswer): Progr
   };
 }
 
-function fromEvent(progress: Progress, event: EventAnswer): Progress {
+function fromEvent(progress: TransactionProgress, event: EventAnswer): TransactionProgress {
   switch (event.event) {
     case 'queued':
       return { ...progress, ahead: event.ahead };
@@ -105,7 +105,10 @@ export type PhaseEnd = 'reached' | 'stopped';
  * The phases that are over, each with what it came to. One that ended is held back until what follows is known, which
  * the daemon says in the same breath.
  */
-export function overPhases({ phases, outcome }: Progress): { readonly line: PhaseLine; readonly end: PhaseEnd }[] {
+export function overPhases({
+  phases,
+  outcome,
+}: TransactionProgress): { readonly line: PhaseLine; readonly end: PhaseEnd }[] {
   return phases.flatMap((line, index) => {
     const next = phases[index + 1];
     if (line.tookMs === null || (next === undefined && outcome === null)) return [];

@@ -3,7 +3,7 @@ import type { Environment } from '../edge/environment.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { printable, printJson, printLines } from './print.ts';
-import { fold, noProgress, overPhases, type Progress } from './progress.ts';
+import { fold, noProgress, overPhases, type TransactionProgress } from './progress.ts';
 import { type Style, styleOf } from './style.ts';
 import { fit } from './table.ts';
 
@@ -11,7 +11,7 @@ import { fit } from './table.ts';
 export interface Reporter {
   told(followed: Followed): void;
   /** The newest that is known. */
-  readonly progress: Progress;
+  readonly progress: TransactionProgress;
   /** Leaves the screen as it is and stops drawing. */
   end(): void;
 }
@@ -31,7 +31,7 @@ export function reporterFor(kind: ReportKind, environment: Environment, target: 
 }
 
 /** One JSON object a line. A snapshot stands for events that were missed, so it is told as those events. */
-function jsonReporter({ out }: Environment, start: Progress): Reporter {
+function jsonReporter({ out }: Environment, start: TransactionProgress): Reporter {
   let progress = start;
   return {
     get progress() {
@@ -48,7 +48,7 @@ function jsonReporter({ out }: Environment, start: Progress): Reporter {
   };
 }
 
-function missedEvents(before: Progress, after: Progress): EventAnswer[] {
+function missedEvents(before: TransactionProgress, after: TransactionProgress): EventAnswer[] {
   const { target, transaction } = after;
   const phases = after.phases
     .filter((line) => !before.phases.some(({ phase }) => phase === line.phase))
@@ -62,12 +62,12 @@ function missedEvents(before: Progress, after: Progress): EventAnswer[] {
 const WORTH_SAYING_MS = 1_000;
 
 /** A line for each thing that is over, and for each wait that lasts; for logs, pipes and CI. */
-function plainReporter(environment: Environment, start: Progress): Reporter {
+function plainReporter(environment: Environment, start: TransactionProgress): Reporter {
   const style = styleOf(environment, environment.out);
   const say = (lines: readonly string[]): void => printLines(environment.out, lines);
   let progress = start;
   let cancelWait = (): void => undefined;
-  const noteWait = (before: Progress): void => {
+  const noteWait = (before: TransactionProgress): void => {
     if (progress.wait?.what === before.wait?.what) return;
     cancelWait();
     const { wait } = progress;
@@ -100,7 +100,7 @@ function plainReporter(environment: Environment, start: Progress): Reporter {
 const FRAME_MS = 100;
 
 /** Done phases scroll by; what is at work is drawn again in place below them. */
-function liveReporter(environment: Environment, start: Progress): Reporter {
+function liveReporter(environment: Environment, start: TransactionProgress): Reporter {
   const { out } = environment;
   const style = styleOf(environment, out);
   let progress = start;
@@ -148,15 +148,15 @@ function liveReporter(environment: Environment, start: Progress): Reporter {
 }
 
 /** Without a wait that is over sooner than it could be read. */
-const worthShowing = (progress: Progress, nowMs: number): Progress =>
+const worthShowing = (progress: TransactionProgress, nowMs: number): TransactionProgress =>
   progress.wait !== null && nowMs - Date.parse(progress.wait.since) < WORTH_SAYING_MS
     ? { ...progress, wait: null }
     : progress;
 
-const header = ({ target, transaction }: Progress, style: Style): string =>
+const header = ({ target, transaction }: TransactionProgress, style: Style): string =>
   `${style.bold(target)}  ${style.dim(transaction)}`;
 
-function newlyOver(before: Progress, after: Progress): ReturnType<typeof overPhases> {
+function newlyOver(before: TransactionProgress, after: TransactionProgress): ReturnType<typeof overPhases> {
   const told = new Set(overPhases(before).map(({ line }) => line.phase));
   return overPhases(after).filter(({ line }) => !told.has(line.phase));
 }

@@ -3,7 +3,7 @@ import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 
 /** What `freeze` and `hold` answer with `--json`. */
-export interface StopAnswer {
+export interface StopDocument {
   readonly schema: 'idunn.stop/v1';
   readonly kind: StopKind;
   readonly target: string | null;
@@ -19,7 +19,7 @@ export interface StopAnswer {
 const STOPPED = { freeze: 'deployments', hold: 'restarts' } as const;
 
 /** One sentence: whether the record stops anything, and by whose word. */
-export function renderStop(stop: StopAnswer, style: Style): string[] {
+export function renderStop(stop: StopDocument, style: Style): string[] {
   const { kind, since } = stop;
   const by = printable(stop.by ?? '');
   const signs = signsOf(style);

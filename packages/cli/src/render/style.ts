@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import type { TargetHealth } from '@idunn/client';
-import type { Environment, Sink } from '../edge/environment.ts';
+import type { Environment, TextOutput } from '../edge/environment.ts';
 
 type Paint = (text: string) => string;
 
@@ -19,7 +19,7 @@ export interface Style {
 const plain: Paint = (text) => text;
 
 /** Colours on a terminal unless NO_COLOR is set; line-drawing signs where the locale is UTF-8. */
-export function styleOf(environment: Pick<Environment, 'variable'>, sink: Sink): Style {
+export function styleOf(environment: Pick<Environment, 'variable'>, sink: TextOutput): Style {
   const locale =
     environment.variable('LC_ALL') ?? environment.variable('LC_CTYPE') ?? environment.variable('LANG') ?? '';
   const unicode = /utf-?8/i.test(locale) || !sink.terminal;

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { Environment } from '../edge/environment.ts';
 
-export type Handler = (request: IncomingMessage, response: ServerResponse) => void;
+export type CannedHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 /** One answer for each `METHOD path`; what is not there is refused. */
-export type Answers = Readonly<Record<string, unknown>>;
+export type CannedAnswers = Readonly<Record<string, unknown>>;
 
 export interface Stage {
   readonly fleet: string;
@@ -21,7 +21,7 @@ export interface Stage {
 }
 
 /** A fleet directory whose operator socket answers what the test says. */
-export async function stage(t: TestContext, answers: Answers): Promise<Stage> {
+export async function stage(t: TestContext, answers: CannedAnswers): Promise<Stage> {
   const fleet = await mkdtemp(join(tmpdir(), 'idunn-cli-'));
   await mkdir(join(fleet, 'bindings'));
   await mkdir(join(fleet, 'run'));
@@ -68,7 +68,7 @@ export async function stage(t: TestContext, answers: Answers): Promise<Stage> {
 async function serve(
   request: IncomingMessage,
   response: ServerResponse,
-  answers: Answers,
+  answers: CannedAnswers,
   asked: Stage['asked'],
 ): Promise<void> {
   let text = '';
@@ -78,7 +78,7 @@ async function serve(
   asked.push({ what, body: text === '' ? null : (JSON.parse(text) as unknown) });
   response.setHeader('idunn-api', '1');
   const answer = answers[what];
-  if (typeof answer === 'function') return (answer as Handler)(request, response);
+  if (typeof answer === 'function') return (answer as CannedHandler)(request, response);
   if (answer === undefined) {
     response.statusCode = 422;
     const refusal = { code: 'subject-unknown', reason: `the stage has no ${what}`, remedy: 'Add it.' };
@@ -90,7 +90,7 @@ async function serve(
 
 /** An event stream with these messages, left open. */
 export const stream =
-  (...messages: readonly { event?: string; data: unknown }[]): Handler =>
+  (...messages: readonly { event?: string; data: unknown }[]): CannedHandler =>
   (_request, response) => {
     response.writeHead(200, { 'content-type': 'text/event-stream' });
     for (const { event, data } of messages) {
@@ -99,7 +99,7 @@ export const stream =
   };
 
 export const refuseWith =
-  (refusal: unknown): Handler =>
+  (refusal: unknown): CannedHandler =>
   (_request, response) => {
     response.statusCode = 422;
     response.end(JSON.stringify({ schema: 'idunn.refusal/v1', refusal }));

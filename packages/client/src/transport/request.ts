@@ -9,7 +9,7 @@ const { request } = process.getBuiltinModule('node:http');
 /** Longest answer that is read into memory; a plan of 10,000 files stays far below. */
 const ANSWER_LIMIT_BYTES = 64 * 1024 * 1024;
 
-export interface Ask {
+export interface ApiRequest {
   readonly socket: string;
   readonly method: 'GET' | 'POST';
   readonly path: string;
@@ -19,7 +19,7 @@ export interface Ask {
 }
 
 /** Opens one request over the daemon's Unix socket; refused when nobody answers or another API version does. */
-export function open(ask: Ask): Promise<Answer<IncomingMessage>> {
+export function open(ask: ApiRequest): Promise<Answer<IncomingMessage>> {
   return new Promise((resolve) => {
     const body = ask.body === undefined ? undefined : JSON.stringify(ask.body);
     const outgoing = request(
@@ -56,14 +56,14 @@ export function open(ask: Ask): Promise<Answer<IncomingMessage>> {
 }
 
 /** One request, one JSON answer. */
-export const askJson = <T>(ask: Ask): Promise<Answer<T>> =>
+export const askJson = <T>(ask: ApiRequest): Promise<Answer<T>> =>
   ofOneAlive(ask, async (asked) => {
     const opened = await open(asked);
     return opened.ok ? readAnswer(asked, opened.value) : opened;
   });
 
 /** An answer is waited for as long as the daemon says anything at all. */
-const ofOneAlive = <T>(ask: Ask, work: (ask: Ask) => Promise<Answer<T>>): Promise<Answer<T>> =>
+const ofOneAlive = <T>(ask: ApiRequest, work: (ask: ApiRequest) => Promise<Answer<T>>): Promise<Answer<T>> =>
   whileAlive({
     work: (signal) =>
       work({ ...ask, signal: ask.signal === undefined ? signal : AbortSignal.any([ask.signal, signal]) }),
@@ -75,7 +75,10 @@ const ofOneAlive = <T>(ask: Ask, work: (ask: Ask) => Promise<Answer<T>>): Promis
   });
 
 /** The JSON of an answer, or the refusal that it carries. */
-export async function readAnswer<T>(ask: Pick<Ask, 'socket' | 'path'>, response: IncomingMessage): Promise<Answer<T>> {
+export async function readAnswer<T>(
+  ask: Pick<ApiRequest, 'socket' | 'path'>,
+  response: IncomingMessage,
+): Promise<Answer<T>> {
   const text = await readText(response).catch((error: unknown) => unreachable(ask.socket, error));
   if (typeof text !== 'string') return text;
   const value = parse(text);
@@ -89,7 +92,7 @@ export async function readAnswer<T>(ask: Pick<Ask, 'socket' | 'path'>, response:
 }
 
 /** One request, one text answer, such as the metrics. */
-export const askText = (ask: Ask): Promise<Answer<string>> =>
+export const askText = (ask: ApiRequest): Promise<Answer<string>> =>
   ofOneAlive(ask, async (asked) => {
     const opened = await open(asked);
     if (!opened.ok) return opened;

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import type { Evidence } from '@idunn/kernel';
-import type { Peer } from '@idunn/kernel/ownership';
+import type { PeerCredentials } from '@idunn/kernel/ownership';
 
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;
@@ -10,7 +10,7 @@ const NO_LOGIN = 4_294_967_295;
 export const OPERATOR = 'operator';
 
 export interface RequesterOptions {
-  readonly peerOf: (socket: Socket) => Peer | null;
+  readonly peerOf: (socket: Socket) => PeerCredentials | null;
   readonly loginOf: (uid: number) => Promise<Evidence<string>>;
   /** The kernel's word about who logged in, of one process. */
   readonly loginUidOf?: (pid: number) => Promise<number | null>;

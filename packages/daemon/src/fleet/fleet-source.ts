@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Account, type Fault, type Fleet, loadFleet, readFleet } from '@idunn/release';
+import { type ConfigFault, type DirectoryOwner, type Fleet, loadFleet, readFleet } from '@idunn/release';
 
 /**
  * The fleet's files as they stand, read anew whenever somebody asks: the bytes are what counts, not a memory of them.
@@ -22,7 +22,7 @@ export interface FleetSource {
 
 export interface FleetReading {
   readonly fleet: Fleet;
-  readonly faults: readonly Fault[];
+  readonly faults: readonly ConfigFault[];
   /** Every target that has a binding file, a faulty one included: its `up` is then rejected with the faults. */
   readonly targets: readonly string[];
 }
@@ -30,9 +30,9 @@ export interface FleetReading {
 const BINDING = '.toml';
 
 /** Opens a fleet whose fleet.toml is faultless; refused with every fault of all files when it is not. */
-export async function openFleet(directory: string, account: Account): Promise<Outcome<FleetSource>> {
+export async function openFleet(directory: string, account: DirectoryOwner): Promise<Outcome<FleetSource>> {
   const bindings = join(directory, 'bindings');
-  const reading = (fleet: Fleet, faults: readonly Fault[]): FleetReading => {
+  const reading = (fleet: Fleet, faults: readonly ConfigFault[]): FleetReading => {
     const faulty = faults
       .filter(({ file }) => file.startsWith(`${bindings}/`) && file.endsWith(BINDING))
       .map(({ file }) => basename(file, BINDING));

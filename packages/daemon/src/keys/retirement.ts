@@ -1,6 +1,6 @@
 import { keyOf, type RecordOf } from '@idunn/authority';
 import type { Ground } from '../ground.ts';
-import { admittedDossier, type Records } from '../verify/dossier.ts';
+import { admittedDossier, type RecordReader } from '../verify/dossier.ts';
 
 /** Deletes the signers that nothing names any more. A target at which something is at work is left for later. */
 export async function retireSigners({ keyring, store, fleet }: Ground): Promise<void> {
@@ -17,5 +17,5 @@ export async function retireSigners({ keyring, store, fleet }: Ground): Promise<
 }
 
 /** The signer that what is admitted signs with; `null` when nothing is. */
-export const signerInUse = async (store: Records, target: string): Promise<string | null> =>
+export const signerInUse = async (store: RecordReader, target: string): Promise<string | null> =>
   (await admittedDossier(store, target))?.plan.signer.keyId ?? null;

@@ -2,16 +2,16 @@ import type { IncidentEvent } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
 
 /** What a notifier is told: nothing of it ever comes from a secret (F30). */
-export interface Notice
+export interface IncidentNotice
   extends Pick<IncidentEvent, 'at' | 'target' | 'state' | 'incident' | 'code' | 'detail' | 'remedy'> {
   readonly schema: 'idunn.notice/v1';
   readonly fleet: string;
 }
 
 /** One way to reach a person. Throws when it did not. What it started ends with `over`. */
-export interface Way {
+export interface NotifyChannel {
   readonly id: string;
-  deliver(notice: Notice, over: AbortSignal): Promise<void>;
+  deliver(notice: IncidentNotice, over: AbortSignal): Promise<void>;
 }
 
 /** Notices that wait for one way; the oldest are let go beyond it. */
@@ -24,17 +24,22 @@ export const RETRY_MS = { first: 1_000, most: 300_000 } as const;
  * down keeps its own queue, and no target.
  */
 export class Notifier {
-  readonly #way: Way;
+  readonly #way: NotifyChannel;
   readonly #timers: Timers;
-  readonly #taken: (notice: Notice) => void;
+  readonly #taken: (notice: IncidentNotice) => void;
   readonly #log: (text: string) => void;
-  readonly #queue: Notice[] = [];
+  readonly #queue: IncidentNotice[] = [];
   #busy = false;
   #retryMs: number = RETRY_MS.first;
   #cancelRetry: (() => void) | null = null;
   readonly #over = new AbortController();
 
-  constructor(way: Way, timers: Timers, taken: (notice: Notice) => void, log: (text: string) => void) {
+  constructor(
+    way: NotifyChannel,
+    timers: Timers,
+    taken: (notice: IncidentNotice) => void,
+    log: (text: string) => void,
+  ) {
     this.#way = way;
     this.#timers = timers;
     this.#taken = taken;
@@ -42,7 +47,7 @@ export class Notifier {
   }
 
   /** Answers the notice that is let go for this one, where there is no room. */
-  tell(notice: Notice): Notice | null {
+  tell(notice: IncidentNotice): IncidentNotice | null {
     this.#queue.push(notice);
     const gone = this.#queue.length > QUEUE_LIMIT ? this.#queue.shift() : undefined;
     if (this.#cancelRetry === null) void this.#next();

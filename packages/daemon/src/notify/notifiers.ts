@@ -1,7 +1,7 @@
 import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { NotifierFile } from '@idunn/release';
-import { type Notice, Notifier } from './notifier.ts';
+import { type IncidentNotice, Notifier } from './notifier.ts';
 import { readToken } from './secret-file.ts';
 import { readSigningKey } from './signing.ts';
 import { type WayMeans, wayOf } from './ways.ts';
@@ -35,7 +35,7 @@ function isExposed({ protocol, hostname, username, password }: URL, tokenFile: s
 }
 
 /** One opening or closing, however often it is told. */
-const idOf = ({ incident, state }: Pick<Notice, 'incident' | 'state'>): string => `${incident}-${state}`;
+const idOf = ({ incident, state }: Pick<IncidentNotice, 'incident' | 'state'>): string => `${incident}-${state}`;
 
 /**
  * Every notifier of fleet.toml as the daemon found it at its start. An opening or closing counts as told once each has
@@ -55,7 +55,7 @@ export function createNotifiers(parts: {
   /** Of each notice that not every way has: those that do not. */
   const waiting = new Map<string, Set<string>>();
   const notifiers = files.map((file) => {
-    const taken = ({ incident, state }: Notice): void => {
+    const taken = ({ incident, state }: IncidentNotice): void => {
       const rest = waiting.get(idOf({ incident, state }));
       rest?.delete(file.id);
       if (rest?.size !== 0) return;

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Notice, Notifier, QUEUE_LIMIT, type Way } from './notifier.ts';
+import { type IncidentNotice, Notifier, type NotifyChannel, QUEUE_LIMIT } from './notifier.ts';
 import { wayOf } from './ways.ts';
 
 const UNTIL_ITS_LIMIT = new AbortController().signal;
 
-const notice = (n: number, more: Partial<Notice> = {}): Notice => ({
+const notice = (n: number, more: Partial<IncidentNotice> = {}): IncidentNotice => ({
   schema: 'idunn.notice/v1',
   fleet: 'home',
   at: '2026-11-30T00:00:00.000Z',
@@ -29,7 +29,7 @@ function bench(fails: () => boolean) {
   const delivered: string[] = [];
   const taken: string[] = [];
   const waits: { ms: number; fire: () => void }[] = [];
-  const way: Way = {
+  const way: NotifyChannel = {
     id: 'pager',
     deliver: async ({ incident }) => {
       if (fails()) throw new Error('it is down');

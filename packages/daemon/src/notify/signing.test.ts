@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
-import type { Notice } from './notifier.ts';
+import type { IncidentNotice } from './notifier.ts';
 import { checkSecrets } from './notifiers.ts';
 import { readSigningKey, webhookHeaders } from './signing.ts';
 import { wayOf } from './ways.ts';
@@ -18,7 +18,7 @@ const PAGE = new URL('../../../../docs/incidents.md', import.meta.url);
 const SECRET = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw';
 const AT_S = 1_614_265_330;
 
-const notice: Notice = {
+const notice: IncidentNotice = {
   schema: 'idunn.notice/v1',
   fleet: 'home',
   at: '2026-11-30T00:00:00.000Z',

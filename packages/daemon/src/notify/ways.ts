@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import type { NotifierFile } from '@idunn/release';
-import type { Way } from './notifier.ts';
+import type { NotifyChannel } from './notifier.ts';
 import { readToken } from './secret-file.ts';
 import { readSigningKey, webhookHeaders } from './signing.ts';
 
@@ -18,7 +18,7 @@ export interface WayMeans {
 }
 
 /** The way that a `[[notify]]` of fleet.toml asks for. `patienceMs`: how long one delivery may take, all of it. */
-export function wayOf(file: NotifierFile, means: WayMeans, patienceMs = PATIENCE_MS): Way {
+export function wayOf(file: NotifierFile, means: WayMeans, patienceMs = PATIENCE_MS): NotifyChannel {
   const { id, webhook, command } = file;
   return {
     id,

@@ -3,11 +3,11 @@ import type { RecordStore } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 
 type Admitted = NonNullable<TargetRecord['admitted']>;
-export type IncarnationRecord = RecordOf<'incarnation'>;
+export type StoredIncarnation = RecordOf<'incarnation'>;
 
 /** Everything that the records say of one incarnation. */
 export interface Dossier {
-  readonly record: IncarnationRecord;
+  readonly record: StoredIncarnation;
   readonly plan: Plan;
   /** The process that carries it; `null` when it is not the admitted one. */
   readonly body: Admitted | null;
@@ -15,12 +15,12 @@ export interface Dossier {
   readonly ready: RecordOf<'ready-proof'> | null;
 }
 
-export type Records = Pick<RecordStore, 'get' | 'list'>;
+export type RecordReader = Pick<RecordStore, 'get' | 'list'>;
 
 const PAGE = 500;
 
 /** The dossier of an incarnation by its key; `null` when no record of it is kept. */
-export async function dossierOf(store: Records, incarnation: string): Promise<Dossier | null> {
+export async function dossierOf(store: RecordReader, incarnation: string): Promise<Dossier | null> {
   const record = await read<'incarnation'>(store, 'incarnation', incarnation);
   if (record === null) return null;
   const plan = await read<'plan'>(store, 'plan', record.plan);
@@ -32,30 +32,30 @@ export async function dossierOf(store: Records, incarnation: string): Promise<Do
 }
 
 /** What is admitted for a target, by its record alone; `null` when nothing is. */
-export const admittedOf = async (store: Records, target: string): Promise<Admitted | null> =>
+export const admittedOf = async (store: RecordReader, target: string): Promise<Admitted | null> =>
   (await read<'target'>(store, 'target', target))?.admitted ?? null;
 
 /** The dossier of what is admitted for a target; `null` when nothing is. */
-export async function admittedDossier(store: Records, target: string): Promise<Dossier | null> {
+export async function admittedDossier(store: RecordReader, target: string): Promise<Dossier | null> {
   const admitted = await admittedOf(store, target);
   return admitted === null ? null : dossierOf(store, admitted.incarnation);
 }
 
 /** The newest incarnation that runs a release. */
-export const incarnationOf = async (store: Records, release: string): Promise<string | null> =>
+export const incarnationOf = async (store: RecordReader, release: string): Promise<string | null> =>
   (await newestIncarnation(store, (record) => record.release.release === release))?.incarnation ?? null;
 
 /** The newest incarnation that fits; read in pages, because only a person's question needs it. */
 export async function newestIncarnation(
-  store: Records,
-  fits: (record: IncarnationRecord) => boolean,
-): Promise<IncarnationRecord | null> {
+  store: RecordReader,
+  fits: (record: StoredIncarnation) => boolean,
+): Promise<StoredIncarnation | null> {
   const { space } = keyOf('incarnation', '');
-  let newest: IncarnationRecord | null = null;
+  let newest: StoredIncarnation | null = null;
   for (let after: string | undefined; ; ) {
     const page = await store.list(space, 'incarnation', after === undefined ? { limit: PAGE } : { limit: PAGE, after });
     for (const { value } of page) {
-      const record = value as unknown as IncarnationRecord;
+      const record = value as unknown as StoredIncarnation;
       if (!fits(record)) continue;
       if (newest === null || record.sealedAt.wallMs >= newest.sealedAt.wallMs) newest = record;
     }
@@ -65,7 +65,7 @@ export async function newestIncarnation(
 }
 
 async function read<K extends 'incarnation' | 'plan' | 'target' | 'ready-proof'>(
-  store: Records,
+  store: RecordReader,
   kind: K,
   id: string,
 ): Promise<RecordOf<K> | null> {

@@ -6,7 +6,7 @@ import { type KeyRecord, type Outcome, ok, refusal, refused, type Timers } from 
 import { type AuditCheck, auditInThread, releaseDirectory } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
-import { admittedDossier, type Dossier, type Records } from './dossier.ts';
+import { admittedDossier, type Dossier, type RecordReader } from './dossier.ts';
 import { type FilePlace, runtimeChecks } from './runtime.ts';
 import { sourceChecks } from './source.ts';
 
@@ -15,7 +15,7 @@ const AT_ONCE = 2;
 const LIMIT_MS = 10 * 60_000;
 
 export interface VerifierParts {
-  readonly store: Records;
+  readonly store: RecordReader;
   readonly engine: Pick<EngineApi, 'target'>;
   readonly drivers: Pick<Drivers, 'workload' | 'source'>;
   readonly releases: string;

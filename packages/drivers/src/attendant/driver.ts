@@ -21,13 +21,13 @@ import type { z } from 'zod';
 import { PresenceEar } from '../channel/presence-ear.ts';
 import { hungAt } from '../helper/hung.ts';
 import { HelperKeeper, withOutdated } from '../helper/keeper.ts';
-import { type Answer, ControlLink, outcomeOf } from '../helper/link.ts';
+import { ControlLink, type HelperAnswer, outcomeOf } from '../helper/link.ts';
 import {
+  type AttendantHello,
   type AttendantMetrics,
   type AttendantProtocol,
   type Attended,
   attendedSchema,
-  type Hello,
   heardSchema,
   helloSchema,
   listSchema,
@@ -58,7 +58,7 @@ export interface AttendantDriverOptions {
   readonly log?: (text: string) => void;
 }
 
-export type AttendantStatus = Hello & { readonly outdated: boolean };
+export type AttendantStatus = AttendantHello & { readonly outdated: boolean };
 
 /** The lease connection of programs that know nothing of Idunn: the attendant speaks for them. */
 export interface AttendantDriver extends ChannelPort {
@@ -286,7 +286,7 @@ class Attendants implements AttendantDriver {
     }
   }
 
-  async #replace(hello: Hello): Promise<'asked' | 'stays'> {
+  async #replace(hello: AttendantHello): Promise<'asked' | 'stays'> {
     const same = helloSchema.safeParse(hello).data;
     if (same?.build === this.#options.build && same.protocol === PROTOCOL) return 'stays';
     const asked = await this.#link.call('stop', {}, ANSWER_MS);
@@ -315,7 +315,7 @@ class Attendants implements AttendantDriver {
 const isSame = (one: WorkloadHandle | undefined, other: WorkloadHandle): boolean =>
   one?.identity.pid === other.identity.pid && one.identity.startTime === other.identity.startTime;
 
-function read<T>(schema: z.ZodType<T>, answer: Answer<unknown>): Evidence<T> {
+function read<T>(schema: z.ZodType<T>, answer: HelperAnswer<unknown>): Evidence<T> {
   if (answer.kind !== 'value') {
     return unknown(answer.kind === 'refused' ? answer.refusal.reason : answer.because);
   }

@@ -64,13 +64,13 @@ export const heardSchema = z.object({
   presence: z.object({ activation: z.string(), envelope: z.unknown(), ageMs: z.number() }).nullable(),
 });
 
-export type Hello = z.infer<typeof helloSchema>;
+export type AttendantHello = z.infer<typeof helloSchema>;
 export type Attended = z.infer<typeof attendedSchema>;
 export type AttendantMetrics = z.infer<typeof metricsSchema>;
 
 /** Answers are read by the schemas above before they are used. */
 export interface AttendantProtocol {
   readonly asks: Asks;
-  readonly answers: { readonly [O in Exclude<keyof Asks, 'hello'>]: unknown } & { readonly hello: Hello };
+  readonly answers: { readonly [O in Exclude<keyof Asks, 'hello'>]: unknown } & { readonly hello: AttendantHello };
   readonly notice: object;
 }

@@ -4,16 +4,16 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import type { WorkloadHandle } from '@idunn/authority';
 import { parseListeners } from './listener.ts';
-import { codeOf, Peer, strangerKey } from './testing/peer.ts';
+import { codeOf, FakePeer, strangerKey } from './testing/peer.ts';
 
-async function opened(peer: Peer): Promise<Peer> {
+async function opened(peer: FakePeer): Promise<FakePeer> {
   await peer.listen();
   assert.equal(codeOf(await peer.driver.open(peer.handle())), 'ok');
   return peer;
 }
 
 test('both sides are proven, the newest presence follows, and opening again is harmless', async (t) => {
-  const peer = await opened(new Peer(t));
+  const peer = await opened(new FakePeer(t));
   const { presence } = await peer.event('presence');
   assert.equal(presence.state, 'warming');
   const held = peer.driver.presence(peer.activation);
@@ -26,23 +26,23 @@ test('both sides are proven, the newest presence follows, and opening again is h
 });
 
 test('a program that listens later is reached when it does; two who ask share one connection', async (t) => {
-  const peer = new Peer(t);
+  const peer = new FakePeer(t);
   const both = Promise.all([peer.driver.open(peer.handle()), peer.driver.open(peer.handle())]);
   await peer.listen();
   assert.deepEqual((await both).map(codeOf), ['ok', 'ok']);
 });
 
 test('a program that never listens is refused at the deadline, and closing ends the wait', async (t) => {
-  const hurried = new Peer(t, { openWithinMs: 20 });
+  const hurried = new FakePeer(t, { openWithinMs: 20 });
   assert.equal(codeOf(await hurried.driver.open(hurried.handle())), 'channel-not-listening');
-  const patient = new Peer(t, { openWithinMs: 1e6 });
+  const patient = new FakePeer(t, { openWithinMs: 1e6 });
   const waiting = patient.driver.open(patient.handle());
   await patient.driver.close(patient.activation);
   assert.equal(codeOf(await waiting), 'channel-not-listening');
 });
 
 test('I5: a socket that is another process’s is refused, and so is a process that is gone', async (t) => {
-  const peer = new Peer(t);
+  const peer = new FakePeer(t);
   await peer.listen();
   const other = spawn('/bin/sleep', ['1000'], { stdio: 'ignore' });
   assert.ok(other.pid);
@@ -56,7 +56,7 @@ test('I5: a socket that is another process’s is refused, and so is a process t
 
 test('I5: a second process of the activation that cannot be ended is refused by its pid', async (t) => {
   const left = (handle: WorkloadHandle) => [{ ...handle.identity, pid: 4_242 }];
-  const peer = new Peer(t, { endOthers: (handle) => Promise.resolve({ ended: [], left: left(handle) }) });
+  const peer = new FakePeer(t, { endOthers: (handle) => Promise.resolve({ ended: [], left: left(handle) }) });
   await peer.listen();
   const outcome = await peer.driver.open(peer.handle());
   assert.ok(!outcome.ok && outcome.refusal.code === 'channel-second-process');
@@ -64,7 +64,7 @@ test('I5: a second process of the activation that cannot be ended is refused by 
 });
 
 test('I5: no proof without the activation’s key, this challenge, this process, this audience', async (t) => {
-  const wrong: readonly ((peer: Peer) => void)[] = [
+  const wrong: readonly ((peer: FakePeer) => void)[] = [
     (peer) => void (peer.answers['hello'] = () => null),
     (peer) =>
       void (peer.answers['hello'] = () => ({
@@ -81,7 +81,7 @@ test('I5: no proof without the activation’s key, this challenge, this process,
     (peer) => forge(peer, { header: { subject: 'act-other' } }),
   ];
   for (const change of wrong) {
-    const peer = new Peer(t, { answerWithinMs: 30 });
+    const peer = new FakePeer(t, { answerWithinMs: 30 });
     change(peer);
     await peer.listen();
     assert.equal(codeOf(await peer.driver.open(peer.handle())), 'channel-proof-failed');
@@ -94,7 +94,7 @@ test('I5: no proof without the activation’s key, this challenge, this process,
   }
 });
 
-function forge(peer: Peer, more: Parameters<Peer['word']>[2] & object): void {
+function forge(peer: FakePeer, more: Parameters<FakePeer['word']>[2] & object): void {
   peer.answers['hello'] = ({ challenge, header }) => {
     const fields = { challenge: String(challenge), counterChallenge: 'ab'.repeat(32), pid: process.pid };
     peer.word('proof', fields, { requestId: header.requestId, ...more });
@@ -103,7 +103,7 @@ function forge(peer: Peer, more: Parameters<Peer['word']>[2] & object): void {
 }
 
 test('I4, I5: a presence counts only with both signatures, rising, for this activation and process', async (t) => {
-  const peer = await opened(new Peer(t));
+  const peer = await opened(new FakePeer(t));
   await peer.event('presence');
   const first = peer.presence({ epoch: 3 });
   const forged: readonly [RegExp, () => void][] = [
@@ -128,7 +128,7 @@ test('I4, I5: a presence counts only with both signatures, rising, for this acti
 });
 
 test('I5: a presence that was heard on one connection is not heard again on the next', async (t) => {
-  const peer = await opened(new Peer(t));
+  const peer = await opened(new FakePeer(t));
   await peer.event('presence');
   const old = peer.presence({ epoch: 1 });
   await peer.event('presence', 2);
@@ -143,7 +143,7 @@ test('I5: a presence that was heard on one connection is not heard again on the 
 });
 
 test('commands are answered: echo, relinquish, withdraw, grant, and the first write is told', async (t) => {
-  const peer = await opened(new Peer(t));
+  const peer = await opened(new FakePeer(t));
   assert.deepEqual(await peer.driver.echo(peer.activation, 'n1', 20_000), { kind: 'seen', value: { db: 'n1' } });
   const request = { requestId: 'rq-1', epoch: 3, termMs: 500 };
   assert.deepEqual(await peer.driver.relinquish(peer.activation, request, 20_000), {
@@ -168,7 +168,7 @@ test('commands are answered: echo, relinquish, withdraw, grant, and the first wr
 });
 
 test('I10: silence is silence: no echo, no relinquishment, no delivery', async (t) => {
-  const peer = await opened(new Peer(t, { answerWithinMs: 600 }));
+  const peer = await opened(new FakePeer(t, { answerWithinMs: 600 }));
   for (const command of ['echo', 'relinquish', 'withdraw', 'grant']) peer.answers[command] = () => null;
   assert.equal((await peer.driver.echo(peer.activation, 'n', 5)).kind, 'unknown');
   assert.equal(
@@ -184,7 +184,7 @@ test('I10: silence is silence: no echo, no relinquishment, no delivery', async (
 });
 
 test('I5: an answer that is replayed, forged, or to another question is dropped', async (t) => {
-  const peer = await opened(new Peer(t));
+  const peer = await opened(new FakePeer(t));
   peer.answers['echo'] = ({ header, nonce }) => {
     const fields = { nonces: { db: String(nonce) } };
     const requestId = header.requestId;
@@ -199,7 +199,7 @@ test('I5: an answer that is replayed, forged, or to another question is dropped'
 });
 
 test('a line that is no message ends the connection', async (t) => {
-  const peer = await opened(new Peer(t));
+  const peer = await opened(new FakePeer(t));
   peer.raw('{"no": "message"}\n');
   assert.equal((await peer.event('closed')).activation, peer.activation);
 });

@@ -9,7 +9,15 @@ import {
   type VerificationKey,
 } from '@idunn/kernel';
 import { lineReader } from '@idunn/readiness';
-import { ANSWERS, type AnswerTo, type Command, isWordType, WORDS, type Word, type WordType } from './messages.ts';
+import {
+  ANSWERS,
+  type ChannelCommand,
+  isWordType,
+  type ReplyTo,
+  WORDS,
+  type WordType,
+  type WorkloadMessage,
+} from './messages.ts';
 
 /** Commands that may wait for their answers at once. */
 const PENDING_LIMIT = 16;
@@ -17,7 +25,7 @@ const PENDING_LIMIT = 16;
 const OUTBOX_LIMIT_BYTES = 1_048_576;
 
 /** Whom a connection speaks to, and for whom. */
-export interface Peer {
+export interface ChannelPeer {
   readonly activation: string;
   readonly activationKey: VerificationKey;
   readonly audience: Header['audience'];
@@ -27,7 +35,7 @@ export interface Peer {
 export interface ConnectionEvents {
   /** An envelope that says it is a presence; the receiver verifies it. */
   readonly presence: (envelope: unknown) => void;
-  readonly firstWrite: (word: Word<'first-write'>) => void;
+  readonly firstWrite: (word: WorkloadMessage<'first-write'>) => void;
   readonly closed: () => void;
   /** A message that was dropped, and why. */
   readonly dropped: (reason: string) => void;
@@ -42,16 +50,16 @@ interface Pending {
 /**
  * One connection to a program: commands go out signed by the authority, and each answer is paired by its request id.
  */
-export class Connection {
+export class ChannelConnection {
   readonly #socket: Socket;
-  readonly #peer: Peer;
+  readonly #peer: ChannelPeer;
   readonly #timers: Timers;
   readonly #events: ConnectionEvents;
   readonly #pending = new Map<string, Pending>();
   #said = 0;
   #heard = 0;
 
-  constructor(socket: Socket, peer: Peer, timers: Timers, events: ConnectionEvents) {
+  constructor(socket: Socket, peer: ChannelPeer, timers: Timers, events: ConnectionEvents) {
     this.#socket = socket;
     this.#peer = peer;
     this.#timers = timers;
@@ -75,7 +83,7 @@ export class Connection {
   }
 
   /** Sends a message that has no answer. */
-  send(type: Command | 'welcome', fields: JsonObject, requestId: string): void {
+  send(type: ChannelCommand | 'welcome', fields: JsonObject, requestId: string): void {
     if (!this.open) return;
     const header = {
       schema: `idunn.channel-${type}/v1`,
@@ -94,14 +102,14 @@ export class Connection {
    * Sends a command and waits for its answer; `null` when none came in time or the connection ended. The same request
    * id again, while its answer is awaited, waits for that answer and sends nothing.
    */
-  ask<C extends Command>(
+  ask<C extends ChannelCommand>(
     command: C,
     fields: JsonObject,
     requestId: string,
     withinMs: number,
-  ): Promise<AnswerTo<C> | null> {
+  ): Promise<ReplyTo<C> | null> {
     const asked = this.#pending.get(requestId);
-    if (asked !== undefined) return asked.promise as Promise<AnswerTo<C> | null>;
+    if (asked !== undefined) return asked.promise as Promise<ReplyTo<C> | null>;
     if (!this.open || this.#pending.size >= PENDING_LIMIT) return Promise.resolve(null);
     const { promise, resolve } = Promise.withResolvers<unknown>();
     const withdraw = this.#timers.after(withinMs, () => settle(null));
@@ -113,7 +121,7 @@ export class Connection {
     this.#pending.set(requestId, { type: ANSWERS[command], promise, settle });
     this.send(command, fields, requestId);
     // What settles it was parsed by the schema of exactly this answer.
-    return promise as Promise<AnswerTo<C> | null>;
+    return promise as Promise<ReplyTo<C> | null>;
   }
 
   #receive(type: string, envelope: unknown): void {
@@ -124,7 +132,7 @@ export class Connection {
 
   /** A word counts when this activation's key signed it for us, and no sequence comes twice (I5). */
   #hear(type: WordType, envelope: unknown): void {
-    const opened = openEnvelope<Word<WordType>>({
+    const opened = openEnvelope<WorkloadMessage<WordType>>({
       envelope,
       keys: [this.#peer.activationKey],
       schema: `idunn.channel-${type}/v1`,
@@ -136,7 +144,7 @@ export class Connection {
     const word = opened.value.payload;
     if (word.header.sequence <= this.#heard) return this.#events.dropped(`${type}: its sequence was heard before`);
     this.#heard = word.header.sequence;
-    if (type === 'first-write') return this.#events.firstWrite(word as Word<'first-write'>);
+    if (type === 'first-write') return this.#events.firstWrite(word as WorkloadMessage<'first-write'>);
     const pending = this.#pending.get(word.header.requestId);
     if (pending?.type === type) pending.settle(word);
     else this.#events.dropped(`${type}: nobody waits for it`);

@@ -20,7 +20,7 @@ import {
 import type { Activation, Presence, RuntimeIdentity } from '@idunn/readiness';
 import { ownStandpoint, type Standpoint } from '../process/identity.ts';
 import type { OthersEnded } from '../process/others.ts';
-import { Connection } from './connection.ts';
+import { ChannelConnection } from './connection.ts';
 import { PresenceEar } from './presence-ear.ts';
 import { reach } from './reach.ts';
 
@@ -51,7 +51,7 @@ const ANSWER_WITHIN_MS = 2_000;
 
 interface Line {
   readonly handle: WorkloadHandle;
-  readonly connection: Connection;
+  readonly connection: ChannelConnection;
   presence: { readonly presence: Presence; readonly atMs: number } | null;
 }
 
@@ -174,7 +174,7 @@ class Channels implements ChannelDriver {
     if (!socket.ok) return socket;
     const { audience, authorityKey } = this.#options;
     const peer = { activation: handle.activation, activationKey: key, audience, authorityKey };
-    const connection = new Connection(socket.value, peer, timers, {
+    const connection = new ChannelConnection(socket.value, peer, timers, {
       presence: (envelope) => this.#hearPresence(line, key, envelope),
       firstWrite: ({ epoch, atMs }) => this.#tell({ kind: 'first-write', ...named(handle), epoch, atMs }),
       closed: () => this.#closed(line),
@@ -255,5 +255,5 @@ const pidsOf = (identities: readonly RuntimeIdentity[]): string => identities.ma
 const isSame = (one: RuntimeIdentity | undefined, other: RuntimeIdentity): boolean =>
   one !== undefined && one.pid === other.pid && one.startTime === other.startTime && one.bootId === other.bootId;
 
-const whyNot = (connection: Connection | undefined): string =>
+const whyNot = (connection: ChannelConnection | undefined): string =>
   connection?.open === true ? 'the program did not answer in time' : 'the connection to the program is closed';

@@ -16,7 +16,7 @@ export const WORDS = {
 } as const;
 
 export type WordType = keyof typeof WORDS;
-export type Word<T extends WordType> = z.infer<(typeof WORDS)[T]>;
+export type WorkloadMessage<T extends WordType> = z.infer<(typeof WORDS)[T]>;
 
 export const isWordType = (type: string): type is WordType => Object.hasOwn(WORDS, type);
 
@@ -29,5 +29,5 @@ export const ANSWERS = {
   grant: 'granted',
 } as const satisfies Readonly<Record<string, WordType>>;
 
-export type Command = keyof typeof ANSWERS;
-export type AnswerTo<C extends Command> = Word<(typeof ANSWERS)[C]>;
+export type ChannelCommand = keyof typeof ANSWERS;
+export type ReplyTo<C extends ChannelCommand> = WorkloadMessage<(typeof ANSWERS)[C]>;

@@ -2,7 +2,7 @@ import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { lacks, MAY } from '../user/modes.ts';
-import type { Account } from './reader.ts';
+import type { ReaderAccount } from './reader.ts';
 
 /** What git reads in a repository to give its objects out. */
 export const READ_PARTS = ['HEAD', 'config', 'packed-refs', 'refs', 'objects'];
@@ -20,7 +20,7 @@ export const foreign = (origin: string, stderr = ''): Outcome<never> =>
 
 /** `openable`: a sandbox would open the way, if one could be made. */
 export function closedTo(
-  { name }: Account,
+  { name }: ReaderAccount,
   directory: string,
   origin: string,
   openable: boolean,
@@ -36,7 +36,7 @@ export function closedTo(
 export async function unreadableIn(
   repository: string,
   origin: string,
-  account: Account,
+  account: ReaderAccount,
   stderr = '',
 ): Promise<Outcome<never> | null> {
   const path = await firstUnreadable(repository, account);
@@ -44,7 +44,7 @@ export async function unreadableIn(
 }
 
 export function unreadable(
-  { name }: Account,
+  { name }: ReaderAccount,
   path: string,
   { repository, origin }: { readonly repository: string; readonly origin: string },
   stderr = '',
@@ -53,7 +53,7 @@ export function unreadable(
   return refused(refusal('source-closed', `${name} cannot read ${path} in ${origin}.`, { remedy, detail: { stderr } }));
 }
 
-async function firstUnreadable(repository: string, { uid, gid }: Account): Promise<string | null> {
+async function firstUnreadable(repository: string, { uid, gid }: ReaderAccount): Promise<string | null> {
   const paths = [repository, ...READ_PARTS.map((part) => join(repository, part))];
   for (const path of paths) {
     const status = await lstat(path).catch(() => null);

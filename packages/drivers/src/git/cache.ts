@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { letThrough } from '../bubblewrap/ownership.ts';
 import { Git, type GitProgram } from './process.ts';
-import type { Account } from './reader.ts';
+import type { ReaderAccount } from './reader.ts';
 import { firstClosed, isRootsOwn } from './way.ts';
 
 /** Configuration for a repository whose owner was checked: git itself would ask for the reading user alone. */
@@ -19,7 +19,7 @@ export interface Cache {
  * The place of a reader's object caches, made now. It belongs to the daemon, and so does the way there, which the
  * reader may only pass through; the caches in it are the reader's own.
  */
-export async function cacheFor(root: string, account: Account | null): Promise<Cache> {
+export async function cacheFor(root: string, account: ReaderAccount | null): Promise<Cache> {
   const directory = account === null ? root : join(root, `reader-${account.uid}`);
   // What lies around the daemon's own directories is nobody's secret.
   await mkdir(dirname(dirname(root)), { recursive: true, mode: 0o755 });
@@ -56,7 +56,7 @@ export async function gitThatReaches(
 }
 
 /** An empty directory for one object cache, which belongs to whoever reads. */
-export async function makeCache(path: string, account: Account | null): Promise<void> {
+export async function makeCache(path: string, account: ReaderAccount | null): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 });
   if (account === null) return;
   await letThrough(dirname(path));

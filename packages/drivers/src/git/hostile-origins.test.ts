@@ -9,7 +9,7 @@ import { createGitSource } from './source.ts';
 import { bench, codeOf, never, valueOf } from './testing/bench.ts';
 import { evil } from './testing/evil.ts';
 import { certificates, httpsOrigin } from './testing/https-origin.ts';
-import { Repository } from './testing/repository.ts';
+import { TestRepository } from './testing/repository.ts';
 
 test('a ref that moves while it is read: one resolution, everything else by object id', async (context) => {
   const root = (await bench(context)).root;
@@ -185,7 +185,7 @@ test('I2: an object cache that was altered is not taken for what its names say',
   const resolved = valueOf(await resolve());
   const blob = await repository.git('rev-parse', 'HEAD:src/main.js');
   // Whoever can write to the cache puts other bytes, properly packed, under the name of a file.
-  const other = await Repository.create(join(cache, 'other'));
+  const other = await TestRepository.create(join(cache, 'other'));
   const id = await other.raw('blob', 'stolen()\n');
   const bytes = await readFile(join(other.path, '.git/objects', id.slice(0, 2), id.slice(2)));
   const file = join(objects, 'objects', blob.slice(0, 2), blob.slice(2));

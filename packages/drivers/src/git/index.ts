@@ -1,2 +1,2 @@
-export type { Account, Reader, Reading } from './reader.ts';
+export type { Reader, ReaderAccount, Reading } from './reader.ts';
 export * from './source.ts';

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { userWords } from '../user/words.ts';
-import type { Account } from './reader.ts';
+import type { ReaderAccount } from './reader.ts';
 
 /** What the reader is shown behind a directory that it cannot enter. */
 export interface Opening {
@@ -34,7 +34,7 @@ const KEPT_FOR_A_MOMENT = ['CAP_SETUID', 'CAP_SETGID', 'CAP_SETPCAP', 'CAP_DAC_R
 export function openingWords(
   bubblewrap: string,
   openings: readonly Opening[],
-  { uid, gid }: Pick<Account, 'uid' | 'gid'>,
+  { uid, gid }: Pick<ReaderAccount, 'uid' | 'gid'>,
 ): readonly string[] {
   const closed = new Set(openings.map((opening) => opening.closed));
   const between = new Set(openings.flatMap(directoriesBetween));

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { type Reading, readerFor } from './reader.ts';
 import type { GitSourceOptions } from './source.ts';
 import { codeOf, valueOf } from './testing/bench.ts';
-import { Repository, temporary } from './testing/repository.ts';
+import { TestRepository, temporary } from './testing/repository.ts';
 import { asRoot, READER, reading, STRANGER, separated } from './testing/separated.ts';
 
 test('who reads: only root reads as somebody else, and root itself never does', async () => {
@@ -48,7 +48,7 @@ test('a cache that was thrown away is made again, with the way to it', asRoot, a
 });
 
 /** A repository that everybody can read, and that borrows the objects of another one. */
-async function borrowing(repository: Repository, path: string, lender: string, commit: string): Promise<void> {
+async function borrowing(repository: TestRepository, path: string, lender: string, commit: string): Promise<void> {
   await repository.git('init', '--quiet', '--bare', '--initial-branch=main', path);
   await writeFile(join(path, 'objects/info/alternates'), `${lender}/.git/objects\n`);
   await writeFile(join(path, 'refs/heads/main'), `${commit}\n`);
@@ -56,7 +56,7 @@ async function borrowing(repository: Repository, path: string, lender: string, c
 
 test('I11: what root alone can read is not deployed by way of a repository', asRoot, async (context) => {
   const { root, repository, first, resolve } = await separated(context);
-  const hidden = await Repository.create(join(root, 'hidden/app'));
+  const hidden = await TestRepository.create(join(root, 'hidden/app'));
   await hidden.write('secret', 'only root\n');
   const commit = await hidden.commit('secret');
   const origin = join(root, 'borrowing');

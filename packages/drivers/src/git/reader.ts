@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { accountOf, readersOf } from '@idunn/release';
 
-export interface Account {
+export interface ReaderAccount {
   readonly name: string;
   readonly uid: number;
   readonly gid: number;
@@ -20,7 +20,7 @@ export interface Reading {
 /** Who git runs as, and whose local repositories it reads. */
 export interface Reader {
   /** `null`: the daemon's own user. */
-  readonly account: Account | null;
+  readonly account: ReaderAccount | null;
   readonly owners: ReadonlySet<number>;
 }
 
@@ -47,7 +47,7 @@ export async function readerFor({ uid, reader, originOwners }: Reading): Promise
   return ok({ account, owners });
 }
 
-async function firstOf(names: readonly string[]): Promise<Outcome<Account>> {
+async function firstOf(names: readonly string[]): Promise<Outcome<ReaderAccount>> {
   for (const name of names) {
     const found = await accountOf(name);
     if (found.kind === 'seen') return ok({ name, ...found.value });

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { treeIdOf } from '@idunn/release';
 import { bench, codeOf, valueOf } from './testing/bench.ts';
-import { Repository } from './testing/repository.ts';
+import { TestRepository } from './testing/repository.ts';
 
 /** A repository with a library as its submodule, which has one of its own. */
 async function nested(context: TestContext) {
   const base = await bench(context);
-  const inner = await Repository.create(join(base.root, 'inner'));
+  const inner = await TestRepository.create(join(base.root, 'inner'));
   await inner.write('data/table.txt', 'inner\n');
   const innerCommit = await inner.commit('inner');
-  const library = await Repository.create(join(base.root, 'library'));
+  const library = await TestRepository.create(join(base.root, 'library'));
   await library.write('lib.js', 'library()\n');
   await library.link('table', 'deps/inner/data/table.txt');
   await library.git('update-index', '--add', '--cacheinfo', `160000,${innerCommit},deps/inner`);

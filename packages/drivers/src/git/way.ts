@@ -6,7 +6,7 @@ import { closedTo, foreign, READ_PARTS, unreadableIn } from './barred.ts';
 import { transportOf } from './command.ts';
 import type { Way } from './opening.ts';
 import type { Git } from './process.ts';
-import type { Account } from './reader.ts';
+import type { ReaderAccount } from './reader.ts';
 import { repositoryAt } from './repository-at.ts';
 
 const PLAIN: Way = { trusted: false, repository: null, opening: null };
@@ -40,7 +40,7 @@ export async function wayTo(git: Git, origin: string, signal: AbortSignal): Prom
 async function firstClosedOf(
   git: Git,
   directories: readonly string[],
-  account: Account,
+  account: ReaderAccount,
   signal: AbortSignal,
 ): Promise<string | null> {
   for (const directory of directories) {
@@ -54,7 +54,7 @@ async function firstClosedOf(
 export async function firstClosed(
   git: Git,
   directory: string,
-  account: Account,
+  account: ReaderAccount,
   signal: AbortSignal,
 ): Promise<string | null> {
   const real = await realpath(directory);

@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import type { Clock } from '@idunn/kernel';
-import { type Peer, peerOf } from '@idunn/kernel/ownership';
+import { type PeerCredentials, peerOf } from '@idunn/kernel/ownership';
 import type { RuntimeIdentity } from '@idunn/readiness';
 import { listenerOwner } from '../channel/listener.ts';
 import { identify, ownStandpoint, signal } from '../process/identity.ts';
@@ -29,9 +29,9 @@ export const hungAt = (controlSocket: string, clock: Clock): Required<Hung> => (
 });
 
 /** The kernel takes a connection for a process that hangs, too. */
-function peerAt(path: string): Promise<Peer | null> {
+function peerAt(path: string): Promise<PeerCredentials | null> {
   const socket = connect(path);
-  const asked = new Promise<Peer | null>((resolve) => {
+  const asked = new Promise<PeerCredentials | null>((resolve) => {
     socket.once('connect', () => resolve(peerOf(socket))).on('error', () => resolve(null));
   });
   return asked.finally(() => socket.destroy());

@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 import { type Code, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { readLines, writeLine } from '@idunn/kernel/helper';
 
-export type Answer<T> =
+export type HelperAnswer<T> =
   | { readonly kind: 'value'; readonly value: T }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
   /** Nothing was sent. */
@@ -18,7 +18,7 @@ export interface HelperName {
   readonly lost: Code;
 }
 
-export function outcomeOf<T>(answer: Answer<T>, { name, unreachable, lost }: HelperName): Outcome<T> {
+export function outcomeOf<T>(answer: HelperAnswer<T>, { name, unreachable, lost }: HelperName): Outcome<T> {
   switch (answer.kind) {
     case 'value':
       return ok(answer.value);
@@ -41,7 +41,7 @@ export interface HelperProtocol {
 type Operation<P extends HelperProtocol> = keyof P['asks'] & keyof P['answers'] & string;
 
 interface Pending {
-  readonly settle: (answer: Answer<unknown>) => void;
+  readonly settle: (answer: HelperAnswer<unknown>) => void;
 }
 
 type Reply =
@@ -111,7 +111,7 @@ export class ControlLink<P extends HelperProtocol> {
     return outcomeOf<never>(answer.kind === 'refused' ? answer : unreached(answer.because), this.#options);
   }
 
-  call<O extends Operation<P>>(op: O, ask: P['asks'][O], withinMs: number): Promise<Answer<P['answers'][O]>> {
+  call<O extends Operation<P>>(op: O, ask: P['asks'][O], withinMs: number): Promise<HelperAnswer<P['answers'][O]>> {
     if (this.#socket === null || this.#hello === null) {
       return Promise.resolve(unreached(`the link to the ${this.#options.name} is down`));
     }
@@ -122,16 +122,16 @@ export class ControlLink<P extends HelperProtocol> {
     this.#socket?.destroy();
   }
 
-  #ask<T>(socket: Socket, op: string, ask: object, withinMs: number): Promise<Answer<T>> {
+  #ask<T>(socket: Socket, op: string, ask: object, withinMs: number): Promise<HelperAnswer<T>> {
     const id = this.#nextId++;
     return new Promise((resolve) => {
       const withdraw = this.#options.timers.after(withinMs, () => {
         this.#pending.delete(id);
         resolve({ kind: 'lost', because: `the ${this.#options.name} did not answer ${op} within ${withinMs} ms` });
       });
-      const settle = (answer: Answer<unknown>): void => {
+      const settle = (answer: HelperAnswer<unknown>): void => {
         withdraw();
-        resolve(answer as Answer<T>);
+        resolve(answer as HelperAnswer<T>);
       };
       this.#pending.set(id, { settle });
       writeLine(socket, { id, op, ask });
@@ -177,7 +177,7 @@ export class ControlLink<P extends HelperProtocol> {
   }
 }
 
-const unreached = (because: string): Answer<never> => ({ kind: 'unreachable', because });
+const unreached = (because: string): HelperAnswer<never> => ({ kind: 'unreachable', because });
 
 /** The connected socket, or why there is none. */
 function open(path: string): Promise<Socket | string> {

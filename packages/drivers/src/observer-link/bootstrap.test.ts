@@ -7,7 +7,7 @@ import type { IncarnationKey } from '@idunn/readiness';
 import { audience, type SampleWorkload, sampleWorkload } from '@idunn/readiness/testing';
 import { type BootstrapCorrelator, createBootstrapCorrelator } from './bootstrap-correlator.ts';
 import { chooseObserver } from './choose-observer.ts';
-import type { ObserverLink } from './observer-link.ts';
+import type { ObserverDriver } from './observer-link.ts';
 
 const odin = sampleWorkload({ target: 'observer', stateful: false, freshnessMs: 5_000 });
 const upgrade = sampleWorkload({ target: 'observer', stateful: false, freshnessMs: 5_000, revision: 'r2' });
@@ -117,12 +117,12 @@ function pretendedLink() {
   const asked: string[] = [];
   const words = new Map<IncarnationKey, Correlation>();
   const listeners: ((event: ObserverEvent) => void)[] = [];
-  let peer: ReturnType<ObserverLink['peer']> = null;
+  let peer: ReturnType<ObserverDriver['peer']> = null;
   const ask = async (what: string): Promise<Outcome<'acknowledged'>> => {
     asked.push(what);
     return ok('acknowledged');
   };
-  const link: ObserverLink = {
+  const link: ObserverDriver = {
     publishExpected: () => ask('publish-expected'),
     publishActivation: () => ask('publish-activation'),
     demote: () => ask('demote'),

@@ -1,7 +1,7 @@
 import type { ObserverPort } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { BootstrapCorrelator } from './bootstrap-correlator.ts';
-import type { ObserverLink } from './observer-link.ts';
+import type { ObserverDriver } from './observer-link.ts';
 
 /**
  * Who correlates which target: the observer every target but its own. Its own is published to the daemon's bootstrap
@@ -13,7 +13,7 @@ import type { ObserverLink } from './observer-link.ts';
  */
 export function chooseObserver(parts: {
   readonly observerTarget: string;
-  readonly link: ObserverLink;
+  readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
 }): (target: string) => ObserverPort {
   const { observerTarget, link, bootstrap } = parts;

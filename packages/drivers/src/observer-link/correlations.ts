@@ -3,10 +3,10 @@ import type { Digest, Envelope } from '@idunn/kernel';
 import type {
   Disagreement,
   IncarnationKey,
+  ObservedStatus,
   ObserverRequest,
   PresentStatement,
   ReadyReceipt,
-  Standing,
 } from '@idunn/readiness';
 import { MAX_CORRELATIONS } from './limits.ts';
 
@@ -52,7 +52,7 @@ export class Correlations {
     return this.#put({ ...held, ready: { receipt, activation, epoch, sequence, observedAtMs: atMs, envelope } });
   }
 
-  standing(standing: Standing, atMs: number): Correlation | null {
+  standing(standing: ObservedStatus, atMs: number): Correlation | null {
     const { incarnation, activation, present, ready } = standing;
     const before = this.get(incarnation)?.ready ?? null;
     return this.#put({

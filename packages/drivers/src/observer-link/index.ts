@@ -5,5 +5,5 @@ export {
   createBootstrapCorrelator,
 } from './bootstrap-correlator.ts';
 export { chooseObserver } from './choose-observer.ts';
-export { createObserverLink, type ObserverLink, type ObserverLinkOptions } from './observer-link.ts';
+export { createObserverLink, type ObserverDriver, type ObserverLinkOptions } from './observer-link.ts';
 export type { ObserverSelf } from './session.ts';

@@ -11,22 +11,22 @@ import { SILENCE_MS } from '@idunn/readiness';
 import { foreignKey, sampleExpected, sampleWorkload } from '@idunn/readiness/testing';
 import { lostBecause, stands } from '../helper/testing/stands.ts';
 import { RECONNECT_TO_MS } from './limits.ts';
-import { bootId, Fleet, linked, receiptOf, until } from './testing/observer-process.ts';
+import { bootId, linked, ObserverFixture, receiptOf, until } from './testing/observer-process.ts';
 
 const ghost = sampleWorkload({ target: 'ghostlight', bootId });
-const fleets: Fleet[] = [];
+const fleets: ObserverFixture[] = [];
 after(async () => {
   for (const fleet of fleets) await fleet.dispose();
 });
 
-function newFleet(): Fleet {
-  const fleet = new Fleet();
+function newFleet(): ObserverFixture {
+  const fleet = new ObserverFixture();
   fleets.push(fleet);
   fleet.enrol(ghost);
   return fleet;
 }
 
-async function publish(link: ReturnType<Fleet['link']>, workload = ghost): Promise<void> {
+async function publish(link: ReturnType<ObserverFixture['link']>, workload = ghost): Promise<void> {
   assert.ok((await link.publishExpected(workload.key, workload.expected)).ok);
   assert.ok((await link.publishActivation(workload.activation, workload.observed)).ok);
 }

@@ -36,7 +36,7 @@ export interface ObserverLinkOptions {
   readonly log: (text: string) => void;
 }
 
-export interface ObserverLink extends ObserverPort, LinkPort {
+export interface ObserverDriver extends ObserverPort, LinkPort {
   /** The observer that is linked now, by its own signed word; `null` while the link is down. */
   peer(): ObserverSelf | null;
   /** The observer is known to be there: a wait before the next attempt ends now. */
@@ -55,7 +55,7 @@ interface Waiting {
  * holds, and only then is the link up. While it is down every `read` is unknown (I10) and every request is refused at
  * once as `observer-unreachable`; nothing is published again by itself.
  */
-export function createObserverLink(options: ObserverLinkOptions): ObserverLink {
+export function createObserverLink(options: ObserverLinkOptions): ObserverDriver {
   const { clock, timers, ids } = options;
   const observer = verificationKey(options.observerPublicKey);
   const correlations = new Correlations();

@@ -22,12 +22,12 @@ import {
   LINK_SCHEMAS,
   type LinkLineType,
   lineReader,
+  type ObservedStatus,
   type ObserverRequest,
   type PresentStatement,
   presentStatementSchema,
   type ReadyReceipt,
   readyReceiptSchema,
-  type Standing,
   welcomeSchema,
 } from '@idunn/readiness';
 import type { z } from 'zod';
@@ -45,7 +45,7 @@ export type ObserverWord =
   | { readonly kind: 'receipt'; readonly receipt: ReadyReceipt; readonly digest: Digest; readonly envelope: Envelope }
   | {
       readonly kind: 'standings';
-      readonly standings: readonly Standing[];
+      readonly standings: readonly ObservedStatus[];
       readonly roster: 'refresh' | 'roster' | 'roster-end';
     }
   | {
@@ -55,7 +55,7 @@ export type ObserverWord =
     };
 
 /** What a session needs of a socket. */
-export interface Connection {
+export interface SessionSocket {
   on(event: 'data', take: (chunk: Buffer) => void): unknown;
   write(text: string): unknown;
   destroy(): unknown;
@@ -75,14 +75,14 @@ export interface SessionOptions {
  * sequences, so that nothing that was said on an earlier connection counts on this one (I5).
  */
 export class Session {
-  readonly #socket: Connection;
+  readonly #socket: SessionSocket;
   readonly #options: SessionOptions;
   readonly #challenge: string;
   /** The last sequence of the observer; `null` before its welcome. */
   #heard: number | null = null;
   #requestSequence = 0;
 
-  constructor(socket: Connection, options: SessionOptions, hear: (word: ObserverWord) => void) {
+  constructor(socket: SessionSocket, options: SessionOptions, hear: (word: ObserverWord) => void) {
     this.#socket = socket;
     this.#options = options;
     this.#challenge = digestBytes(options.ids.fresh('challenge')).slice('sha256:'.length);

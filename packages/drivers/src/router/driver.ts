@@ -23,7 +23,7 @@ import {
 } from '@idunn/router';
 import { hungAt } from '../helper/hung.ts';
 import { HelperKeeper, withOutdated } from '../helper/keeper.ts';
-import { type Answer, ControlLink, outcomeOf } from '../helper/link.ts';
+import { ControlLink, type HelperAnswer, outcomeOf } from '../helper/link.ts';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {
@@ -235,12 +235,12 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
   };
 }
 
-function because(answer: Exclude<Answer<unknown>, { kind: 'value' }>): string {
+function because(answer: Exclude<HelperAnswer<unknown>, { kind: 'value' }>): string {
   return answer.kind === 'refused' ? answer.refusal.reason : answer.because;
 }
 
 /** A refusal to say is no absence (I10). */
-function evidence<T>(answer: Answer<T>): Evidence<NonNullable<T>> {
+function evidence<T>(answer: HelperAnswer<T>): Evidence<NonNullable<T>> {
   if (answer.kind !== 'value') return unknown(because(answer));
   return answer.value === null || answer.value === undefined ? absent : seen(answer.value);
 }

@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { RunReport, Step } from '@idunn/release';
+import type { PlannedStep, RunReport } from '@idunn/release';
 
-export type Verdict = 'timed-out' | 'too-much-output' | 'withdrawn';
+export type KillReason = 'timed-out' | 'too-much-output' | 'withdrawn';
 
 export interface Ended {
   readonly code: number | null;
@@ -11,9 +11,9 @@ export interface Ended {
 }
 
 export interface Finished extends Ended {
-  readonly step: Step;
+  readonly step: PlannedStep;
   readonly report: RunReport;
-  readonly verdict: Verdict | null;
+  readonly verdict: KillReason | null;
   /** What the runner knows beside the exit, as a sentence: a limit that was reached. */
   readonly note: string | null;
   /** A process of the step may still live: nothing that it left can be sealed. */

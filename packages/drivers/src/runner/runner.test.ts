@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type RunReport, type Step, stagePaths } from '@idunn/release';
+import { type PlannedStep, type RunReport, stagePaths } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { LAST_LINES } from './output.ts';
 import { createHostRunner } from './runner.ts';
@@ -24,12 +24,12 @@ async function bench(context: TestContext) {
   /** Runs a script of Node; nothing else is admitted. */
   const run = (
     script: string,
-    more: Partial<Step> = {},
+    more: Partial<PlannedStep> = {},
     signal: AbortSignal = new AbortController().signal,
     programs: Readonly<Record<string, string>> = {},
     bubblewrap?: null,
   ) => {
-    const step: Step = {
+    const step: PlannedStep = {
       id: 'compile',
       stage: 'build',
       profile: 'build',

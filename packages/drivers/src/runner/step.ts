@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
 import { type RunnerGrant, type RunReport, type RunRequest, stagePaths } from '@idunn/release';
 import type { Confinement } from './confinement.ts';
-import { type Ended, judge, type Verdict } from './judge.ts';
+import { type Ended, judge, type KillReason } from './judge.ts';
 import { StepOutput } from './output.ts';
 
 export interface StepSurroundings {
@@ -47,8 +47,8 @@ export async function runStep<Grant extends RunnerGrant>(
     return started;
   }
   const { child } = started.value;
-  let verdict: Verdict | null = null;
-  const end = (why: Verdict): void => {
+  let verdict: KillReason | null = null;
+  const end = (why: KillReason): void => {
     verdict ??= why;
     started.value.kill();
   };

@@ -17,8 +17,8 @@ import type { StateContract, StateStore } from '@idunn/release';
 import { claimedAbove, readClaimFile, readOwnerClaim, syncDirectory, writeOwnerClaim } from './claim-file.ts';
 import { inspectState } from './inspect-state.ts';
 import { formerCarriers, leaseCarriers } from './lease-carriers.ts';
-import { type Place, placeOf } from './place.ts';
-import { isBusy, type NextRow, type StoreConnection } from './store-connection.ts';
+import { placeOf, type SwapPosition } from './place.ts';
+import { isBusy, type LeaseConnection, type NextRow } from './store-connection.ts';
 import { createStoreFile, inspectRoot, type Owner } from './store-file.ts';
 import { WarmConnections } from './warm-connections.ts';
 import { writersOf } from './write-lock.ts';
@@ -31,8 +31,8 @@ const PAUSE_MS = 1;
 
 /** One step of a swap: rows at `start` become `next`, rows in `pass` are further on already. */
 interface Step {
-  readonly start: Place;
-  readonly pass: readonly Place[];
+  readonly start: SwapPosition;
+  readonly pass: readonly SwapPosition[];
   readonly next: NextRow;
 }
 
@@ -262,11 +262,11 @@ export class LeaseStores implements LeasePort {
     stores: readonly StateStore[],
     state: StateContract,
     deadlineMs: number,
-    act: (connections: readonly StoreConnection[]) => T,
+    act: (connections: readonly LeaseConnection[]) => T,
   ): Promise<T> {
     const startedMs = this.#clock.monotonicMs();
     for (;;) {
-      const connections: StoreConnection[] = [];
+      const connections: LeaseConnection[] = [];
       let held = '';
       try {
         for (const store of stores) {
@@ -309,7 +309,7 @@ export class LeaseStores implements LeasePort {
     });
   }
 
-  #open(state: StateContract, store: StateStore): StoreConnection {
+  #open(state: StateContract, store: StateStore): LeaseConnection {
     return this.#warm.open(state.root, store.path);
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import { move, type Writer, Yard } from './testing/yard.ts';
+import { type ChildWriter, move, Yard } from './testing/yard.ts';
 
 interface Line {
   readonly epoch: number;
@@ -33,7 +33,7 @@ async function passAround(yard: Yard, stores: readonly string[], swaps: number):
   const state = yard.state(...stores.map((id) => ({ id, kind: 'sqlite', path: id }) as const));
   await yard.lease.prepare(state);
   const names = ['act-a', 'act-b'] as const;
-  const writers = new Map<string, readonly Writer[]>();
+  const writers = new Map<string, readonly ChildWriter[]>();
   for (const name of names) {
     writers.set(name, await Promise.all([yard.writer(name, 2, ...stores), yard.writer(name, 1, ...stores)]));
   }

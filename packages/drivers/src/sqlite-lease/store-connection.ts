@@ -16,7 +16,7 @@ export type NextRow = Pick<LeaseRow, 'epoch' | 'activation' | 'release' | 'state
  * POSIX locks of a process fall when it closes *any* descriptor of the file. So this process opens a store here and
  * nowhere else, and the descriptor that `sync` needs is opened before the connection and closed after it.
  */
-export class StoreConnection {
+export class LeaseConnection {
   readonly path: string;
   readonly #descriptor: number;
   readonly #database: DatabaseSync;

@@ -1,21 +1,21 @@
 import { join } from 'node:path';
-import { StoreConnection } from './store-connection.ts';
+import { LeaseConnection } from './store-connection.ts';
 
 /** Connections kept open at once, four descriptors each; the one that was used longest ago is closed first. */
 const WARM_LIMIT = 64;
 
 /** Opens each store once and keeps it warm, so that a swap meets an open database and prepared statements. */
 export class WarmConnections {
-  readonly #open = new Map<string, StoreConnection>();
+  readonly #open = new Map<string, LeaseConnection>();
 
   /** The connection to the file that the path names now. Throws what SQLite throws. */
-  open(root: string, store: string): StoreConnection {
+  open(root: string, store: string): LeaseConnection {
     const path = join(root, store);
     const known = this.#open.get(path);
     const fits = known?.current === true;
     this.#open.delete(path);
     if (known !== undefined && !fits) known.close();
-    const connection = known !== undefined && fits ? known : new StoreConnection(root, store);
+    const connection = known !== undefined && fits ? known : new LeaseConnection(root, store);
     // Put last: the first of the map is the one that was used longest ago.
     this.#open.set(path, connection);
     this.#evict();

@@ -1,6 +1,6 @@
 export { libc } from './libc.ts';
 export { type Listener, listenerOf, listeningOn, socketAmong } from './listener.ts';
-export { type Peer, peerOf } from './peer.ts';
+export { type PeerCredentials, peerOf } from './peer.ts';
 export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned } from './pin.ts';
 export { lives } from './process.ts';
 export { sharedRead } from './shared-read.ts';

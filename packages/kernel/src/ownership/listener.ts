@@ -20,7 +20,7 @@ export type Listener =
   | { readonly kind: 'unknown' };
 
 /** The program that is to listen: its first process, and the activation that all its processes carry. */
-export interface Program {
+export interface ExpectedListener {
   readonly pid: number;
   readonly activation: string;
 }
@@ -46,7 +46,7 @@ const ANCESTORS_LIMIT = 64;
  * may be somebody else's by now (I5, I7). Own is what its first process or a descendant holds, or a process of its user
  * that carries its activation or is in its control group.
  */
-export async function listenerOf(program: Program, port: number): Promise<Listener> {
+export async function listenerOf(program: ExpectedListener, port: number): Promise<Listener> {
   const onPort = await listeningOn(port);
   const taken = TAKES_LOOPBACK.find((pattern) => onPort.some(({ address }) => pattern.test(address)));
   if (taken === undefined) return { kind: 'unknown' };
@@ -108,7 +108,7 @@ export async function socketAmong(
   return null;
 }
 
-async function belongs(pid: number, program: Program): Promise<boolean> {
+async function belongs(pid: number, program: ExpectedListener): Promise<boolean> {
   let above = pid;
   for (let steps = 0; steps < ANCESTORS_LIMIT && above > 1; steps += 1) {
     if (above === program.pid) return true;

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { libc } from './libc.ts';
 
 /** What the kernel recorded of the process at the other end when it connected, or began to listen. */
-export interface Peer {
+export interface PeerCredentials {
   readonly pid: number;
   readonly uid: number;
 }
@@ -11,7 +11,7 @@ export interface Peer {
 const [SOCKET_LEVEL, PEER_CREDENTIALS] = [1, 17];
 
 /** The process at the other end of a Unix socket; `null` where the runtime cannot ask. */
-export function peerOf(socket: Socket): Peer | null {
+export function peerOf(socket: Socket): PeerCredentials | null {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null };
   if (handle?.fd === undefined || handle.fd < 0) return null;
   // `struct ucred`: pid, uid and gid.

@@ -1,6 +1,6 @@
 import { DatabaseSync } from 'node:sqlite';
 
-export type Held =
+export type LockAttempt =
   | { readonly kind: 'held'; release(): void }
   | { readonly kind: 'elsewhere' }
   | { readonly kind: 'failed'; readonly because: string };
@@ -10,7 +10,7 @@ export type Held =
  * once: the kernel lifts it with the process, however that ends, so no stale lock can be left behind and two starters
  * cannot both win.
  */
-export function holdLock(path: string): Held {
+export function holdLock(path: string): LockAttempt {
   let database: DatabaseSync | undefined;
   try {
     database = new DatabaseSync(path, { timeout: 0 });

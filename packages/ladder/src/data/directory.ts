@@ -7,7 +7,7 @@ import type { Slot } from '../ladder/model.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
 import { type Part, part } from './report.ts';
-import { type Standing, standing } from './standing.ts';
+import { type AppControl, standing } from './standing.ts';
 import { copyTree, exchange, settle } from './tree.ts';
 import type { Watermark } from './watermark.ts';
 
@@ -16,7 +16,7 @@ export interface DirectoryOptions {
   readonly description: string;
   /** The directory of a slot. Beside it the loading uses `<directory>.incoming` and `<directory>.previous`. */
   readonly locate: (slot: Slot) => string;
-  readonly standing: Standing;
+  readonly standing: AppControl;
   /** Takes out of a loaded copy what would act on the world, and says what was done. */
   readonly neutralise?: (directory: string) => Promise<readonly string[]>;
 }

@@ -16,7 +16,7 @@ import {
   runProgram,
 } from './postgres-programs.ts';
 import { part } from './report.ts';
-import { type Standing, standing } from './standing.ts';
+import { type AppControl, standing } from './standing.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface PostgresOptions {
@@ -24,7 +24,7 @@ export interface PostgresOptions {
   readonly description: string;
   /** The database of a slot. Loading also makes `<database>_incoming` and keeps `<database>_previous`. */
   readonly locate: (slot: Slot) => PostgresConnection;
-  readonly standing: Standing;
+  readonly standing: AppControl;
   /** Tables, `table` or `schema.table`, that tell where the data stands. Without it the watermark is unknown. */
   readonly watermark?: {
     readonly mark?: { readonly table: string; readonly column: string };

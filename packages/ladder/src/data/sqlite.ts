@@ -18,7 +18,7 @@ import {
   watermarkOf,
 } from './sqlite-database.ts';
 import { keepLease } from './sqlite-lease.ts';
-import { type Standing, standing } from './standing.ts';
+import { type AppControl, standing } from './standing.ts';
 import type { Watermark } from './watermark.ts';
 
 export interface SqliteOptions {
@@ -26,7 +26,7 @@ export interface SqliteOptions {
   readonly description: string;
   /** The database file of a slot. */
   readonly locate: (slot: Slot) => string;
-  readonly standing: Standing;
+  readonly standing: AppControl;
   /** Without it the watermark is unknown, and everything that would discard asks for confirmation. */
   readonly watermark?: SqliteWatermark;
   /** What a copy must not do, by what it is called: the statements are run once over a loaded copy, all or none. */

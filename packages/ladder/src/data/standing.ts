@@ -5,17 +5,17 @@ import { type AppData, quiesced } from './app-data.ts';
 import { entitled } from './entitled.ts';
 
 /** How an application is made to stand still and started again. Only the application knows. */
-export interface Standing {
+export interface AppControl {
   /** Answers when nothing writes any more, with whatever `start` needs. */
   stop(clearance: Clearance, slot: Slot): Promise<Outcome<Json>>;
   start(clearance: Clearance, slot: Slot, token: Json): Promise<Outcome<void>>;
 }
 
 /** For slots in which nothing runs. */
-export const NOTHING_RUNS: Standing = { stop: async () => ok(null), start: async () => ok(undefined) };
+export const NOTHING_RUNS: AppControl = { stop: async () => ok(null), start: async () => ok(undefined) };
 
 /** `quiesce` and `resume` of an application's data by its own `stop` and `start`. */
-export function standing(of: Standing): Pick<AppData, 'quiesce' | 'resume'> {
+export function standing(of: AppControl): Pick<AppData, 'quiesce' | 'resume'> {
   return {
     async quiesce(clearance, slot) {
       const may = entitled(clearance, slot);

@@ -4,7 +4,7 @@ import type { Slot } from '../ladder/model.ts';
 import { type Floorless, floorCommand } from '../registry/floorless.ts';
 import { shown, type TargetRef } from '../registry/reference.ts';
 import { missingFloor, type SlotRegistry } from '../registry/registry.ts';
-import { type Keys, missingKeys } from './keys.ts';
+import { type GuardKeys, missingKeys } from './keys.ts';
 
 /** Known in this file only. */
 const KEY = Symbol('guard');
@@ -36,7 +36,7 @@ export class Clearance {
 }
 
 /** Judges a reference without making anything of it: which slot it means, or why it may not be changed. Pure. */
-export function judge(registry: SlotRegistry, keys: Keys, ref: TargetRef): Outcome<Slot> {
+export function judge(registry: SlotRegistry, keys: GuardKeys, ref: TargetRef): Outcome<Slot> {
   const resolution = registry.resolve(ref);
   if (resolution.kind === 'unknown') return refused(unknownTarget(registry, ref));
   const { slot } = resolution;
@@ -58,7 +58,7 @@ function noFloor({ name }: Slot, floorless: Floorless): Refusal {
 }
 
 /** The one way to a clearance: through the judgement. */
-export function clear(registry: SlotRegistry, keys: Keys, ref: TargetRef): Outcome<Clearance> {
+export function clear(registry: SlotRegistry, keys: GuardKeys, ref: TargetRef): Outcome<Clearance> {
   const judged = judge(registry, keys, ref);
   return judged.ok ? ok(mint(judged.value)) : judged;
 }

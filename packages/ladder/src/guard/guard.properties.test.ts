@@ -96,7 +96,7 @@ test('no ladder with a circle, an ambiguity or unguarded production is ever a re
 });
 
 test('no reference by any identity reaches a change of a guarded slot without both keys', async () => {
-  const keys = fc.constantFrom<ladder.Keys>(
+  const keys = fc.constantFrom<ladder.GuardKeys>(
     ladder.NO_KEYS,
     { allowGuarded: true, environment: {} },
     { allowGuarded: false, environment: { IDUNN_ALLOW_GUARDED: '1' } },

@@ -5,11 +5,11 @@ import type { Slot } from '../ladder/model.ts';
 import { shown, type TargetRef } from '../registry/reference.ts';
 import type { SlotRegistry } from '../registry/registry.ts';
 import { type Clearance, clear, judge, unknownTarget } from './clearance.ts';
-import type { Keys } from './keys.ts';
+import type { GuardKeys } from './keys.ts';
 
 export interface GuardOptions {
   readonly registry: SlotRegistry;
-  readonly keys: Keys;
+  readonly keys: GuardKeys;
   /** Where every clearance, granted or refused, is written down. */
   readonly auditing: Auditing;
 }

@@ -8,7 +8,7 @@ import { type WorkloadRef, workloadSchema, workloadsPath } from './workload.ts';
 /** From the end of one watch to the next listing. */
 const RETRY_MS = 500;
 
-export interface Waiting {
+export interface RolloutPorts {
   readonly api: KubeApi;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -19,7 +19,7 @@ export interface Waiting {
  * version that was listed; one that ended, or whose version is too old (410), begins with a new listing.
  */
 export async function awaitRollout(
-  { api, clock, timers }: Waiting,
+  { api, clock, timers }: RolloutPorts,
   at: { readonly namespace: string; readonly ref: WorkloadRef; readonly deadlineMs: number },
   tell: (step: RolloutProgress) => void,
 ): Promise<RolloutEnd> {

@@ -15,7 +15,7 @@ const pageOf = <T extends z.ZodType>(item: T) =>
     items: z.array(item).nullable(),
   });
 
-export interface Listing<T> {
+export interface KubeList<T> {
   readonly items: readonly T[];
   /** From where a watch goes on. */
   readonly resourceVersion: string;
@@ -30,11 +30,11 @@ export async function listAll<T extends z.ZodType>(
   path: string,
   item: T,
   query: Readonly<Record<string, string>> = {},
-): Promise<Outcome<Listing<z.infer<T>>>> {
+): Promise<Outcome<KubeList<z.infer<T>>>> {
   const page = pageOf(item);
   for (let attempt = 0; attempt <= RESTARTS; attempt += 1) {
     const listed = await once(api, path, page, query);
-    if (listed !== 'expired') return listed as Outcome<Listing<z.infer<T>>>;
+    if (listed !== 'expired') return listed as Outcome<KubeList<z.infer<T>>>;
   }
   return refused(refusal('cluster-conflict', `${path} changed ${RESTARTS + 1} times while it was listed.`));
 }
@@ -44,7 +44,7 @@ async function once(
   path: string,
   page: ReturnType<typeof pageOf>,
   query: Readonly<Record<string, string>>,
-): Promise<Outcome<Listing<unknown>> | 'expired'> {
+): Promise<Outcome<KubeList<unknown>> | 'expired'> {
   const items: unknown[] = [];
   for (let token = ''; ; ) {
     const next = token === '' ? {} : { continue: token };

@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import { ask, objectOf } from './answer.ts';
-import { awaitRollout, type Waiting } from './await-rollout.ts';
+import { awaitRollout, type RolloutPorts } from './await-rollout.ts';
 import { patchOver } from './change.ts';
 import { listAll } from './list.ts';
 import { readWorkload, type WorkloadRef, workloadPath, workloadSchema, workloadsPath } from './workload.ts';
@@ -32,7 +32,7 @@ interface Place {
  * Scales every deployment and stateful set to nothing and suspends every schedule, remembering what was. A daemon set
  * cannot be scaled: a namespace that has one is refused before anything is changed.
  */
-export async function sleepNamespace(waiting: Waiting, { namespace, deadlineMs }: Place): Promise<Outcome<void>> {
+export async function sleepNamespace(waiting: RolloutPorts, { namespace, deadlineMs }: Place): Promise<Outcome<void>> {
   const { api } = waiting;
   const daemons = await listAll(api, workloadsPath(namespace, 'daemonset'), workloadSchema);
   if (!daemons.ok) return daemons;
@@ -53,7 +53,7 @@ export async function sleepNamespace(waiting: Waiting, { namespace, deadlineMs }
 }
 
 /** Scales every workload that a sleep scaled down to what was remembered, and waits until all of them are ready. */
-export async function wakeNamespace(waiting: Waiting, { namespace, deadlineMs }: Place): Promise<Outcome<void>> {
+export async function wakeNamespace(waiting: RolloutPorts, { namespace, deadlineMs }: Place): Promise<Outcome<void>> {
   const woken = await eachScalable(waiting, namespace, deadlineMs, (workload) => {
     const remembered = workload.metadata.annotations[AWAKE_REPLICAS];
     if (remembered === undefined) return null;
@@ -72,7 +72,7 @@ export async function wakeNamespace(waiting: Waiting, { namespace, deadlineMs }:
 type Patch = object | null | 'unreadable';
 
 async function eachScalable(
-  waiting: Waiting,
+  waiting: RolloutPorts,
   namespace: string,
   deadlineMs: number,
   patch: (workload: z.infer<typeof workloadSchema>) => Patch,
@@ -110,7 +110,7 @@ async function eachScalable(
 }
 
 async function eachSchedule(
-  { api }: Waiting,
+  { api }: RolloutPorts,
   namespace: string,
   patch: (schedule: z.infer<typeof scheduleSchema>) => object | null,
 ): Promise<Outcome<void>> {

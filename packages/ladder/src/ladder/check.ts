@@ -5,25 +5,25 @@ import { basesOf, type Identity, identitiesOf } from './identity.ts';
 import type { Slot } from './model.ts';
 
 /** The way into the ladder document: keys and array indexes. */
-export type Path = readonly (string | number)[];
+export type LadderPath = readonly (string | number)[];
 
 /** One thing that is wrong between the fields of a ladder. */
-export interface Problem {
+export interface LadderProblem {
   readonly code: Code;
-  readonly path: Path;
+  readonly path: LadderPath;
   /** In one sentence, without a full stop. */
   readonly message: string;
   /** The other field that it disagrees with. */
-  readonly related?: Path;
+  readonly related?: LadderPath;
 }
 
 /** Everything that is ambiguous, unguarded or circular in a ladder, from as much of each slot as is valid. */
-export function ladderProblems(slots: readonly Partial<Slot>[]): readonly Problem[] {
+export function ladderProblems(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   return [...unguardedProduction(slots), ...ambiguities(slots), ...loseEdges(slots), ...circles(slots)];
 }
 
 /** Unguarded production is two declarations that cannot both be meant. */
-function unguardedProduction(slots: readonly Partial<Slot>[]): readonly Problem[] {
+function unguardedProduction(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   return slots.flatMap((slot, index) =>
     slot.role === 'production' && slot.guarded === false
       ? [
@@ -39,10 +39,10 @@ function unguardedProduction(slots: readonly Partial<Slot>[]): readonly Problem[
 }
 
 /** A text that means two slots, in any two of their fields. */
-function ambiguities(slots: readonly Partial<Slot>[]): readonly Problem[] {
+function ambiguities(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   const claims = slots.flatMap((slot, index) => identitiesOf(slot).map((identity) => ({ ...identity, slot: index })));
   const firstOf = new Map<string, (typeof claims)[number]>();
-  const found = new Map<string, Problem>();
+  const found = new Map<string, LadderProblem>();
   const clash = (claim: Identity & { slot: number }, other: Identity & { slot: number }, how: string): void => {
     const path = pathOf(claim);
     const message = `${claim.text} ${how} ${slots[other.slot]?.name ?? 'another slot'}`;
@@ -70,14 +70,14 @@ const FIELDS = {
   aliases: 'already an identity of',
 } as const;
 
-const pathOf = ({ slot, field, index }: Identity & { slot: number }): Path => [
+const pathOf = ({ slot, field, index }: Identity & { slot: number }): LadderPath => [
   'slots',
   slot,
   field,
   ...(index === undefined ? [] : [index]),
 ];
 
-function loseEdges(slots: readonly Partial<Slot>[]): readonly Problem[] {
+function loseEdges(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   const names = slots.flatMap(({ name }) => name ?? []);
   return slots.flatMap(({ promotes_to: edges = [] }, index) =>
     edges.flatMap((to, at) =>
@@ -94,7 +94,7 @@ function loseEdges(slots: readonly Partial<Slot>[]): readonly Problem[] {
   );
 }
 
-function circles(slots: readonly Partial<Slot>[]): readonly Problem[] {
+function circles(slots: readonly Partial<Slot>[]): readonly LadderProblem[] {
   const edges = new Map(slots.flatMap(({ name, promotes_to: to = [] }) => (name === undefined ? [] : [[name, to]])));
   const cycle = cycleIn(edges);
   if (cycle === null) return [];

@@ -1,23 +1,23 @@
 import { decodeText, lookalikeAt, lookalikeIn } from '@idunn/kernel';
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml';
-import type { Path } from './check.ts';
-import type { Fault } from './fault.ts';
-import type { Place } from './model.ts';
+import type { LadderPath } from './check.ts';
+import type { LadderFault } from './fault.ts';
+import type { LadderLocation } from './model.ts';
 
 /** A parsed ladder file that can say where each of its values is written. */
 export interface LadderDocument {
   readonly value: unknown;
   /** Where the field is written; for an absent field the nearest value around it. */
-  place(path: Path): Place;
+  place(path: LadderPath): LadderLocation;
   /** What to add to a fault about a value: the character in it that only looks like the one that is meant. */
-  lookalike(path: Path): string;
+  lookalike(path: LadderPath): string;
 }
 
 /** A ladder is written by people; a larger file is a mistake. */
 export const LADDER_LIMIT_BYTES = 262_144;
 
 /** Strict YAML 1.2, which JSON is part of: one document, no duplicate keys, no tags, no aliases. */
-export function readDocument(source: string | Uint8Array, file: string): LadderDocument | readonly Fault[] {
+export function readDocument(source: string | Uint8Array, file: string): LadderDocument | readonly LadderFault[] {
   const decoded = decodeText(source);
   if ('fault' in decoded) {
     const { line, column, shown, because } = decoded.fault;
@@ -26,11 +26,11 @@ export function readDocument(source: string | Uint8Array, file: string): LadderD
   const { text } = decoded;
   const lines = text.split('\n');
   const counter = new LineCounter();
-  const placeAt = (offset: number): Place => {
+  const placeAt = (offset: number): LadderLocation => {
     const { line, col } = counter.linePos(offset);
     return { file, line, column: col, text: lines[line - 1] ?? '' };
   };
-  const syntax = (offset: number, message: string): Fault => {
+  const syntax = (offset: number, message: string): LadderFault => {
     const place = placeAt(offset);
     return { ...place, code: 'ladder-syntax', field: '', message: message + lookalikeAt(text, place) };
   };
@@ -47,13 +47,13 @@ export function readDocument(source: string | Uint8Array, file: string): LadderD
     if (isScalar(node) && node.value === '__proto__') faults.push(syntax(node.range?.[0] ?? 0, '__proto__ is no word'));
   });
   if (faults.length > 0) return faults;
-  const offset = (path: Path): number => offsetOf(document.contents, path);
+  const offset = (path: LadderPath): number => offsetOf(document.contents, path);
   const value: unknown = document.toJS();
   return { value, place: (path) => placeAt(offset(path)), lookalike: (path) => lookalikeIn(written(value, path)) };
 }
 
 /** The word of the file at a path: the value, or the key where that is no word. */
-function written(value: unknown, path: Path): string {
+function written(value: unknown, path: LadderPath): string {
   const at = path.reduce<unknown>((from, part) => (isRecord(from) ? from[part] : undefined), value);
   return typeof at === 'string' ? at : String(path.at(-1) ?? '');
 }
@@ -71,7 +71,7 @@ function parsed(text: string, lineCounter: LineCounter) {
 }
 
 /** Where the innermost part of the path that is there begins; a field begins at its key. */
-function offsetOf(root: unknown, path: Path): number {
+function offsetOf(root: unknown, path: LadderPath): number {
   let offset = isNode(root) ? (root.range?.[0] ?? 0) : 0;
   let node: unknown = root;
   for (const part of path) {

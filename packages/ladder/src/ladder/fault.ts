@@ -1,22 +1,22 @@
 import { type Code, type Outcome, refusal, refused } from '@idunn/kernel';
-import type { Place } from './model.ts';
+import type { LadderLocation } from './model.ts';
 
 /** One mistake in a ladder file. A refusal carries all of them at once in its detail, as `{ faults }`. */
-export interface Fault extends Place {
+export interface LadderFault extends LadderLocation {
   readonly code: Code;
   /** The field, as a path: `slots[2].guarded`; empty for the file as a whole. */
   readonly field: string;
   /** What is wrong, in one sentence without a full stop. */
   readonly message: string;
   /** The line that the fault disagrees with. */
-  readonly related?: Place;
+  readonly related?: LadderLocation;
 }
 
 /** At most so many faults are carried; the reason says how many there were. */
 export const FAULT_LIMIT = 200;
 
 /** One refusal for all faults: their own code when they share it, else `configuration-invalid`. */
-export function refusedFaults(faults: readonly Fault[]): Outcome<never> {
+export function refusedFaults(faults: readonly LadderFault[]): Outcome<never> {
   const [first] = faults;
   if (first === undefined) throw new TypeError('a refusal needs at least one fault');
   const code = faults.every((fault) => fault.code === first.code) ? first.code : 'configuration-invalid';
@@ -36,6 +36,6 @@ const REMEDIES: Readonly<Partial<Record<Code, string>>> = {
 };
 
 /** Plain JSON: an absent `related` is left out. */
-function faultJson({ related, ...fault }: Fault) {
+function faultJson({ related, ...fault }: LadderFault) {
   return { ...fault, ...(related === undefined ? {} : { related: { ...related } }) };
 }

@@ -7,7 +7,7 @@ export const LADDER_VERSION = 'idunn.ladder/v1';
 export type Role = 'development' | 'test' | 'staging' | 'production';
 
 /** A line of a file. Line and column count from 1. */
-export interface Place {
+export interface LadderLocation {
   readonly file: string;
   readonly line: number;
   readonly column: number;
@@ -32,7 +32,7 @@ export interface Slot {
   /** Names and namespaces that a baseline gave it and a configuration changed: they mean this slot all the same. */
   readonly aliases?: readonly string[];
   /** Where it was declared; absent for a slot that was declared in code. */
-  readonly declaredAt?: Place;
+  readonly declaredAt?: LadderLocation;
 }
 
 /** Environments in the order in which they were declared, and the way that code moves between them. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EXAMPLE_LADDER } from './example.ts';
-import type { Fault } from './fault.ts';
+import type { LadderFault } from './fault.ts';
 import type { Ladder } from './model.ts';
 import { parseLadder } from './parse.ts';
 
@@ -15,7 +15,7 @@ function read(text: string): Ladder {
 function faults(text: string): readonly string[] {
   const outcome = parseLadder(text, 'ladder.yaml');
   assert.ok(!outcome.ok, 'the ladder was read');
-  const { faults: found } = outcome.refusal.detail as unknown as { faults: readonly Fault[] };
+  const { faults: found } = outcome.refusal.detail as unknown as { faults: readonly LadderFault[] };
   for (const { file, text: line, line: number } of found) {
     assert.equal(file, 'ladder.yaml');
     if (line !== '') assert.equal(line, text.split('\n')[number - 1]);

@@ -1,8 +1,8 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { z } from 'zod';
-import { ladderProblems, type Path } from './check.ts';
+import { type LadderPath, ladderProblems } from './check.ts';
 import { type LadderDocument, readDocument } from './document.ts';
-import { type Fault, refusedFaults } from './fault.ts';
+import { type LadderFault, refusedFaults } from './fault.ts';
 import { LADDER_VERSION, type Ladder, type Slot } from './model.ts';
 import { LADDER_FIELDS, SLOT_FIELDS } from './shape.ts';
 
@@ -37,19 +37,19 @@ type Valid<Fields extends Readonly<Record<string, z.ZodType>>> = { -readonly [K 
 
 /** Reads fields one by one and keeps every fault that it meets. */
 class Reader {
-  readonly faults: Fault[] = [];
+  readonly faults: LadderFault[] = [];
   readonly #document: LadderDocument;
 
   constructor(document: LadderDocument) {
     this.#document = document;
   }
 
-  fault(path: Path, code: Fault['code'], message: string, related?: Path): Fault {
+  fault(path: LadderPath, code: LadderFault['code'], message: string, related?: LadderPath): LadderFault {
     const fault = faultAt(this.#document, path, code, message);
     return related === undefined ? fault : { ...fault, related: this.#document.place(related) };
   }
 
-  slot(path: Path, value: unknown): Partial<Slot> {
+  slot(path: LadderPath, value: unknown): Partial<Slot> {
     if (!isRecord(value)) {
       this.faults.push(this.fault(path, 'invalid-value', 'a slot is a map of fields'));
       return {};
@@ -60,7 +60,7 @@ class Reader {
 
   /** The fields that are valid, whatever is wrong with the others. */
   fields<Fields extends Readonly<Record<string, z.ZodType>>>(
-    base: Path,
+    base: LadderPath,
     value: Readonly<Record<string, unknown>>,
     fields: Fields,
   ): Valid<Fields> {
@@ -79,7 +79,7 @@ class Reader {
         this.faults.push(this.fault([...base, key], 'missing-field', `${fieldName([...base, key])} must be given`));
       } else {
         for (const issue of result.error.issues) {
-          const path = [...base, key, ...(issue.path as Path)];
+          const path = [...base, key, ...(issue.path as LadderPath)];
           this.faults.push(this.fault(path, 'invalid-value', `${fieldName(path)}: ${issue.message}`));
         }
       }
@@ -89,7 +89,12 @@ class Reader {
 }
 
 /** A fault where a field of the document is written. */
-export const faultAt = (document: LadderDocument, path: Path, code: Fault['code'], message: string): Fault => ({
+export const faultAt = (
+  document: LadderDocument,
+  path: LadderPath,
+  code: LadderFault['code'],
+  message: string,
+): LadderFault => ({
   ...document.place(path),
   code,
   field: fieldName(path),
@@ -99,10 +104,10 @@ export const faultAt = (document: LadderDocument, path: Path, code: Fault['code'
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-const byPlace = (a: Fault, b: Fault): number => a.line - b.line || a.column - b.column;
+const byPlace = (a: LadderFault, b: LadderFault): number => a.line - b.line || a.column - b.column;
 
 /** `['slots', 2, 'guarded']` as `slots[2].guarded`. */
-export function fieldName(path: Path): string {
+export function fieldName(path: LadderPath): string {
   return path.reduce<string>((name, part) => {
     if (typeof part === 'number') return `${name}[${part}]`;
     const key = /^[A-Za-z0-9_-]+$/.test(part) ? part : JSON.stringify(part);

@@ -3,7 +3,7 @@ import type { AppData } from '../data/app-data.ts';
 import { directoryData } from '../data/directory.ts';
 import { postgresData } from '../data/postgres.ts';
 import { sqliteData } from '../data/sqlite.ts';
-import { NOTHING_RUNS, type Standing } from '../data/standing.ts';
+import { type AppControl, NOTHING_RUNS } from '../data/standing.ts';
 import type { ReleaseOperations } from '../operations/port.ts';
 import type { DataPlace } from './schema.ts';
 
@@ -43,7 +43,7 @@ type Marks = NonNullable<Extract<DataPlace, { kind: 'sqlite' }>['watermark']>;
 
 const marks = ({ mark, count }: Marks) => ({ count, ...(mark === undefined ? {} : { mark }) });
 
-const asleep = (operations: ReleaseOperations): Standing => ({
+const asleep = (operations: ReleaseOperations): AppControl => ({
   async stop(clearance, { namespace }) {
     const slept = await operations.sleep(clearance, { namespace, deadlineMs: STANDSTILL_MS });
     return slept.ok ? ok(null) : slept;

@@ -1,8 +1,8 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { z } from 'zod';
-import type { Path } from '../ladder/check.ts';
+import type { LadderPath } from '../ladder/check.ts';
 import { type LadderDocument, readDocument } from '../ladder/document.ts';
-import { type Fault, refusedFaults } from '../ladder/fault.ts';
+import { type LadderFault, refusedFaults } from '../ladder/fault.ts';
 import type { Ladder } from '../ladder/model.ts';
 import { faultAt, fieldName } from '../ladder/parse.ts';
 import { type DataPlace, type PlacesFile, placesSchema, type RunsPlace } from './schema.ts';
@@ -65,8 +65,8 @@ function dataAt(data: DataPlace, at: (path: string) => string): DataPlace {
   return data.password_file === undefined ? data : { ...data, password_file: at(data.password_file) };
 }
 
-function faultsOf(document: LadderDocument, issue: z.core.$ZodIssue): Fault[] {
-  const at = issue.path as Path;
+function faultsOf(document: LadderDocument, issue: z.core.$ZodIssue): LadderFault[] {
+  const at = issue.path as LadderPath;
   if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((key) => {
       const path = [...at, key];

@@ -17,12 +17,12 @@ export function textOf(ref: TargetRef): { readonly kind: ReferenceKind; readonly
 }
 
 /** The text of a reference as its own kind says, and every other way in which it could be read. */
-export interface Readings {
+export interface Spellings {
   readonly own: string | null;
   readonly any: readonly string[];
 }
 
-export function readingsOf(ref: TargetRef): Readings {
+export function readingsOf(ref: TargetRef): Spellings {
   const { kind, text } = textOf(ref);
   const plain = text.trim().toLowerCase();
   const host = canonicalHost(text);

@@ -19,7 +19,7 @@ const launchSchema = z.strictObject({
   presenceEveryMs: z.int().positive(),
   secrets: z.array(z.string()),
 });
-export type Launch = Readonly<z.infer<typeof launchSchema>>;
+export type ObserverLaunch = Readonly<z.infer<typeof launchSchema>>;
 
 const authoritySchema = z.looseObject({ authority: z.looseObject({ publicKey: z.string() }) });
 const audienceSchema = z.looseObject({ header: headerSchema });
@@ -28,7 +28,7 @@ const audienceSchema = z.looseObject({ header: headerSchema });
  * Reads the launch document. The program trusts the directory that it was given: the envelope is checked against the
  * authority inside it, whose key then holds for everything that follows. Throws for what is no launch document at all.
  */
-export function readLaunch(text: string): Outcome<Launch> {
+export function readLaunch(text: string): Outcome<ObserverLaunch> {
   const envelope: unknown = JSON.parse(text);
   const { payload } = z.looseObject({ payload: z.string() }).parse(envelope);
   const inside: unknown = JSON.parse(Buffer.from(payload, 'base64').toString('utf8'));

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { FakeTime } from '@idunn/kernel/testing';
 import { sampleWorkload } from '@idunn/readiness/testing';
 import { MAX_PRESENCE_CONNECTIONS, USER_SHARE } from '../limits.ts';
-import type { Incoming, Observer } from '../observer.ts';
+import type { IncomingPresence, Observer } from '../observer.ts';
 import { workloadConnections } from './workload-connections.ts';
 
 const ghost = sampleWorkload({ target: 'ghostlight' });
@@ -16,7 +16,7 @@ function world(current: Set<string> = new Set([ghost.activation.activation])) {
   const turns: (() => void)[] = [];
   let activated: (activation: string) => void = () => undefined;
   const observer: Observer = {
-    hear(incoming: Incoming) {
+    hear(incoming: IncomingPresence) {
       if (!current.has(incoming.claimed)) return 'unknown-activation';
       heard.push(incoming.sequence);
       incoming.answer(null);

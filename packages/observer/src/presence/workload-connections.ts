@@ -3,7 +3,7 @@ import type { Clock, Refusal, Timers } from '@idunn/kernel';
 import { lineReader } from '@idunn/readiness';
 import { z } from 'zod';
 import { MAX_HINT_BACKLOG_BYTES, MAX_PRESENCE_CONNECTIONS, USER_SHARE } from '../limits.ts';
-import type { Incoming, Observer } from '../observer.ts';
+import type { IncomingPresence, Observer } from '../observer.ts';
 import { UserShare } from './user-share.ts';
 
 const envelopeSchema = z.looseObject({ payload: z.string() });
@@ -19,9 +19,9 @@ interface Connection {
   /** True once a presence of it was accepted. */
   proven: boolean;
   /** The newest presence that was not looked at yet, and no other: a flood costs one at a time. */
-  inbox: Incoming | null;
+  inbox: IncomingPresence | null;
   /** The newest presence of an activation that is not current, and no other. */
-  early: Incoming | null;
+  early: IncomingPresence | null;
 }
 
 /**
@@ -53,7 +53,7 @@ export function workloadConnections(ports: {
     }
   });
 
-  function hear(connection: Connection, incoming: Incoming): void {
+  function hear(connection: Connection, incoming: IncomingPresence): void {
     if (observer.hear(incoming) === 'unknown-activation') connection.early = incoming;
   }
 
@@ -67,7 +67,7 @@ export function workloadConnections(ports: {
     if (connections.has(connection)) hear(connection, incoming);
   }
 
-  function enqueue(connection: Connection, incoming: Incoming): void {
+  function enqueue(connection: Connection, incoming: IncomingPresence): void {
     const waits = connection.inbox !== null;
     connection.inbox = incoming;
     if (waits) return;

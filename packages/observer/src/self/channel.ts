@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { headerSchema, openEnvelope, type SigningKey, signEnvelope, type VerificationKey } from '@idunn/kernel';
 import { lineReader } from '@idunn/readiness';
 import { z } from 'zod';
-import type { Launch } from '../launch/launch-document.ts';
+import type { ObserverLaunch } from '../launch/launch-document.ts';
 
 const challenge = z.string().regex(/^[0-9a-f]{64}$/);
 const helloSchema = z.strictObject({ header: headerSchema, challenge });
@@ -17,7 +17,7 @@ export interface Channel {
 }
 
 export function channel(own: {
-  readonly launch: Launch;
+  readonly launch: ObserverLaunch;
   readonly authority: VerificationKey;
   readonly activationKey: SigningKey;
   readonly pid: number;

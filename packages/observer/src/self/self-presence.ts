@@ -1,6 +1,6 @@
 import { type Envelope, type Ids, type SigningKey, signEnvelope } from '@idunn/kernel';
 import type { PresenceState } from '@idunn/readiness';
-import type { Launch } from '../launch/launch-document.ts';
+import type { ObserverLaunch } from '../launch/launch-document.ts';
 
 /** The observer's word about itself: it is a managed workload like any other. */
 export interface SelfPresence {
@@ -11,7 +11,7 @@ export interface SelfPresence {
 }
 
 export function selfPresence(own: {
-  readonly launch: Launch;
+  readonly launch: ObserverLaunch;
   readonly activationKey: SigningKey;
   readonly signerKey: SigningKey;
   readonly pid: number;

@@ -86,7 +86,7 @@ export class RunningObserver {
 export type Line = { readonly type: string; readonly [field: string]: unknown } & { readonly envelope?: Envelope };
 
 /** One connection to a socket, line by line. */
-export class Wire {
+export class LineSocket {
   readonly socket: Socket;
   readonly #lines: Line[] = [];
   #ended = false;
@@ -105,10 +105,10 @@ export class Wire {
     });
   }
 
-  static async open(path: string): Promise<Wire> {
+  static async open(path: string): Promise<LineSocket> {
     const socket = connect(path);
     await once(socket, 'connect');
-    return new Wire(socket);
+    return new LineSocket(socket);
   }
 
   send(type: string, envelope: unknown): void {
@@ -142,16 +142,16 @@ export const payloadOf = (line: Line): Record<string, unknown> =>
   JSON.parse(Buffer.from(line.envelope?.payload ?? '', 'base64').toString()) as Record<string, unknown>;
 
 /** The daemon's side of the link, by hand. */
-export class Daemon {
-  readonly wire: Wire;
+export class FakeDaemon {
+  readonly wire: LineSocket;
   #sequence = 0;
 
-  private constructor(wire: Wire) {
+  private constructor(wire: LineSocket) {
     this.wire = wire;
   }
 
-  static async link(home: Home): Promise<Daemon> {
-    const daemon = new Daemon(await Wire.open(home.link));
+  static async link(home: Home): Promise<FakeDaemon> {
+    const daemon = new FakeDaemon(await LineSocket.open(home.link));
     const challenge = 'ab'.repeat(32);
     daemon.wire.send('hello', daemon.signed(LINK_SCHEMAS.hello, 0, { challenge }));
     const welcome = payloadOf(await daemon.wire.next('welcome'));

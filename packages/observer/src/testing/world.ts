@@ -13,15 +13,15 @@ import {
   ackSchema,
   batchSchema,
   LINK_SCHEMAS,
+  type ObservedStatus,
   type ObserverRequest,
   presentStatementSchema,
   readyReceiptSchema,
-  type Standing,
 } from '@idunn/readiness';
 import { audience, authorityKey, observerKey, type SampleWorkload, verifierOf } from '@idunn/readiness/testing';
 import { type Book, openBook } from '../book/book.ts';
 import type { Trails } from '../book/trails.ts';
-import { createObserver, type Incoming, type Observer } from '../observer.ts';
+import { createObserver, type IncomingPresence, type Observer } from '../observer.ts';
 import { createVoice } from '../voice/voice.ts';
 
 /** A store in memory: what outlives a pretended death of the observer. */
@@ -69,13 +69,13 @@ export function memoryTrails(kept: Map<string, { sequence: number; epoch: number
 }
 
 /** What the observer told, opened with its key. */
-export type Told =
+export type ObserverReport =
   | { readonly kind: 'present'; readonly state: string; readonly fresh: boolean; readonly codes: readonly string[] }
   | { readonly kind: 'ready'; readonly epoch: number | null; readonly sequence: number }
-  | { readonly kind: 'refresh' | 'roster' | 'roster-end'; readonly standings: readonly Standing[] }
+  | { readonly kind: 'refresh' | 'roster' | 'roster-end'; readonly standings: readonly ObservedStatus[] }
   | { readonly kind: 'ack'; readonly code: string | null };
 
-export function openTold(line: string): Told & { readonly statementSequence: number } {
+export function openTold(line: string): ObserverReport & { readonly statementSequence: number } {
   const { type, envelope } = JSON.parse(line) as { type: keyof typeof LINK_SCHEMAS; envelope: Envelope };
   const want = { envelope, keys: [verifierOf(observerKey)], audience, schema: LINK_SCHEMAS[type] };
   const must = <T>(opened: { ok: true; value: { payload: T } } | { ok: false; refusal: { reason: string } }): T => {
@@ -106,7 +106,7 @@ export function openTold(line: string): Told & { readonly statementSequence: num
 }
 
 /** The observer over fakes, with the daemon's and the workloads' hands. */
-export class World {
+export class ObserverWorld {
   readonly time: FakeTime;
   readonly records: Map<string, RecordValue>;
   readonly trails: Map<string, { sequence: number; epoch: number }>;
@@ -118,7 +118,7 @@ export class World {
   book: Book;
   #requestSequence = 0;
 
-  private constructor(time: FakeTime, before?: World) {
+  private constructor(time: FakeTime, before?: ObserverWorld) {
     this.time = time;
     this.records = before?.records ?? new Map();
     this.trails = before?.trails ?? new Map();
@@ -128,8 +128,8 @@ export class World {
   }
 
   /** `before` is an observer that was killed: its disk is all that is left of it. */
-  static async open(before?: World, time: FakeTime = before?.time ?? new FakeTime()): Promise<World> {
-    const world = new World(time, before);
+  static async open(before?: ObserverWorld, time: FakeTime = before?.time ?? new FakeTime()): Promise<ObserverWorld> {
+    const world = new ObserverWorld(time, before);
     world.book = await openBook(world.store, audience);
     world.#requestSequence = world.book.requestSequence;
     world.observer = createObserver({
@@ -152,7 +152,7 @@ export class World {
   }
 
   /** What was told since the last look. */
-  news(): readonly Told[] {
+  news(): readonly ObserverReport[] {
     return this.told.splice(0).map((line) => {
       const { statementSequence: _, ...told } = openTold(line);
       return told;
@@ -197,7 +197,7 @@ export class World {
       header: { subject: string; sequence: number };
     };
     let answer = 'accepted';
-    const incoming: Incoming = {
+    const incoming: IncomingPresence = {
       envelope,
       claimed: header.subject,
       sequence: header.sequence,

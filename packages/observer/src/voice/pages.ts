@@ -1,10 +1,10 @@
-import { MAX_BATCH, type Standing } from '@idunn/readiness';
+import { MAX_BATCH, type ObservedStatus } from '@idunn/readiness';
 import { MAX_BATCH_BYTES } from '../limits.ts';
 
 /** Cuts standings into batches that fit a line, however much a workload's word disagrees. */
-export function pages(standings: readonly Standing[]): Standing[][] {
-  const all: Standing[][] = [];
-  let page: Standing[] = [];
+export function pages(standings: readonly ObservedStatus[]): ObservedStatus[][] {
+  const all: ObservedStatus[][] = [];
+  let page: ObservedStatus[] = [];
   let pageBytes = 0;
   for (const standing of standings) {
     const bytes = Buffer.byteLength(JSON.stringify(standing));

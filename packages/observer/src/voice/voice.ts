@@ -13,8 +13,8 @@ import {
   type IncarnationKey,
   LINK_SCHEMAS,
   type LinkLineType,
+  type ObservedStatus,
   type Present,
-  type Standing,
 } from '@idunn/readiness';
 import { SEQUENCES_PER_ERA } from '../limits.ts';
 
@@ -26,7 +26,7 @@ export interface Voice {
   present(key: IncarnationKey, present: Present, disagreements: readonly Disagreement[]): SignedLine;
   /** For an incarnation without obstacles; the digest is the receipt's name. */
   ready(key: IncarnationKey, present: Present): { readonly line: SignedLine; readonly receipt: Digest };
-  batch(kind: 'refresh' | 'roster' | 'roster-end', standings: readonly Standing[]): SignedLine;
+  batch(kind: 'refresh' | 'roster' | 'roster-end', standings: readonly ObservedStatus[]): SignedLine;
   ack(requestId: string, subject: string, refusal: Refusal | null): SignedLine;
   welcome(challenge: string, requestSequence: number): SignedLine;
 }

@@ -2,7 +2,7 @@ import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '../m
 import type { Disagreement, DisagreementCode, Presence } from '../model/presence.ts';
 
 /** One incarnation's three sources, none of which fills in for another (I4). */
-export interface Sources {
+export interface CorrelationSources {
   readonly key: IncarnationKey;
   readonly expected: Expected;
   readonly activation: Activation;
@@ -11,7 +11,7 @@ export interface Sources {
 }
 
 /** Every point on which the sources differ. Nothing is repaired: each is shown and blocks promotion (I4). */
-export function disagreements(sources: Sources): readonly Disagreement[] {
+export function disagreements(sources: CorrelationSources): readonly Disagreement[] {
   return [
     ...incarnation(sources),
     ...runtimeIdentity(sources),
@@ -22,7 +22,7 @@ export function disagreements(sources: Sources): readonly Disagreement[] {
   ];
 }
 
-function incarnation({ key, expected, activation, presence }: Sources): Disagreement[] {
+function incarnation({ key, expected, activation, presence }: CorrelationSources): Disagreement[] {
   const found: Disagreement[] = [];
   const differ = (who: string, says: string) =>
     found.push(disagreement('incarnation-mismatch', `${who} ${says}, expected is ${key}`));
@@ -34,7 +34,7 @@ function incarnation({ key, expected, activation, presence }: Sources): Disagree
 }
 
 /** A process that speaks with the right keys and is not the one that the driver started is another process (I2, I4). */
-function runtimeIdentity({ observed, presence }: Sources): Disagreement[] {
+function runtimeIdentity({ observed, presence }: CorrelationSources): Disagreement[] {
   const { pid } = observed.identity;
   if (presence.pid === pid) return [];
   return [
@@ -46,7 +46,7 @@ function runtimeIdentity({ observed, presence }: Sources): Disagreement[] {
  * What runs is what was sealed: the executable and, under an interpreter, the packaged entry (I2). A launcher at its
  * gate is neither, and no disagreement: the program is observed once it runs.
  */
-function executable({ expected, observed }: Sources): Disagreement[] {
+function executable({ expected, observed }: CorrelationSources): Disagreement[] {
   if (observed.gate === 'waiting') return [];
   const found: Disagreement[] = [];
   const differ = (what: string, sawText: string, wantText: string) =>
@@ -58,7 +58,7 @@ function executable({ expected, observed }: Sources): Disagreement[] {
   return found;
 }
 
-function endpoint({ expected, activation, presence }: Sources): Disagreement[] {
+function endpoint({ expected, activation, presence }: CorrelationSources): Disagreement[] {
   const found: Disagreement[] = [];
   const given = activation.endpoint;
   const range = expected.endpoint;
@@ -84,7 +84,7 @@ function endpoint({ expected, activation, presence }: Sources): Disagreement[] {
 const textOf = (at: { readonly host: string; readonly port: number } | null): string =>
   at === null ? 'none' : `${at.host}:${at.port}`;
 
-function schema({ expected, presence }: Sources): Disagreement[] {
+function schema({ expected, presence }: CorrelationSources): Disagreement[] {
   const found: Disagreement[] = [];
   const want = expected.state?.schema ?? null;
   if (presence.stateSchema !== want) {
@@ -100,7 +100,7 @@ function schema({ expected, presence }: Sources): Disagreement[] {
 }
 
 /** As sets: what is declared is provided, and nothing is provided that was not declared. */
-function capability({ expected, presence }: Sources): Disagreement[] {
+function capability({ expected, presence }: CorrelationSources): Disagreement[] {
   const declared = expected.capabilities.map(capabilityText);
   const provided = presence.capabilities.map(capabilityText);
   const lacking = declared.filter((text) => !provided.includes(text));

@@ -76,7 +76,7 @@ export const standingSchema = z.strictObject({
   ready: z.strictObject({ receipt: digest, epoch: epoch.nullable(), presenceSequence: z.int().positive() }).nullable(),
   disagreements: disagreementsSchema,
 });
-export type Standing = Readonly<z.infer<typeof standingSchema>>;
+export type ObservedStatus = Readonly<z.infer<typeof standingSchema>>;
 
 /**
  * Signed by the observer: refreshes that changed nothing else, in one signature; or, after a hello, all that it holds

@@ -3,8 +3,8 @@ import { basename, join, resolve } from 'node:path';
 import { type Outcome, ok, readPlainFile } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
-import { type Fault, faultsOf, refusedFaults, unreadable } from '../configuration/fault.ts';
-import { type Account, resolveDirectories } from '../fleet/directories.ts';
+import { type ConfigFault, faultsOf, refusedFaults, unreadable } from '../configuration/fault.ts';
+import { type DirectoryOwner, resolveDirectories } from '../fleet/directories.ts';
 import { assembleFleet, type Fleet } from '../fleet/fleet.ts';
 import { type FleetDocument, parseFleet } from '../fleet/parse.ts';
 
@@ -16,7 +16,7 @@ const FILE_LIMIT_BYTES = 1_048_576;
  * Reads `fleet.toml` and `bindings/*.toml`. Refused with the faults of all files at once. To go on with the bindings
  * that are valid, use `readFleet`.
  */
-export async function loadFleet(directory: string, account: Account): Promise<Outcome<Fleet>> {
+export async function loadFleet(directory: string, account: DirectoryOwner): Promise<Outcome<Fleet>> {
   const { fleet, faults } = await readFleet(directory, account);
   return fleet === null || faults.length > 0 ? refusedFaults(faults) : ok(fleet);
 }
@@ -27,11 +27,11 @@ export async function loadFleet(directory: string, account: Account): Promise<Ou
  */
 export async function readFleet(
   directory: string,
-  account: Account,
-): Promise<{ readonly fleet: Fleet | null; readonly faults: readonly Fault[] }> {
+  account: DirectoryOwner,
+): Promise<{ readonly fleet: Fleet | null; readonly faults: readonly ConfigFault[] }> {
   const root = resolve(directory);
-  const faults: Fault[] = [];
-  const collect = <T>(outcome: Outcome<T> | Fault): T | null => {
+  const faults: ConfigFault[] = [];
+  const collect = <T>(outcome: Outcome<T> | ConfigFault): T | null => {
     if (!('ok' in outcome)) faults.push(outcome);
     else if (outcome.ok) return outcome.value;
     else faults.push(...faultsOf(outcome.refusal));
@@ -62,7 +62,7 @@ async function untrustedFault(
   trust: PathTrust,
   file: string,
   directories: readonly string[] = [],
-): Promise<Fault | null> {
+): Promise<ConfigFault | null> {
   for (const path of [...directories, file]) {
     const untrusted = await trust.check(path);
     if (untrusted === null) continue;
@@ -76,7 +76,7 @@ async function untrustedFault(
 async function readAnd<T>(
   file: string,
   parse: (source: Uint8Array, file: string) => Outcome<T>,
-): Promise<Outcome<T> | Fault> {
+): Promise<Outcome<T> | ConfigFault> {
   try {
     const bytes = await readPlainFile(file, { limitBytes: FILE_LIMIT_BYTES, followLink: true });
     return bytes === null ? notRead(file, 'it is not there') : parse(bytes, file);
@@ -86,7 +86,7 @@ async function readAnd<T>(
 }
 
 /** A fleet without a bindings directory has no targets yet; one that cannot be read is a fault. */
-async function bindingFiles(directory: string, faults: Fault[]): Promise<readonly string[]> {
+async function bindingFiles(directory: string, faults: ConfigFault[]): Promise<readonly string[]> {
   try {
     const names = (await readdir(directory)).filter((name) => name.endsWith('.toml') && !name.startsWith('.'));
     if (names.length <= BINDINGS_LIMIT) return names.toSorted().map((name) => join(directory, name));
@@ -97,4 +97,5 @@ async function bindingFiles(directory: string, faults: Fault[]): Promise<readonl
   return [];
 }
 
-const notRead = (file: string, because: string): Fault => unreadable(file, { line: 1, column: 1, shown: '', because });
+const notRead = (file: string, because: string): ConfigFault =>
+  unreadable(file, { line: 1, column: 1, shown: '', because });

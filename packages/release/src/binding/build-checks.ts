@@ -1,14 +1,14 @@
 import { type Document, faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
 /** Only a runner that confines can hold these. */
 const CONFINED = ['network', 'mount', 'memory_bytes', 'processes', 'cpu_millis'] as const;
 
-export function checkRunners(document: Document, { runner = {}, network }: Sections<BindingShape>): Fault[] {
+export function checkRunners(document: Document, { runner = {}, network }: Sections<BindingShape>): ConfigFault[] {
   return Object.entries(runner).flatMap(([name, grant]) => {
-    const held = CONFINED.flatMap((field): Fault[] => {
+    const held = CONFINED.flatMap((field): ConfigFault[] => {
       const value = grant[field];
       const asked = Array.isArray(value) ? value.length > 0 : value !== undefined;
       if (!asked || grant.kind !== 'host-native') return [];
@@ -23,12 +23,12 @@ export function checkRunners(document: Document, { runner = {}, network }: Secti
   });
 }
 
-export function checkInterpreters(document: Document, { interpreter = {} }: Sections<BindingShape>): Fault[] {
+export function checkInterpreters(document: Document, { interpreter = {} }: Sections<BindingShape>): ConfigFault[] {
   return Object.entries(interpreter).flatMap(([name, { origin, path, input }]) => {
     const [needed, idle, value, other] =
       origin === 'host' ? (['path', 'input', path, input] as const) : (['input', 'path', input, path] as const);
     const at = (field: string): readonly string[] => ['interpreter', name, field];
-    const faults: Fault[] = [];
+    const faults: ConfigFault[] = [];
     if (value === undefined) {
       const message = `interpreter.${name}.${needed} is missing: its origin is "${origin}"`;
       faults.push(faultAt(document, at(needed), 'missing-field', message));
@@ -44,8 +44,8 @@ export function checkInterpreters(document: Document, { interpreter = {} }: Sect
 /** What a sandbox has of its own; nothing of the host can be shown in its place. */
 const RESERVED = ['/dev', '/idunn', '/proc', '/tmp'];
 
-function reservedPlaces(document: Document, name: string, mounts: Binding['runner'][string]['mount']): Fault[] {
-  return mounts.flatMap(({ source, destination = source }, index): Fault[] => {
+function reservedPlaces(document: Document, name: string, mounts: Binding['runner'][string]['mount']): ConfigFault[] {
+  return mounts.flatMap(({ source, destination = source }, index): ConfigFault[] => {
     const taken = destination === '/' ? '/' : RESERVED.find((place) => `${destination}/`.startsWith(`${place}/`));
     if (taken === undefined) return [];
     const message = `runner.${name}.mount: ${taken} is the sandbox's own; give another destination`;

@@ -1,11 +1,11 @@
 import { type Document, faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import type { BindingShape } from './schema.ts';
 
 /** What must hold between fields of a binding. A field that is itself faulty is left out. */
-export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly Fault[] {
+export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   return [
     ...checkSelection(document, binding),
     ...checkRunners(document, binding),
@@ -16,9 +16,9 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
   ];
 }
 
-function checkSelection(document: Document, { source }: Sections<BindingShape>): Fault[] {
+function checkSelection(document: Document, { source }: Sections<BindingShape>): ConfigFault[] {
   if (source === undefined) return [];
-  const faults: Fault[] = [];
+  const faults: ConfigFault[] = [];
   const pinned = source.selection === 'pinned-object';
   if (pinned && source.commit === undefined) {
     const message = 'source.commit is missing: selection is "pinned-object"';
@@ -49,7 +49,7 @@ function checkSelection(document: Document, { source }: Sections<BindingShape>):
 }
 
 /** An outage by design is the operator's word, and says why. */
-function checkRollout(document: Document, { rollout }: Sections<BindingShape>): Fault[] {
+function checkRollout(document: Document, { rollout }: Sections<BindingShape>): ConfigFault[] {
   if (rollout === undefined) return [];
   const stops = rollout.strategy === 'stop-then-start';
   if (stops === (rollout.reason !== undefined)) return [];
@@ -60,9 +60,9 @@ function checkRollout(document: Document, { rollout }: Sections<BindingShape>): 
   return [faultAt(document, ['rollout', 'reason'], code, message, document.place(['rollout', 'strategy']))];
 }
 
-function checkRoute(document: Document, { route }: Sections<BindingShape>): Fault[] {
+function checkRoute(document: Document, { route }: Sections<BindingShape>): ConfigFault[] {
   if (route === undefined) return [];
-  const not = (field: string, message: string, related: string): Fault =>
+  const not = (field: string, message: string, related: string): ConfigFault =>
     faultAt(
       document,
       ['route', ...field.split('.')],
@@ -70,7 +70,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Faul
       `route.${field}: ${message}`,
       document.place(['route', related]),
     );
-  const faults: Fault[] = [];
+  const faults: ConfigFault[] = [];
   const streams = route.protocol === 'tcp';
   if (streams && route.names.length > 0 && route.tls === undefined) {
     faults.push(not('names', 'a TCP stream carries a name only with TLS, and there is no [route.tls]', 'protocol'));
@@ -99,8 +99,8 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Faul
   return faults;
 }
 
-function checkEndpoint(document: Document, { endpoint, route, rollout }: Sections<BindingShape>): Fault[] {
-  const faults: Fault[] = [];
+function checkEndpoint(document: Document, { endpoint, route, rollout }: Sections<BindingShape>): ConfigFault[] {
+  const faults: ConfigFault[] = [];
   const { from_port: from, to_port: to } = endpoint ?? {};
   if ((from === undefined) !== (to === undefined)) {
     faults.push(faultAt(document, ['endpoint'], 'missing-field', 'endpoint: from_port and to_port go together'));

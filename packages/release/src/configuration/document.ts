@@ -1,6 +1,6 @@
 import { decodeText, lookalikeAt } from '@idunn/kernel';
 import { parse, TomlError } from 'smol-toml';
-import { type Fault, type Place, unreadable } from './fault.ts';
+import { type ConfigFault, type ConfigLocation, unreadable } from './fault.ts';
 import { locate } from './locate.ts';
 import { fieldName, type Path } from './path.ts';
 
@@ -10,7 +10,7 @@ export interface Document {
   readonly text: string;
   readonly value: Readonly<Record<string, unknown>>;
   /** Where the field is written; for an absent field the nearest table or value around it. */
-  place(path: Path): Place;
+  place(path: Path): ConfigLocation;
 }
 
 /** Configuration files are written by people; a larger one is a mistake. */
@@ -20,18 +20,18 @@ const DEPTH_LIMIT = 32;
 const SHOWN_CHARACTERS = 300;
 
 /** Strict TOML, with duplicate keys and unsafe ones refused. Answers the document or the one syntax fault. */
-export function parseDocument(source: string | Uint8Array, file: string): Document | Fault {
+export function parseDocument(source: string | Uint8Array, file: string): Document | ConfigFault {
   const decoded = decodeText(source);
   if ('fault' in decoded) return unreadable(file, decoded.fault);
   const { text } = decoded;
   const lines = text.split('\n');
-  const placeAt = (line: number, column: number): Place => ({
+  const placeAt = (line: number, column: number): ConfigLocation => ({
     file,
     line,
     column,
     text: (lines[line - 1] ?? '').slice(0, SHOWN_CHARACTERS),
   });
-  const syntax = (line: number, column: number, message: string): Fault => ({
+  const syntax = (line: number, column: number, message: string): ConfigFault => ({
     ...placeAt(line, column),
     code: 'toml-syntax',
     field: '',
@@ -44,7 +44,7 @@ export function parseDocument(source: string | Uint8Array, file: string): Docume
     const value = parse(text, { unsafeKeyBehaviour: 'throw', maxDepth: DEPTH_LIMIT });
     if (isDeeper(value, DEPTH_LIMIT)) return syntax(1, 1, `a key nests deeper than ${DEPTH_LIMIT} levels`);
     let find: ((path: Path) => { line: number; column: number }) | undefined;
-    const place = (path: Path): Place => {
+    const place = (path: Path): ConfigLocation => {
       find ??= locate(text);
       const { line, column } = find(path);
       return placeAt(line, column);
@@ -63,10 +63,16 @@ function isDeeper(value: unknown, levels: number): boolean {
   return levels === 0 || Object.values(value).some((inner) => isDeeper(inner, levels - 1));
 }
 
-export const isFault = (result: Document | Fault): result is Fault => 'code' in result;
+export const isFault = (result: Document | ConfigFault): result is ConfigFault => 'code' in result;
 
 /** Builds faults that point into one document. */
-export function faultAt(document: Document, path: Path, code: Fault['code'], message: string, related?: Place): Fault {
+export function faultAt(
+  document: Document,
+  path: Path,
+  code: ConfigFault['code'],
+  message: string,
+  related?: ConfigLocation,
+): ConfigFault {
   const fault = { ...document.place(path), code, field: fieldName(path), message };
   return related === undefined ? fault : { ...fault, related };
 }

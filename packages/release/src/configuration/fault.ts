@@ -1,7 +1,7 @@
 import { type Code, type Outcome, type Refusal, refusal, refused, type TextFault } from '@idunn/kernel';
 
 /** A place in a configuration file, with the line as it is written there. Line and column count from 1. */
-export interface Place {
+export interface ConfigLocation {
   readonly file: string;
   readonly line: number;
   readonly column: number;
@@ -10,18 +10,18 @@ export interface Place {
 }
 
 /** One mistake in a configuration file. A refusal carries all of them at once in its detail, as `{ faults }`. */
-export interface Fault extends Place {
+export interface ConfigFault extends ConfigLocation {
   readonly code: Code;
   /** The field, as a path: `step[2].argv`; empty for the file as a whole. */
   readonly field: string;
   /** What is wrong, in one sentence without a full stop. */
   readonly message: string;
   /** The line of the other file, or of the same one, that the fault disagrees with. */
-  readonly related?: Place;
+  readonly related?: ConfigLocation;
 }
 
 /** The fault of a file that cannot be read, or not as text. */
-export function unreadable(file: string, { line, column, shown, because }: TextFault): Fault {
+export function unreadable(file: string, { line, column, shown, because }: TextFault): ConfigFault {
   const message = `the file cannot be read: ${because}`;
   return { code: 'configuration-unreadable', file, line, column, text: shown, field: '', message };
 }
@@ -30,7 +30,7 @@ export function unreadable(file: string, { line, column, shown, because }: TextF
 export const FAULT_LIMIT = 200;
 
 /** One refusal for all faults: their own code when they share it, else `configuration-invalid`. */
-export function faultsRefusal(faults: readonly Fault[]): Refusal {
+export function faultsRefusal(faults: readonly ConfigFault[]): Refusal {
   const [first] = faults;
   if (first === undefined) throw new TypeError('a refusal needs at least one fault');
   const same = faults.every((fault) => fault.code === first.code);
@@ -40,24 +40,24 @@ export function faultsRefusal(faults: readonly Fault[]): Refusal {
   return refusal(same ? first.code : 'configuration-invalid', reason, { detail: { faults: shown } });
 }
 
-export const refusedFaults = (faults: readonly Fault[]): Outcome<never> => refused(faultsRefusal(faults));
+export const refusedFaults = (faults: readonly ConfigFault[]): Outcome<never> => refused(faultsRefusal(faults));
 
 /** The faults that a refusal carries; empty when it is about something else. */
-export function faultsOf(about: Refusal): readonly Fault[] {
+export function faultsOf(about: Refusal): readonly ConfigFault[] {
   const detail = about.detail;
   if (detail === null || typeof detail !== 'object' || !('faults' in detail)) return [];
-  return detail['faults'] as unknown as readonly Fault[];
+  return detail['faults'] as unknown as readonly ConfigFault[];
 }
 
 /**
  * The faults for a terminal: place and message, then the line with a mark under the column. Control characters are
  * shown as `·`.
  */
-export function renderFaults(faults: readonly Fault[]): string {
+export function renderFaults(faults: readonly ConfigFault[]): string {
   return faults.map(renderFault).join('\n\n');
 }
 
-function renderFault(fault: Fault): string {
+function renderFault(fault: ConfigFault): string {
   const lines = [`${fault.file}:${fault.line}:${fault.column}: ${fault.message} [${fault.code}]`, ...excerpt(fault)];
   if (fault.related !== undefined) {
     const { file, line, column } = fault.related;
@@ -66,7 +66,7 @@ function renderFault(fault: Fault): string {
   return lines.join('\n');
 }
 
-function excerpt({ line, column, text }: Place): string[] {
+function excerpt({ line, column, text }: ConfigLocation): string[] {
   const margin = `${line}`.padStart(5);
   return [`${margin} | ${printable(text)}`, `${' '.repeat(margin.length)} | ${' '.repeat(column - 1)}^`];
 }
@@ -74,6 +74,6 @@ function excerpt({ line, column, text }: Place): string[] {
 const printable = (text: string): string => text.replaceAll(/\p{Cc}/gu, '·');
 
 /** Plain JSON: an absent `related` is left out. */
-function faultJson({ related, ...fault }: Fault) {
+function faultJson({ related, ...fault }: ConfigFault) {
   return { ...fault, ...(related === undefined ? {} : { related: { ...related } }) };
 }

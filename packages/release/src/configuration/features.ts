@@ -1,5 +1,5 @@
 import { type Document, faultAt } from './document.ts';
-import type { Fault } from './fault.ts';
+import type { ConfigFault } from './fault.ts';
 import { type Path } from './path.ts';
 
 /** A part of the vocabulary that this version parses and does not act on yet. */
@@ -18,7 +18,7 @@ export const isNot =
     !supported.includes(value);
 
 /** Every use of an unsupported feature, refused by name; never ignored. */
-export function unsupportedFaults(document: Document, features: readonly Unsupported[]): readonly Fault[] {
+export function unsupportedFaults(document: Document, features: readonly Unsupported[]): readonly ConfigFault[] {
   return features.flatMap(({ at, when, feature }) =>
     matches(document.value, at).flatMap(({ path, value }) =>
       when === undefined || when(value)

@@ -1,7 +1,7 @@
 import { lookalikeIn } from '@idunn/kernel';
 import type { z } from 'zod';
 import { type Document, faultAt } from './document.ts';
-import type { Fault } from './fault.ts';
+import type { ConfigFault } from './fault.ts';
 import { fieldName, type Path } from './path.ts';
 
 /** The top-level fields that are valid, whatever is wrong with the others. */
@@ -14,8 +14,8 @@ export type Sections<Shape extends z.ZodRawShape> = { readonly [K in keyof Shape
 export function parseSections<Shape extends z.ZodRawShape>(
   shape: Shape,
   document: Document,
-): { readonly sections: Sections<Shape>; readonly faults: readonly Fault[] } {
-  const faults: Fault[] = [];
+): { readonly sections: Sections<Shape>; readonly faults: readonly ConfigFault[] } {
+  const faults: ConfigFault[] = [];
   const sections: Record<string, unknown> = {};
   for (const key of Object.keys(document.value)) {
     if (!Object.hasOwn(shape, key)) faults.push(faultAt(document, [key], 'unknown-field', unknownMessage([key])));
@@ -30,7 +30,7 @@ export function parseSections<Shape extends z.ZodRawShape>(
 
 type Issue = z.core.$ZodIssue;
 
-function issueFaults(document: Document, base: Path, issue: Issue): Fault[] {
+function issueFaults(document: Document, base: Path, issue: Issue): ConfigFault[] {
   const path = [...base, ...(issue.path as Path)];
   switch (issue.code) {
     case 'unrecognized_keys':
@@ -49,7 +49,7 @@ function issueFaults(document: Document, base: Path, issue: Issue): Fault[] {
   return [wrongValue(document, path, issue.message)];
 }
 
-function wrongValue(document: Document, path: Path, message: string): Fault {
+function wrongValue(document: Document, path: Path, message: string): ConfigFault {
   const value = valueAt(document.value, path);
   if (value === undefined) return faultAt(document, path, 'missing-field', `${fieldName(path)} is missing`);
   const hint = typeof value === 'string' ? lookalikeIn(value) : '';
@@ -57,7 +57,7 @@ function wrongValue(document: Document, path: Path, message: string): Fault {
 }
 
 /** Of several forms, the one that the value comes nearest to speaks: its faults lie deeper than the value itself. */
-function unionFaults(document: Document, path: Path, issue: Issue & { code: 'invalid_union' }): Fault[] {
+function unionFaults(document: Document, path: Path, issue: Issue & { code: 'invalid_union' }): ConfigFault[] {
   const nearest = issue.errors.find((issues) =>
     issues.some((inner) => inner.path.length > 0 || inner.code === 'custom'),
   );

@@ -5,10 +5,10 @@ const NAME =
 export const SLOT = new RegExp(`^${NAME}$`);
 
 /** Text, or a slot by its name. */
-export type Part = string | { readonly slot: string };
+export type TemplatePart = string | { readonly slot: string };
 
 /** A word taken apart: `sqlite:///{state-path:db}` holds a slot. Braces around anything else are text. */
-export function partsOf(word: Part): readonly Part[] {
+export function partsOf(word: TemplatePart): readonly TemplatePart[] {
   if (typeof word !== 'string') return [word];
   // The name is captured, so it is every second piece.
   const pieces = word.split(new RegExp(`\\{(${NAME})\\}`));
@@ -16,5 +16,5 @@ export function partsOf(word: Part): readonly Part[] {
 }
 
 /** The names of all slots of a word. */
-export const slotsOf = (word: Part): readonly string[] =>
+export const slotsOf = (word: TemplatePart): readonly string[] =>
   partsOf(word).flatMap((part) => (typeof part === 'string' ? [] : [part.slot]));

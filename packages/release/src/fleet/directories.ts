@@ -14,7 +14,7 @@ export interface Directories {
 }
 
 /** Who asks, as far as the default directories depend on it. */
-export interface Account {
+export interface DirectoryOwner {
   readonly root: boolean;
   readonly home: string;
   /**
@@ -27,7 +27,7 @@ export interface Account {
 /**
  * The directories of fleet.toml, relative ones from the fleet directory, with the documented defaults for the others.
  */
-export function resolveDirectories(root: string, { id, directories }: FleetFile, account: Account): Directories {
+export function resolveDirectories(root: string, { id, directories }: FleetFile, account: DirectoryOwner): Directories {
   const defaults = account.root ? systemDirectories(id) : userDirectories(id, account);
   const resolve = (name: keyof Directories): string => {
     const named = directories[name];
@@ -50,7 +50,7 @@ const systemDirectories = (id: string): Directories => ({
   cache: `/var/cache/idunn/${id}`,
 });
 
-function userDirectories(id: string, { home, environment }: Account): Directories {
+function userDirectories(id: string, { home, environment }: DirectoryOwner): Directories {
   const base = (variable: string, fallback: string): string => {
     const value = environment[variable];
     return value !== undefined && posix.isAbsolute(value) ? value : posix.join(home, fallback);

@@ -1,6 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
-import type { Fault, Place } from '../configuration/fault.ts';
+import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
 import type { Directories } from './directories.ts';
 import type { FleetDocument } from './parse.ts';
 import type { NotifierFile } from './schema.ts';
@@ -35,11 +35,11 @@ export function assembleFleet(
   directories: Directories,
   bindings: readonly BindingDocument[],
   unread: readonly string[],
-): { readonly fleet: Fleet; readonly faults: readonly Fault[] } {
-  const faults: Fault[] = [];
+): { readonly fleet: Fleet; readonly faults: readonly ConfigFault[] } {
+  const faults: ConfigFault[] = [];
   const byTarget = new Map<string, BindingDocument>();
-  const places = new Map<string, Place>();
-  const kinds = new Map<string, { readonly kind: string; readonly place: Place }>();
+  const places = new Map<string, ConfigLocation>();
+  const kinds = new Map<string, { readonly kind: string; readonly place: ConfigLocation }>();
   const claim = (binding: BindingDocument, path: readonly string[], key: string, message: string): boolean => {
     const earlier = places.get(key);
     if (earlier === undefined) {

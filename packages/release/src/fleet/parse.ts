@@ -1,6 +1,6 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import { type Document, faultAt, isFault, parseDocument } from '../configuration/document.ts';
-import { type Fault, refusedFaults } from '../configuration/fault.ts';
+import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
 import { type Unsupported, unsupportedFaults } from '../configuration/features.ts';
 import { parseSections, type Sections } from '../configuration/sections.ts';
 import { type FleetFile, type FleetShape, fleetShape } from './schema.ts';
@@ -24,7 +24,7 @@ export function parseFleet(source: string | Uint8Array, file: string): Outcome<F
   return ok({ fleet: sections as FleetFile, document });
 }
 
-function checkPorts(document: Document, { ports }: Sections<FleetShape>): Fault[] {
+function checkPorts(document: Document, { ports }: Sections<FleetShape>): ConfigFault[] {
   if (ports === undefined || ports.from < ports.to) return [];
   const related = document.place(['ports', 'from']);
   return [faultAt(document, ['ports', 'to'], 'invalid-value', 'ports.to: it must be above ports.from', related)];

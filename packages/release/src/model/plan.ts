@@ -12,7 +12,7 @@ export interface Plan {
   readonly bindingDigest: Digest;
   readonly inputs: readonly PinnedInput[];
   readonly runners: Readonly<Record<string, RunnerGrant>>;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PlannedStep[];
   readonly artifacts: readonly ArtifactSpec[];
   readonly launch: LaunchContract;
   readonly health: HealthContract;
@@ -23,7 +23,7 @@ export interface Plan {
   /** A gated program is tried on a copy of its state before its fence; `null` for every other. */
   readonly rehearsal: RehearsalContract | null;
   readonly route: RouteContract | null;
-  readonly capabilities: readonly Capability[];
+  readonly capabilities: readonly PlannedCapability[];
   readonly rollout: RolloutContract;
   readonly deadlines: PhaseDeadlines;
   /** How long the incumbent may finish what it holds, in milliseconds. */
@@ -88,7 +88,7 @@ export interface NetworkProfile {
   readonly maxBytes: number;
 }
 
-export interface Step {
+export interface PlannedStep {
   readonly id: string;
   readonly stage: 'build' | 'test';
   readonly profile: string;
@@ -366,7 +366,7 @@ export interface RouteTls {
   readonly certificates: readonly { readonly certificate: string; readonly key: string }[];
 }
 
-export interface Capability {
+export interface PlannedCapability {
   readonly name: string;
   readonly schema: string;
   readonly compatible: readonly string[];

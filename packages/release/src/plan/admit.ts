@@ -1,7 +1,7 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import { type Path } from '../configuration/path.ts';
 import { slotsOf } from '../configuration/slots.ts';
 import { slotNeeds } from '../recipe/checks.ts';
@@ -13,11 +13,11 @@ import { INTERPRETER_ARTIFACT } from './launch.ts';
  * Everything that the recipe asks for, held against what the binding grants (I11). Each fault shows the recipe's line
  * and the nearest line of the binding.
  */
-export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): readonly Fault[] {
+export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
   const { recipe } = asked;
   const { binding } = bound;
-  const faults: Fault[] = [];
-  const not = (path: Path, grant: Path, message: string, code: Fault['code'] = 'not-admitted'): void => {
+  const faults: ConfigFault[] = [];
+  const not = (path: Path, grant: Path, message: string, code: ConfigFault['code'] = 'not-admitted'): void => {
     faults.push(faultAt(asked.document, path, code, message, bound.document.place(grant)));
   };
 
@@ -67,7 +67,7 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   return faults;
 }
 
-type Not = (path: Path, grant: Path, message: string, code?: Fault['code']) => void;
+type Not = (path: Path, grant: Path, message: string, code?: ConfigFault['code']) => void;
 
 function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, not: Not): void {
   const { service } = recipe;
@@ -140,7 +140,7 @@ function checkBecomes({ service }: Recipe, binding: Binding, not: Not): void {
 }
 
 /** State, endpoint and route are asked for and granted together: to drop one silently would lose writes or traffic. */
-function checkPlaces(asked: RecipeDocument, bound: BindingDocument, not: Not, faults: Fault[]): void {
+function checkPlaces(asked: RecipeDocument, bound: BindingDocument, not: Not, faults: ConfigFault[]): void {
   const { recipe } = asked;
   const { binding } = bound;
   const places = [

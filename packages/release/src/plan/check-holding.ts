@@ -1,6 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { addressName, type HostFacts } from './host-facts.ts';
 
@@ -8,7 +8,7 @@ import { addressName, type HostFacts } from './host-facts.ts';
 export function checkPorts(
   { binding: { route }, document }: BindingDocument,
   { barred = {} }: HostFacts,
-): readonly Fault[] {
+): readonly ConfigFault[] {
   return (['listen', 'redirect'] as const).flatMap((field) => {
     const address = route?.[field];
     const bar = address === undefined ? null : (barred[addressName(address)] ?? null);
@@ -22,7 +22,7 @@ export function checkEnd(
   { document }: BindingDocument,
   { launch, rollout, state }: Pick<Plan, 'launch' | 'rollout' | 'state'>,
   { endsProvable = true }: HostFacts,
-): readonly Fault[] {
+): readonly ConfigFault[] {
   const endsFirst = rollout.strategy === 'stop-then-start' || state?.fence === 'tree-empty';
   if (endsProvable || launch.singleProcess || !endsFirst) return [];
   const message =

@@ -1,7 +1,7 @@
 import type { Evidence } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { checkPorts } from './check-holding.ts';
@@ -11,7 +11,12 @@ import { checkIdentity } from './identity.ts';
 import { overlap, problem } from './lineages.ts';
 
 /** Everything about a binding that the machine itself can contradict; none of it needs the source (F1). */
-export function checkHost(fleet: Fleet, bound: BindingDocument, machine: string, host: HostFacts): readonly Fault[] {
+export function checkHost(
+  fleet: Fleet,
+  bound: BindingDocument,
+  machine: string,
+  host: HostFacts,
+): readonly ConfigFault[] {
   return [
     ...checkNode(bound, machine),
     ...checkPrograms(bound, host),
@@ -25,14 +30,14 @@ export function checkHost(fleet: Fleet, bound: BindingDocument, machine: string,
   ];
 }
 
-function checkNode({ binding, document }: BindingDocument, machine: string): Fault[] {
+function checkNode({ binding, document }: BindingDocument, machine: string): ConfigFault[] {
   if (binding.node === machine) return [];
   const message = `node: the target belongs on "${binding.node}", this machine is "${machine}"`;
   return [faultAt(document, ['node'], 'node-mismatch', message)];
 }
 
-function checkPrograms({ binding, document }: BindingDocument, host: HostFacts): Fault[] {
-  const missing = (path: Path, file: string, evidence: Evidence<unknown> | undefined): Fault[] => {
+function checkPrograms({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  const missing = (path: Path, file: string, evidence: Evidence<unknown> | undefined): ConfigFault[] => {
     if (evidence?.kind === 'seen' && evidence.value !== 'not-executable') return [];
     return [
       faultAt(document, path, 'host-program-missing', `${file} ${problem(evidence, 'is not an executable file')}`),
@@ -50,10 +55,10 @@ function checkPrograms({ binding, document }: BindingDocument, host: HostFacts):
   ];
 }
 
-function checkSecrets({ binding, document }: BindingDocument, host: HostFacts): Fault[] {
+function checkSecrets({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   return Object.entries(binding.secret).flatMap(([name, { file }]) => {
     const evidence = host.secrets[file];
-    const fault = (message: string): Fault[] => [
+    const fault = (message: string): ConfigFault[] => [
       faultAt(document, ['secret', name, 'file'], 'secret-unusable', `${file} ${message}`),
     ];
     if (evidence?.kind !== 'seen') return fault(problem(evidence, UNFIT_SECRET['not-a-file']));
@@ -77,7 +82,7 @@ function whyExchangeable(path: string, { untrusted }: HostFacts): string | null 
     : null;
 }
 
-function checkSigner({ binding, document }: BindingDocument, { signer }: HostFacts): Fault[] {
+function checkSigner({ binding, document }: BindingDocument, { signer }: HostFacts): ConfigFault[] {
   if (signer.kind !== 'seen') {
     const why = signer.kind === 'unknown' ? `: ${signer.because}` : '';
     return [faultAt(document, ['target'], 'signer-missing', `target "${binding.target}" has no enrolled signer${why}`)];
@@ -88,7 +93,7 @@ function checkSigner({ binding, document }: BindingDocument, { signer }: HostFac
 }
 
 /** F20, I1: two targets never share state, whatever names their roots are reached by. */
-function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): Fault[] {
+function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   if (binding.state === undefined) return [];
   const { root } = binding.state;
   const own = host.directories[root];
@@ -102,7 +107,7 @@ function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocument, ho
       ),
     ];
   }
-  const faults: Fault[] = [];
+  const faults: ConfigFault[] = [];
   const exchangeable = whyExchangeable(root, host);
   if (exchangeable !== null) {
     faults.push(faultAt(document, ['state', 'root'], 'state-root-untrusted', `state.root ${root} ${exchangeable}`));
@@ -128,7 +133,7 @@ function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocument, ho
 }
 
 /** I11: what a step is shown never lies in what the authority keeps, nor in any target's state. */
-function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): Fault[] {
+function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   const kept = [
     ...Object.entries(fleet.directories).map(([name, path]) => [`Idunn's own ${name} directory`, path] as const),
     ["Idunn's fleet directory", fleet.root] as const,
@@ -137,7 +142,7 @@ function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host:
     ),
   ];
   return Object.entries(binding.runner).flatMap(([name, { mount }]) =>
-    mount.flatMap(({ source }, index): Fault[] => {
+    mount.flatMap(({ source }, index): ConfigFault[] => {
       const at: Path = ['runner', name, 'mount', index, 'source'];
       const own = host.mounts[source];
       if (own?.kind !== 'seen') {

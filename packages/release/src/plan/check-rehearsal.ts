@@ -1,6 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { LaunchContract, StateContract } from '../model/plan.ts';
 import type { HostFacts } from './host-facts.ts';
 import { wayToState } from './way-to-state.ts';
@@ -11,7 +11,7 @@ export function checkRehearsal(
   launch: LaunchContract,
   state: StateContract | null,
   { unconfined = null }: HostFacts,
-): readonly Fault[] {
+): readonly ConfigFault[] {
   if (state === null || unconfined === null) return [];
   const way = wayToState(launch, state);
   if (way === null) return [];

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { HostFacts } from './host-facts.ts';
 import { overlap, problem } from './lineages.ts';
@@ -10,7 +10,11 @@ import { overlap, problem } from './lineages.ts';
  * A steward proves itself by owning its store, and owns the whole directory: it is no one else's, lies in none of the
  * authority's, and no workload writes there.
  */
-export function checkSteward(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): readonly Fault[] {
+export function checkSteward(
+  fleet: Fleet,
+  { binding, document }: BindingDocument,
+  host: HostFacts,
+): readonly ConfigFault[] {
   const { steward } = binding;
   if (steward === undefined) return [];
   const account = host.users[steward.user];
@@ -24,7 +28,7 @@ export function checkSteward(fleet: Fleet, { binding, document }: BindingDocumen
     const message = `${directory} ${problem(own, 'cannot be looked at')}`;
     return [faultAt(document, ['steward', 'store'], 'host-directory-unreadable', message)];
   }
-  return others(fleet, binding.target).flatMap(([what, path]): Fault[] => {
+  return others(fleet, binding.target).flatMap(([what, path]): ConfigFault[] => {
     const found = overlap(own.value, host.directories[path]);
     if (found === null) return [];
     const message = `the directory of steward.store ${directory} ${found} ${what} ${path}`;

@@ -1,16 +1,16 @@
 import { type Digest, digestJson, type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import { type Fault, refusedFaults } from '../configuration/fault.ts';
+import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import {
   type ArtifactSpec,
   type PhaseDeadlines,
   type Plan,
+  type PlannedStep,
   type RehearsalContract,
   type RolloutContract,
   type StateContract,
-  type Step,
   type Steward,
   startKindOf,
 } from '../model/plan.ts';
@@ -40,7 +40,10 @@ export interface PlanInputs {
 export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
   const { fleet, machine, binding: bound, recipe: asked, facts, hostFacts } = inputs;
   if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
-  const faults: readonly Fault[] = [...checkHost(fleet, bound, machine, hostFacts), ...checkAdmission(asked, bound)];
+  const faults: readonly ConfigFault[] = [
+    ...checkHost(fleet, bound, machine, hostFacts),
+    ...checkAdmission(asked, bound),
+  ];
   if (faults.length > 0) return refusedFaults(faults);
   const { recipe } = asked;
   const { binding } = bound;
@@ -106,7 +109,7 @@ function sealedInterpreter(recipe: Recipe, binding: Binding): ArtifactSpec[] {
   return input === undefined ? [] : [{ id: INTERPRETER_ARTIFACT, path: input, kind: 'file', from: 'input' }];
 }
 
-function compileStep(step: Recipe['step'][number]): Step {
+function compileStep(step: Recipe['step'][number]): PlannedStep {
   const [program = '', ...words] = step.argv;
   return {
     id: step.id,

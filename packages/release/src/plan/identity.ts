@@ -2,7 +2,7 @@ import type { Evidence } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { readersOf } from '../fleet/readers.ts';
@@ -10,10 +10,12 @@ import type { NamedGroup, NamedUser, WorkloadIdentity } from '../model/plan.ts';
 import { type HostFacts, usersOf } from './host-facts.ts';
 
 /** What the machine contradicts in the users and groups of a workload (I11). */
-export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFacts): readonly Fault[] {
+export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFacts): readonly ConfigFault[] {
   const { binding, document } = bound;
   const { user, alternate_user: other, group } = binding.workload;
-  const fault = (path: Path, message: string): Fault[] => [faultAt(document, path, 'workload-user-unusable', message)];
+  const fault = (path: Path, message: string): ConfigFault[] => [
+    faultAt(document, path, 'workload-user-unusable', message),
+  ];
   if (user === undefined) {
     return (
       [
@@ -42,8 +44,8 @@ function checkUser(
   host: HostFacts,
   field: 'user' | 'alternate_user',
   name: string,
-): Fault[] {
-  const fault = (message: string): Fault[] => [
+): ConfigFault[] {
+  const fault = (message: string): ConfigFault[] => [
     faultAt(document, ['workload', field], 'workload-user-unusable', `workload.${field}: ${message}`),
   ];
   const own = host.accounts?.[name];
@@ -69,7 +71,7 @@ function checkUser(
   return [];
 }
 
-function checkGroup({ document }: BindingDocument, host: HostFacts, name: string): Fault[] {
+function checkGroup({ document }: BindingDocument, host: HostFacts, name: string): ConfigFault[] {
   const found = host.groups?.[name];
   const message = found?.kind === 'seen' ? notRoot(name, found.value.gid) : unresolved('group', name, found);
   if (message === null) return [];
@@ -77,7 +79,7 @@ function checkGroup({ document }: BindingDocument, host: HostFacts, name: string
 }
 
 /** Name and number both hold: a group that was made anew under an old name is another group. */
-function checkStateGroup({ binding: { state }, document }: BindingDocument, host: HostFacts): Fault[] {
+function checkStateGroup({ binding: { state }, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   if (state?.group === undefined) return [];
   const { name, gid } = state.group;
   const found = host.groups?.[name];

@@ -1,5 +1,5 @@
 import type { Binding } from '../binding/schema.ts';
-import { type Part, partsOf } from '../configuration/slots.ts';
+import { partsOf, type TemplatePart } from '../configuration/slots.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue } from '../model/plan.ts';
 import type { Recipe } from '../recipe/schema.ts';
@@ -10,7 +10,7 @@ import { compileIdentity } from './identity.ts';
 export const INTERPRETER_ARTIFACT = 'interpreter';
 
 /** A word of recipe or binding as the plan keeps it: operator slots become the operator's literal text here and now. */
-export function launchValue(word: Part, binding: Binding): LaunchValue {
+export function launchValue(word: TemplatePart, binding: Binding): LaunchValue {
   const parts = partsOf(word).map((part): LaunchPart => {
     if (typeof part === 'string') return { literal: part };
     const [kind, name = ''] = part.slot.split(':');

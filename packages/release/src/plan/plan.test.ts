@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, digestBytes, type Outcome, seen, unknown } from '@idunn/kernel';
-import { faultsOf, type Place } from '../configuration/fault.ts';
+import { type ConfigLocation, faultsOf } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import {
   binding,
@@ -37,7 +37,7 @@ function compile(
 
 /** Each fault as `code FILE:LINE` (against the other line), then its message; lines as they are written. */
 function faults(outcome: Outcome<Plan>): string[] {
-  const at = ({ file, text }: Place): string => `${file}: ${text.trim().slice(0, 30)}`;
+  const at = ({ file, text }: ConfigLocation): string => `${file}: ${text.trim().slice(0, 30)}`;
   return faultsOf(refusalOf(outcome)).flatMap((fault) => [
     `${fault.code} ${at(fault)}${fault.related === undefined ? '' : ` <> ${at(fault.related)}`}`,
     `  ${fault.message}`,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Part, partsOf } from '../configuration/slots.ts';
+import { partsOf, type TemplatePart } from '../configuration/slots.ts';
 import { binding, change, docsExample, factsFor, fleetOf, hostFacts, recipe, refusalOf } from '../testing/documents.ts';
 import { compilePlan } from './compile.ts';
 import { launchValue } from './launch.ts';
@@ -8,7 +8,7 @@ import { launchValue } from './launch.ts';
 const bound = binding();
 
 test('a slot stands alone or within a text, and what an operator writes is text', () => {
-  const cases: [Part, ReturnType<typeof launchValue>][] = [
+  const cases: [TemplatePart, ReturnType<typeof launchValue>][] = [
     [{ slot: 'endpoint-port' }, { slot: 'endpoint-port' }],
     ['{endpoint-port}', { slot: 'endpoint-port' }],
     ['sqlite:///{state-path:db}', { parts: [{ literal: 'sqlite:///' }, { slot: 'state-path:db' }] }],

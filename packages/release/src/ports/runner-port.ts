@@ -1,12 +1,12 @@
 import type { Outcome } from '@idunn/kernel';
-import type { RunnerGrant, Step } from '../model/plan.ts';
+import type { PlannedStep, RunnerGrant } from '../model/plan.ts';
 import type { StageId } from './source-port.ts';
 
 export interface RunRequest {
   /** Unique for each run of a step. */
   readonly requestId: string;
   readonly stage: StageId;
-  readonly step: Step;
+  readonly step: PlannedStep;
   readonly grant: RunnerGrant;
 }
 

@@ -1,12 +1,12 @@
 import { type Document, faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import type { Recipe, RecipeShape } from './schema.ts';
 
 type AttendedHealth = Exclude<NonNullable<Recipe['health']>, { kind: 'idunn' }>;
 
 /** What must hold of a program that is attended: how it is looked at, and how its route is seen to serve. */
-export function checkAttended(document: Document, recipe: Sections<RecipeShape>): readonly Fault[] {
+export function checkAttended(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
   const { health, service } = recipe;
   if (health === undefined || health.kind === 'idunn') return [];
   return [
@@ -20,7 +20,10 @@ export function checkAttended(document: Document, recipe: Sections<RecipeShape>)
 }
 
 /** Two whole turns fit into the freshness, so that one lost reading makes nothing stale. */
-function checkPace(document: Document, { freshness_ms, interval_ms, timeout_ms }: AttendedHealth): readonly Fault[] {
+function checkPace(
+  document: Document,
+  { freshness_ms, interval_ms, timeout_ms }: AttendedHealth,
+): readonly ConfigFault[] {
   if (2 * (interval_ms + timeout_ms) <= freshness_ms) return [];
   const message =
     `health.freshness_ms: ${freshness_ms} is less than twice interval_ms and timeout_ms together, ` +
@@ -32,8 +35,8 @@ function checkEndpoint(
   document: Document,
   health: AttendedHealth,
   service: NonNullable<Recipe['service']>,
-): readonly Fault[] {
-  const faults: Fault[] = [];
+): readonly ConfigFault[] {
+  const faults: ConfigFault[] = [];
   if (health.kind !== 'command' && service.protocol === undefined) {
     const message = `service.protocol is missing: a probe of the kind "${health.kind}" needs an endpoint`;
     faults.push(faultAt(document, ['service'], 'missing-field', message, document.place(['health', 'kind'])));
@@ -49,7 +52,7 @@ function checkRoute(
   document: Document,
   health: AttendedHealth,
   service: NonNullable<Recipe['service']>,
-): readonly Fault[] {
+): readonly ConfigFault[] {
   const takesRequests = service.protocol === 'http' || service.protocol === 'h2c';
   if (!service.routed || !takesRequests || health.route_path !== undefined) return [];
   // A gRPC server has no page: any answer of its own shows that the route serves it.
@@ -68,7 +71,7 @@ function checkCommand(
   document: Document,
   { argv: [program] }: Extract<AttendedHealth, { kind: 'command' }>,
   service: NonNullable<Recipe['service']>,
-): readonly Fault[] {
+): readonly ConfigFault[] {
   if (program === undefined) return [];
   const isArtifact = typeof program !== 'string' && program.slot.startsWith('artifact:');
   const isPackaged =
@@ -81,7 +84,7 @@ function checkCommand(
 }
 
 /** I1: the end of the program's tree is its fence, and a command that is a process outside of it could write on. */
-function checkCommandBesideState(document: Document, { kind }: AttendedHealth): readonly Fault[] {
+function checkCommandBesideState(document: Document, { kind }: AttendedHealth): readonly ConfigFault[] {
   if (kind !== 'command' || !Object.hasOwn(document.value, 'state')) return [];
   const message = 'command probes of a program with state: not yet supported';
   return [faultAt(document, ['health', 'kind'], 'feature-not-yet-supported', message, document.place(['state']))];

@@ -1,13 +1,13 @@
 import { type Document, faultAt } from '../configuration/document.ts';
-import type { Fault } from '../configuration/fault.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import { type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
-import { type Part, slotsOf } from '../configuration/slots.ts';
+import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { checkAttended } from './check-attended.ts';
 import type { RecipeShape } from './schema.ts';
 
 /** What must hold between fields. A field that is itself faulty is left out, so nothing is said twice. */
-export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): readonly Fault[] {
+export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
   return [
     ...duplicates(document, ['external_input'], recipe.external_input),
     ...duplicates(document, ['artifact'], recipe.artifact),
@@ -30,7 +30,7 @@ export function duplicates<Key extends string = 'id'>(
   list: Path,
   entries: readonly { readonly [K in NoInfer<Key>]: string }[] | undefined,
   key: Key = 'id' as Key,
-): readonly Fault[] {
+): readonly ConfigFault[] {
   const first = new Map<string, number>();
   return (entries ?? []).flatMap((entry, index) => {
     const earlier = first.get(entry[key]);
@@ -45,14 +45,14 @@ export function duplicates<Key extends string = 'id'>(
   });
 }
 
-function checkProduct(document: Document, recipe: Sections<RecipeShape>): Fault[] {
+function checkProduct(document: Document, recipe: Sections<RecipeShape>): ConfigFault[] {
   const asked = (field: string): boolean => Object.hasOwn(document.value, field);
   if (asked('static_release')) {
     return asked('service')
       ? [faultAt(document, ['static_release'], 'invalid-value', 'a recipe has [service] or [static_release], not both')]
       : [];
   }
-  const faults: Fault[] = [];
+  const faults: ConfigFault[] = [];
   if (!asked('service')) faults.push(faultAt(document, ['service'], 'missing-field', '[service] is missing'));
   // F23: a check that is switched off must never mean healthy.
   if (!asked('health')) faults.push(faultAt(document, ['health'], 'no-health-contract', '[health] is missing'));
@@ -66,7 +66,7 @@ function checkProduct(document: Document, recipe: Sections<RecipeShape>): Fault[
 }
 
 /** What a step fetches must be pinned by the source itself. */
-function checkRunners(document: Document, { runner = {} }: Sections<RecipeShape>): Fault[] {
+function checkRunners(document: Document, { runner = {} }: Sections<RecipeShape>): ConfigFault[] {
   return Object.entries(runner).flatMap(([name, { network, lockfile }]) => {
     if (network === undefined || lockfile !== undefined) return [];
     const path = ['runner', name, 'lockfile'];
@@ -75,7 +75,7 @@ function checkRunners(document: Document, { runner = {} }: Sections<RecipeShape>
   });
 }
 
-function checkSteps(document: Document, { step, runner }: Sections<RecipeShape>): Fault[] {
+function checkSteps(document: Document, { step, runner }: Sections<RecipeShape>): ConfigFault[] {
   if (step === undefined || runner === undefined) return [];
   return step.flatMap((entry, index) => {
     const profile = Object.hasOwn(runner, entry.profile) ? runner[entry.profile] : undefined;
@@ -91,9 +91,9 @@ function checkSteps(document: Document, { step, runner }: Sections<RecipeShape>)
   });
 }
 
-function checkService(document: Document, { service, static_release, artifact }: Sections<RecipeShape>): Fault[] {
+function checkService(document: Document, { service, static_release, artifact }: Sections<RecipeShape>): ConfigFault[] {
   if (artifact === undefined) return [];
-  const faults: Fault[] = [];
+  const faults: ConfigFault[] = [];
   const reference = (path: Path, name: string): void => {
     if (artifact.some((entry) => entry.id === name)) return;
     faults.push(faultAt(document, path, 'undefined-reference', `no [[artifact]] has the id "${name}"`));
@@ -140,14 +140,17 @@ function checkService(document: Document, { service, static_release, artifact }:
   return faults;
 }
 
-function checkSlots(document: Document, { service, state, artifact, health }: Sections<RecipeShape>): readonly Fault[] {
+function checkSlots(
+  document: Document,
+  { service, state, artifact, health }: Sections<RecipeShape>,
+): readonly ConfigFault[] {
   const declared = {
     state: Object.hasOwn(document.value, 'state') ? (state?.store.map((store) => store.id) ?? 'unreadable') : [],
     artifacts: artifact?.map((entry) => entry.id) ?? 'unreadable',
     endpoint: service?.protocol !== undefined,
     socket: service?.socket === true,
   } as const;
-  const filled = (words: readonly Part[], at: Path): readonly Fault[] =>
+  const filled = (words: readonly TemplatePart[], at: Path): readonly ConfigFault[] =>
     words.flatMap((word, index) =>
       slotsOf(word).flatMap((slot) => {
         const missing = slotNeeds(slot, declared);

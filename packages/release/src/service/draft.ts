@@ -1,6 +1,6 @@
 import { seen } from '@idunn/kernel';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
-import { type Fault, faultsOf } from '../configuration/fault.ts';
+import { type ConfigFault, faultsOf } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { type StartKind, startKindOf } from '../model/plan.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
@@ -10,14 +10,14 @@ import type { HostPort } from '../ports/host-port.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
 
 /** The text of a configuration file, and the name that faults show. */
-export interface Draft {
+export interface DraftFile {
   readonly file: string;
   readonly text: string;
 }
 
 /** What a pair of files that may not be written yet would come to on this machine. */
 export interface DraftAnswer {
-  readonly faults: readonly Fault[];
+  readonly faults: readonly ConfigFault[];
   /** `null` while there are faults. */
   readonly start: StartKind | null;
 }
@@ -29,7 +29,7 @@ export interface DraftAnswer {
 export async function checkDraft(
   fleet: Fleet,
   machine: string,
-  drafts: { readonly recipe: Draft; readonly binding: Draft },
+  drafts: { readonly recipe: DraftFile; readonly binding: DraftFile },
   host: HostPort,
 ): Promise<DraftAnswer> {
   const recipe = parseRecipe(drafts.recipe.text, drafts.recipe.file);

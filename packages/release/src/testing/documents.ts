@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { digestBytes, type Outcome, seen } from '@idunn/kernel';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
-import { type Fault, faultsOf } from '../configuration/fault.ts';
+import { type ConfigFault, faultsOf } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Plan } from '../model/plan.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
@@ -29,7 +29,8 @@ export function refusalOf(outcome: Outcome<unknown>) {
 
 /** Each fault as `line:column code message`. */
 export const faultLines = (outcome: Outcome<unknown>): string[] => faultsOf(refusalOf(outcome)).map(faultLine);
-export const faultLine = ({ line, column, code, message }: Fault): string => `${line}:${column} ${code} ${message}`;
+export const faultLine = ({ line, column, code, message }: ConfigFault): string =>
+  `${line}:${column} ${code} ${message}`;
 
 export const recipe = (text = docsExample('recipe')): RecipeDocument => valueOf(parseRecipe(text, 'recipe.toml'));
 export const binding = (text = docsExample('binding')): BindingDocument => valueOf(parseBinding(text, 'binding.toml'));

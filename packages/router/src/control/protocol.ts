@@ -3,7 +3,7 @@ import type { Refusal } from '@idunn/kernel';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
 import { contractSchema, membersSchema, processSchema } from '../model/schema.ts';
-import type { Observation } from '../proxy/observations.ts';
+import type { MemberResponse } from '../proxy/observations.ts';
 import type { SwitchReport } from '../proxy/route.ts';
 import type { Published, RouterMetrics } from '../router.ts';
 
@@ -66,7 +66,7 @@ export interface Answers {
   readonly drain: number | null;
   readonly 'switch-report': SwitchReport | null;
   readonly 'expect-observation': 'registered';
-  readonly 'take-observation': Observation | null;
+  readonly 'take-observation': MemberResponse | null;
   readonly 'observe-stream': RouteMember | null;
   readonly 'reload-certificates': 'reloaded';
   readonly metrics: RouterMetrics;

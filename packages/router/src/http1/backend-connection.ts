@@ -6,7 +6,7 @@ import { BODILESS } from '../http/registry.ts';
 import { type RequestHead, requestText } from '../http/request-head.ts';
 import { Writer } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
-import type { Guard } from '../proxy/guard.ts';
+import type { FaultBarrier } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
 import { listenTo } from '../proxy/socket.ts';
 
@@ -51,7 +51,7 @@ export class BackendConnection implements Backend {
   }
 
   /** A fault is that exchange's which had the connection when the event came, even if it has let go since. */
-  readonly #guard: Guard =
+  readonly #guard: FaultBarrier =
     (act) =>
     (...args) => {
       const events = this.#events;

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LIMITS } from '../limits.ts';
 import { refuse } from '../proxy/own-answer.ts';
-import type { Client } from '../proxy/sides.ts';
+import type { ClientSide } from '../proxy/sides.ts';
 import { MemorySocket } from '../testing/memory-socket.ts';
 import { ClientConnection } from './client-connection.ts';
 
 const GET = 'GET / HTTP/1.1\r\nHost: x\r\n\r\n';
 
-function connected(dispatch = (client: Client): void => refuse(client, 'route-without-member')) {
+function connected(dispatch = (client: ClientSide): void => refuse(client, 'route-without-member')) {
   const socket = new MemorySocket();
   const faults: unknown[] = [];
   const host = {

@@ -10,7 +10,7 @@ import { LIMITS } from '../limits.ts';
 import { guardedBy } from '../proxy/guard.ts';
 import { refuse } from '../proxy/own-answer.ts';
 import { PhaseClock } from '../proxy/phase-clock.ts';
-import type { Client, ClientEvents, Connection, ConnectionHost, Detached } from '../proxy/sides.ts';
+import type { ClientEvents, ClientSide, Connection, ConnectionHost, Detached } from '../proxy/sides.ts';
 import { listenTo, reset } from '../proxy/socket.ts';
 
 const KEEP_ALIVE = `Connection: keep-alive\r\nKeep-Alive: timeout=${LIMITS.clientIdleMs / 1_000}\r\n\r\n`;
@@ -28,7 +28,7 @@ const PHASE_MS = {
  * A client's connection in HTTP/1. A request begins once the answer before it is through: what follows a POST may build
  * on it (RFC 9112, 9.3.2). What nobody wants yet waits in the input, up to a limit; then the socket is not read.
  */
-export class ClientConnection implements Client, Connection {
+export class ClientConnection implements ClientSide, Connection {
   readonly #socket: Socket;
   readonly #host: ConnectionHost;
   readonly #peer: Peer;

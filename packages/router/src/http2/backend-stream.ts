@@ -4,7 +4,7 @@ import { isGrpc } from '../http/grpc.ts';
 import { NO_BYTES } from '../http/input.ts';
 import { statusLine } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
-import { type Guard, guardedBy } from '../proxy/guard.ts';
+import { type FaultBarrier, guardedBy } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, BackendFailure } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
 import { headersOf, linesOf } from './headers.ts';
@@ -17,7 +17,7 @@ const REFUSED_STREAM = 0x7;
 /** One request to a member that speaks HTTP/2 without TLS, as a gRPC server does. */
 export class BackendStream implements Backend {
   readonly stream: ClientHttp2Stream;
-  readonly #guard: Guard;
+  readonly #guard: FaultBarrier;
   readonly #method: string;
   readonly #session: ClientHttp2Session;
   #events: BackendEvents | null;

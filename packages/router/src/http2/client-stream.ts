@@ -5,21 +5,21 @@ import { NO_BYTES } from '../http/input.ts';
 import type { Peer } from '../http/peer.ts';
 import { readRequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
-import { type Guard, guardedBy } from '../proxy/guard.ts';
+import { type FaultBarrier, guardedBy } from '../proxy/guard.ts';
 import { refuse } from '../proxy/own-answer.ts';
-import type { Client, ClientEvents, ConnectionHost } from '../proxy/sides.ts';
+import type { ClientEvents, ClientSide, ConnectionHost } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
 import { headersOf, requestTextOf } from './headers.ts';
 import { readBody, resetStream, writeBody } from './stream-body.ts';
 
 /** One request of a client in HTTP/2. */
-export class ClientStream implements Client {
+export class ClientStream implements ClientSide {
   readonly halfClosed = false;
   isCall = false;
   readonly #stream: ServerHttp2Stream;
   readonly #host: ConnectionHost;
   readonly #answering: () => void;
-  readonly #guard: Guard = guardedBy((error) => this.#faulted(error));
+  readonly #guard: FaultBarrier = guardedBy((error) => this.#faulted(error));
   #events: ClientEvents | null = null;
   #bodyPending = false;
   #restUnwanted = false;

@@ -4,7 +4,7 @@ import type { ListenAddress } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { addressText } from '../model/place.ts';
-import type { Guard } from '../proxy/guard.ts';
+import type { FaultBarrier } from '../proxy/guard.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { ignore } from '../proxy/socket.ts';
 import { BackendStream } from './backend-stream.ts';
@@ -21,12 +21,12 @@ interface Pooled {
 export class Http2Pool implements Pool {
   readonly #address: ListenAddress;
   readonly #dial: () => Socket;
-  readonly #guard: Guard;
+  readonly #guard: FaultBarrier;
   readonly #sessions = new Set<Pooled>();
   /** What the service last said that one connection may carry at once; until then the usual least (6.5.2). */
   #mostStreams = 100;
 
-  constructor(address: ListenAddress, dial: () => Socket, guard: Guard) {
+  constructor(address: ListenAddress, dial: () => Socket, guard: FaultBarrier) {
     this.#guard = guard;
     this.#address = address;
     this.#dial = dial;

@@ -4,7 +4,7 @@ import type { ListenAddress, RouteContract } from '@idunn/release';
 export type PlaceKind = 'http' | 'https' | 'tcp' | 'tls' | 'redirect';
 
 /** One address on which a route is met. */
-export interface Place {
+export interface RouteAddress {
   readonly kind: PlaceKind;
   readonly address: ListenAddress;
   readonly text: string;
@@ -16,18 +16,18 @@ export const addressText = ({ host, port }: ListenAddress): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
 /** Where a route listens, the address from which it is redirected to included. */
-export function placesOf(contract: RouteContract | null): readonly Place[] {
+export function placesOf(contract: RouteContract | null): readonly RouteAddress[] {
   if (contract === null) return [];
   const { listen, protocol, tls, names, redirect } = contract;
   const kind = protocol === 'http' ? (tls === null ? 'http' : 'https') : tls === null ? 'tcp' : 'tls';
-  const stable: Place = { kind, address: listen, text: addressText(listen), names };
+  const stable: RouteAddress = { kind, address: listen, text: addressText(listen), names };
   return redirect === null
     ? [stable]
     : [stable, { kind: 'redirect', address: redirect, text: addressText(redirect), names }];
 }
 
 /** Whether two routes cannot have these places side by side. Redirects lead to whichever name was asked for. */
-export function clashes(one: Place, other: Place): boolean {
+export function clashes(one: RouteAddress, other: RouteAddress): boolean {
   if (one.text !== other.text) return false;
   if (one.kind !== other.kind) return true;
   if (one.kind === 'redirect') return false;

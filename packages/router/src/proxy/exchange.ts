@@ -3,12 +3,12 @@ import { NO_BYTES } from '../http/input.ts';
 import { IDEMPOTENT } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
-import { type Guard, guardedBy } from './guard.ts';
+import { type FaultBarrier, guardedBy } from './guard.ts';
 import { KeptBody } from './kept-body.ts';
 import type { Member, Open } from './member.ts';
 import { callEnd, isByLimit, isFailure, type RefusalCode, refuse } from './own-answer.ts';
 import type { ServingRoute } from './serving-route.ts';
-import type { Backend, BackendEvents, BackendFailure, Client, ClientEvents, Detached } from './sides.ts';
+import type { Backend, BackendEvents, BackendFailure, ClientEvents, ClientSide, Detached } from './sides.ts';
 import { Tunnel } from './tunnel.ts';
 import { Waiter } from './waiter.ts';
 
@@ -18,7 +18,7 @@ import { Waiter } from './waiter.ts';
  */
 export class Exchange implements Open, ClientEvents, BackendEvents {
   readonly #route: ServingRoute;
-  readonly #client: Client;
+  readonly #client: ClientSide;
   readonly #head: RequestHead;
   readonly #body: KeptBody;
   readonly #nonce: string | null;
@@ -36,7 +36,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   #over = false;
   index = 0;
 
-  constructor(route: ServingRoute, client: Client, head: RequestHead) {
+  constructor(route: ServingRoute, client: ClientSide, head: RequestHead) {
     this.#route = route;
     this.#client = client;
     this.#head = head;
@@ -172,7 +172,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   /** Made on demand: most exchanges never need it. */
-  get #guard(): Guard {
+  get #guard(): FaultBarrier {
     return guardedBy((error) => this.faulted(error));
   }
 

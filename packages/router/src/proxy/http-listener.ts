@@ -10,7 +10,7 @@ import type { PlaceKind } from '../model/place.ts';
 import { Handshakes } from './handshakes.ts';
 import { type Names, nameOf } from './names.ts';
 import { redirect, refuse } from './own-answer.ts';
-import type { Client, Connection, ConnectionHost } from './sides.ts';
+import type { ClientSide, Connection, ConnectionHost } from './sides.ts';
 import { ACCEPTED } from './socket.ts';
 
 export interface ListenerSurroundings {
@@ -105,7 +105,7 @@ export class HttpListener {
     };
   }
 
-  #dispatch(client: Client, head: RequestHead, name: string, tlsName: string | null): void {
+  #dispatch(client: ClientSide, head: RequestHead, name: string, tlsName: string | null): void {
     const route = this.#names.find(name);
     if (route === undefined && this.#names.first === undefined) return refuse(client, 'route-without-member');
     // A connection that was made for one route's name carries no requests of another's (RFC 9110, 7.4).

@@ -4,7 +4,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
-import type { Place } from '../model/place.ts';
+import type { RouteAddress } from '../model/place.ts';
 import type { Inheritance } from '../succession/inheritance.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Pair } from '../tls/pair.ts';
@@ -14,7 +14,7 @@ import type { LiveRoute, RouteSurroundings } from './route.ts';
 import { StreamListener } from './stream-listener.ts';
 
 interface Bound {
-  readonly place: Place;
+  readonly place: RouteAddress;
   readonly names: Names;
   readonly listener: HttpListener | StreamListener;
   /** The fault of its listening, or `null` once it listens. */
@@ -44,13 +44,13 @@ export class Listeners {
   }
 
   /** Listens for the route, if it does not yet. Until the route serves there, its requests are answered 503. */
-  async bind(places: readonly Place[], route: LiveRoute): Promise<Outcome<'bound'>> {
+  async bind(places: readonly RouteAddress[], route: LiveRoute): Promise<Outcome<'bound'>> {
     // All at once: a socket that is inherited has clients already, which may ask for any of its names.
     const all = await Promise.all(places.map((place) => this.#bindOne(place, route)));
     return all.find((bound) => !bound.ok) ?? ok('bound');
   }
 
-  async #bindOne(place: Place, route: LiveRoute): Promise<Outcome<'bound'>> {
+  async #bindOne(place: RouteAddress, route: LiveRoute): Promise<Outcome<'bound'>> {
     const { text, kind } = place;
     const unavailable = (because: string): Outcome<never> =>
       refused(refusal('route-listener-unavailable', `Route ${route.name} cannot listen on ${text}: ${because}.`));
@@ -68,7 +68,7 @@ export class Listeners {
     return ok('bound');
   }
 
-  #open(place: Place): Bound {
+  #open(place: RouteAddress): Bound {
     const { text } = place;
     const { names, listener } = this.#make(place);
     const { server } = listener;
@@ -95,7 +95,7 @@ export class Listeners {
    * Speaks from now on as these places say where another protocol was spoken. The socket stays the same, so that no
    * client is turned away meanwhile; connections of before end with the answers that they wait for.
    */
-  turn(places: readonly Place[]): void {
+  turn(places: readonly RouteAddress[]): void {
     for (const place of places) {
       const bound = this.#bound.get(place.text);
       if (bound === undefined || bound.place.kind === place.kind) continue;
@@ -120,7 +120,7 @@ export class Listeners {
   }
 
   /** The route leaves its listeners but those on `kept`; the last one's leaving closes a listener. */
-  closeAllBut(route: LiveRoute, kept: readonly Place[]): void {
+  closeAllBut(route: LiveRoute, kept: readonly RouteAddress[]): void {
     const texts = new Set(kept.map(({ text }) => text));
     for (const [text, { names, listener }] of this.#bound) {
       if (texts.has(text) || !names.has(route)) continue;
@@ -159,7 +159,7 @@ export class Listeners {
     withdraw();
   }
 
-  #make(place: Place, names: Names = new Names(place.text)): Pick<Bound, 'names' | 'listener'> {
+  #make(place: RouteAddress, names: Names = new Names(place.text)): Pick<Bound, 'names' | 'listener'> {
     // It had no route yet, and is told with one that is served here.
     const faulted = (error: unknown): void => {
       if (names.first === undefined) this.#log.write('exchange-fault', { address: place.text, error: whereOf(error) });
@@ -212,7 +212,11 @@ const chooseProtocol =
   };
 
 /** Resolves with the fault, or `null` once the server listens. */
-async function listen(server: Server, { address, text }: Place, inheritance: Inheritance): Promise<string | null> {
+async function listen(
+  server: Server,
+  { address, text }: RouteAddress,
+  inheritance: Inheritance,
+): Promise<string | null> {
   const inherited = await inheritance.take(text, (from) => server.listen(from, LIMITS.listenBacklog));
   return inherited ? null : bindTo(server, address);
 }

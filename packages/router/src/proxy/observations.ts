@@ -2,7 +2,7 @@ import type { RouteMember } from '@idunn/authority';
 import { type Clock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 
-export interface Observation {
+export interface MemberResponse {
   readonly member: RouteMember;
   readonly status: number;
 }
@@ -10,7 +10,7 @@ export interface Observation {
 interface Expected {
   readonly route: string;
   readonly untilMs: number;
-  state: 'registered' | 'sent' | Observation;
+  state: 'registered' | 'sent' | MemberResponse;
 }
 
 /**
@@ -46,13 +46,13 @@ export class Observations {
     return true;
   }
 
-  note(nonce: string, observation: Observation): void {
+  note(nonce: string, observation: MemberResponse): void {
     const expected = this.#expected.get(nonce);
     if (expected !== undefined) expected.state = observation;
   }
 
   /** What was seen under the nonce, which is worth nothing afterwards. */
-  take(nonce: string): Observation | null {
+  take(nonce: string): MemberResponse | null {
     const state = this.#expected.get(nonce)?.state;
     this.#expected.delete(nonce);
     return typeof state === 'object' ? state : null;

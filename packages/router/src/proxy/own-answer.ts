@@ -3,7 +3,7 @@ import { grpcStatusLines } from '../http/grpc.ts';
 import { NO_BYTES } from '../http/input.ts';
 import { statusLine } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
-import type { Client } from './sides.ts';
+import type { ClientSide } from './sides.ts';
 
 /** Every answer that the router gives in place of a service. */
 const STATUS = {
@@ -36,7 +36,7 @@ export const isByLimit = (code: RefusalCode): boolean =>
   ['request-body-too-large', 'request-late', 'backend-answer-late', 'route-connections-exhausted'].includes(code);
 
 /** Answers with the reason and the remedy; a 503 says when to come again (RFC 9110, 10.2.3). */
-export function refuse(client: Client, code: RefusalCode): void {
+export function refuse(client: ClientSide, code: RefusalCode): void {
   if (client.isCall === true)
     return answer(client, 200, `Content-Type: application/grpc\r\n${callEnd(code)}`, NO_BYTES);
   const { reason, remedy } = catalogue[code];
@@ -53,12 +53,12 @@ export function callEnd(code: RefusalCode): string {
 }
 
 /** To the same name and path under https, with the same method (RFC 9110, 15.4.9). */
-export function redirect(client: Client, { host, target }: RequestHead, port: number): void {
+export function redirect(client: ClientSide, { host, target }: RequestHead, port: number): void {
   const authority = `${host.replace(/:\d*$/, '')}${port === 443 ? '' : `:${port}`}`;
   answer(client, 308, `Location: https://${authority}${target === '*' ? '' : target}\r\n`, NO_BYTES);
 }
 
-function answer(client: Client, status: number, lines: string, body: Buffer): void {
+function answer(client: ClientSide, status: number, lines: string, body: Buffer): void {
   const head = {
     status,
     statusLine: statusLine(status),

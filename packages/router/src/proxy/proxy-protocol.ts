@@ -6,13 +6,13 @@ const PROXY = 0x21;
 const TCP_OVER_IPV4 = 0x11;
 const TCP_OVER_IPV6 = 0x21;
 
-export interface Place {
+export interface SocketEnd {
   readonly address: string;
   readonly port: number;
 }
 
 /** The header of PROXY protocol version 2: who the client is, and where it connected to. */
-export function proxyHeader(client: Place, local: Place): Buffer {
+export function proxyHeader(client: SocketEnd, local: SocketEnd): Buffer {
   const wide = isIPv6(bare(client.address)) || isIPv6(bare(local.address));
   const addresses = Buffer.concat([bytesOf(client.address, wide), bytesOf(local.address, wide)]);
   const rest = Buffer.alloc(4);

@@ -20,7 +20,7 @@ import { Member, type MemberRoute, sameMember } from './member.ts';
 import type { Observations } from './observations.ts';
 import { refuse } from './own-answer.ts';
 import type { ServingRoute } from './serving-route.ts';
-import type { Client } from './sides.ts';
+import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';
 import { Stream, Streams } from './stream.ts';
 import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
@@ -204,7 +204,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   /** A request of a client, from the listener of the served snapshot. */
-  accept(client: Client, head: RequestHead): void {
+  accept(client: ClientSide, head: RequestHead): void {
     this.#totals.requests++;
     if (this.#served === null) {
       this.failed();

@@ -14,7 +14,7 @@ export interface Detached {
 }
 
 /** Where a request came from and its answer goes. After the answer's last piece it belongs to the next request. */
-export interface Client {
+export interface ClientSide {
   /** The client has closed its side after this request: it has gone, or waits for its answer. */
   readonly halfClosed: boolean;
   /** The request is a gRPC call. */
@@ -91,7 +91,7 @@ export interface Connection {
 
 /** What a client's connection needs of its listener. */
 export interface ConnectionHost extends Proxies {
-  dispatch(client: Client, head: RequestHead): void;
+  dispatch(client: ClientSide, head: RequestHead): void;
   /** The field line for an answer that has none (RFC 9110, 6.6.1). */
   dateLine(): string;
   /** A fault of the router's own outside any exchange. */

@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
 import { SMALL_BYTES } from '../http/writer.ts';
 import { LIMITS } from '../limits.ts';
-import type { Guard } from './guard.ts';
+import type { FaultBarrier } from './guard.ts';
 
 /** Of every connection that a listener accepts. Who has sent all may close its side and wait for the answer. */
 export const ACCEPTED = {
@@ -56,7 +56,7 @@ interface SocketEvents {
 export const ignore = (): void => undefined;
 
 /** Listens through the guard; answers the way to stop. */
-export function listenTo(socket: Socket, guard: Guard, events: SocketEvents): () => void {
+export function listenTo(socket: Socket, guard: FaultBarrier, events: SocketEvents): () => void {
   const data = guard(events.data);
   const drain = guard(events.drain);
   const end = guard(events.end);

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { RouteMember } from '@idunn/authority';
 import type { Code } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
-import { type Guard, guardedBy } from './guard.ts';
+import { type FaultBarrier, guardedBy } from './guard.ts';
 import type { Member, Open } from './member.ts';
 import { proxyHeader } from './proxy-protocol.ts';
 import type { ServingRoute } from './serving-route.ts';
@@ -15,7 +15,7 @@ export class Stream implements Open {
   readonly #route: ServingRoute;
   readonly #client: Socket;
   readonly #says: Buffer | null;
-  readonly #guard: Guard = guardedBy((error) => this.#faulted(error));
+  readonly #guard: FaultBarrier = guardedBy((error) => this.#faulted(error));
   readonly #reached = new Set<(member: RouteMember | null) => void>();
   #member: Member | null = null;
   #backend: Socket | null = null;

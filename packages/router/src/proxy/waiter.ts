@@ -1,8 +1,8 @@
-import type { Guard } from './guard.ts';
+import type { FaultBarrier } from './guard.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Waiting } from './waiting-line.ts';
 
-export interface Wait {
+export interface WaitOptions {
   readonly awaits: Waiting['awaits'];
   readonly bytes: number;
   /** At most so long, where that is less than what is left of `holdMs`. */
@@ -14,11 +14,11 @@ export interface Wait {
 /** The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. */
 export class Waiter {
   readonly #route: ServingRoute;
-  readonly #guard: Guard;
+  readonly #guard: FaultBarrier;
   #waiting: Waiting | null = null;
   #waitedMs = 0;
 
-  constructor(route: ServingRoute, guard: Guard) {
+  constructor(route: ServingRoute, guard: FaultBarrier) {
     this.#route = route;
     this.#guard = guard;
   }
@@ -32,7 +32,7 @@ export class Waiter {
     return Math.max(0, this.#route.holdMs - this.#waitedMs);
   }
 
-  enter({ awaits, bytes, withinMs = this.leftMs, go, expired }: Wait): 'waiting' | 'full' {
+  enter({ awaits, bytes, withinMs = this.leftMs, go, expired }: WaitOptions): 'waiting' | 'full' {
     const waiting: Waiting = {
       awaits,
       bytes,

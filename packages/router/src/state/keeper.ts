@@ -16,7 +16,7 @@ type Render = () => Omit<RouterState, 'schema' | 'sequence'>;
  * Keeps the router's state on disk. Snapshots are made durable whole while they are staged; a publication appends one
  * line to a journal, so that nothing waits for a sync between the switch and its acknowledgement.
  */
-export class StateKeeper {
+export class StatePersister {
   readonly #path: string;
   readonly #journal: FileHandle;
   readonly #render: Render;
@@ -109,7 +109,7 @@ export async function openState(
   path: string,
   fleet: string,
   render: Render,
-): Promise<Outcome<{ readonly keeper: StateKeeper; readonly state: RouterState }>> {
+): Promise<Outcome<{ readonly keeper: StatePersister; readonly state: RouterState }>> {
   const replayed = await load(path, fleet);
   if (!replayed.ok) return replayed;
   const { state, journalBytes } = replayed.value;
@@ -120,7 +120,7 @@ export async function openState(
     }
     const journal = await open(journalPath(path), 'a', 0o600);
     await journal.truncate(journalBytes);
-    return ok({ keeper: new StateKeeper(path, journal, state.sequence, render), state });
+    return ok({ keeper: new StatePersister(path, journal, state.sequence, render), state });
   } catch (error) {
     return notWritten(String(error));
   }

@@ -2,9 +2,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { type AddressInfo, createServer as createWireServer, type Socket } from 'node:net';
 import type { RouteMember } from '@idunn/authority';
 
-export type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => void;
+export type BackendHandler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => void;
 
-export interface Backend {
+export interface TestBackend {
   readonly server: Server;
   readonly member: RouteMember;
   readonly name: string;
@@ -24,8 +24,8 @@ export function memberAt(name: string, port: number): RouteMember {
 }
 
 /** A backend in this process. The handler gets the whole body; without one it answers its name. */
-export async function startBackend(name: string, handler?: Handler): Promise<Backend> {
-  const seen: Backend['seen'] = [];
+export async function startBackend(name: string, handler?: BackendHandler): Promise<TestBackend> {
+  const seen: TestBackend['seen'] = [];
   const server = createServer((request, response) => {
     seen.push({
       method: request.method ?? '',
@@ -48,11 +48,11 @@ export async function startBackend(name: string, handler?: Handler): Promise<Bac
 export function startRawBackend(
   name: string,
   handler: (request: IncomingMessage, response: ServerResponse) => void,
-): Promise<Backend> {
+): Promise<TestBackend> {
   return listening(name, createServer(handler), []);
 }
 
-async function listening(name: string, server: Server, seen: Backend['seen']): Promise<Backend> {
+async function listening(name: string, server: Server, seen: TestBackend['seen']): Promise<TestBackend> {
   const sockets = new Set<Socket>();
   server.on('connection', (socket) => {
     sockets.add(socket);
@@ -70,7 +70,7 @@ async function listening(name: string, server: Server, seen: Backend['seen']): P
 }
 
 /** A service that reads its next connection once the one before it has ended, as simple servers do. */
-export async function startOneAtATime(): Promise<Pick<Backend, 'member' | 'close'>> {
+export async function startOneAtATime(): Promise<Pick<TestBackend, 'member' | 'close'>> {
   const waiting: Socket[] = [];
   let serving: Socket | null = null;
   const next = (): void => {

@@ -7,14 +7,14 @@ import {
 } from 'node:http';
 import { connect, type Socket } from 'node:net';
 
-export interface Reply {
+export interface TestResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly trailers: NodeJS.Dict<string>;
   readonly body: string;
 }
 
-export interface Ask {
+export interface TestRequest {
   readonly method?: string;
   readonly path?: string;
   readonly headers?: OutgoingHttpHeaders;
@@ -25,8 +25,8 @@ export interface Ask {
 /** One request on a connection of its own; rejects with a connection error. */
 export async function ask(
   port: number,
-  { method = 'GET', path = '/', headers = {}, body, agent }: Ask = {},
-): Promise<Reply> {
+  { method = 'GET', path = '/', headers = {}, body, agent }: TestRequest = {},
+): Promise<TestResponse> {
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
     const attempt = request({ host: '127.0.0.1', port, method, path, headers, agent: agent ?? false }, resolve);
     attempt.on('error', reject);

@@ -9,7 +9,7 @@ import { CALM, type Scenario } from '../scenario.ts';
 import type { Deed, Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { type Small, TARGET } from './kinds.ts';
-import type { Move } from './moves.ts';
+import type { Transition } from './moves.ts';
 import { recordOf } from './records.ts';
 import type { State } from './state.ts';
 import { named, type SmallWorld, writes } from './world.ts';
@@ -17,7 +17,7 @@ import { named, type SmallWorld, writes } from './world.ts';
 const violation = (of: Checked, detail: string): Violation => ({ of, atMs: 0, detail });
 
 /** What a step breaks: the checkers of runs look at it as at a run, and what only a step shows is held beside them. */
-export function broken(small: Small, from: State, move: Move): readonly Violation[] {
+export function broken(small: Small, from: State, move: Transition): readonly Violation[] {
   const { deeds, told, faults } = move;
   const found: Violation[] = faults.map((fault) => violation('fault', String(fault)));
   const isTold = told.some(({ event }) => event === 'outcome');
@@ -52,7 +52,7 @@ function ofDeed(small: Small, from: State, deed: Deed): readonly Violation[] {
 }
 
 /** I8: the reading of a freeze and the intent that it admits are one step here: none follows while it is engaged. */
-function frozen(from: State, { told, to }: Move): readonly Violation[] {
+function frozen(from: State, { told, to }: Transition): readonly Violation[] {
   if (!from.world.frozen) return [];
   return told.flatMap((event) => {
     if (event.event !== 'phase' || event.tookMs !== null || !IRREVERSIBLE.has(event.phase)) return [];
@@ -64,7 +64,7 @@ function frozen(from: State, { told, to }: Move): readonly Violation[] {
 const IRREVERSIBLE: ReadonlySet<string> = new Set(['expected-published', 'incumbent-fenced']);
 
 /** One step as a run: what stood before it, what it did, and a write of everyone who can write after it. */
-function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Move): Judged {
+function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transition): Judged {
   const { world } = to;
   const past: Deed[] = [
     ...Object.entries(before.rows).map(([store, row]) => rowDeed(`${TARGET}/${store}`, row)),

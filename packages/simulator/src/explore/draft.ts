@@ -3,7 +3,7 @@ import type { IncarnationKey } from '@idunn/readiness';
 import { LostAnswer, silence } from '../ports/life.ts';
 import type { Deed } from '../world/ledger.ts';
 import type { Records } from './records.ts';
-import type { Program, SmallWorld } from './world.ts';
+import type { SmallProgram, SmallWorld } from './world.ts';
 
 /** What an engine process holds open in the world; its death closes it. */
 export interface Hands {
@@ -19,7 +19,7 @@ export const EMPTY_HANDS: Hands = { channels: [], watched: [], notices: [] };
  * What becomes of the effects that an engine asks for. `asked`: nothing yet, it is under way; `lost`: done, and the
  * answer does not come back; `failed`: not done, and the driver says so.
  */
-export type Fate = 'asked' | 'done' | 'lost' | 'failed';
+export type EffectFate = 'asked' | 'done' | 'lost' | 'failed';
 
 /** A state on its way to the next one: what the ports of one step look at and change. */
 export class Draft {
@@ -27,11 +27,11 @@ export class Draft {
   records: Records;
   hands: Hands;
   readonly nowMs: number;
-  readonly fate: Fate;
+  readonly fate: EffectFate;
   /** What happened in the world, in order. */
   readonly deeds: Deed[] = [];
 
-  constructor(from: { world: SmallWorld; records: Records; hands: Hands; nowMs: number }, fate: Fate) {
+  constructor(from: { world: SmallWorld; records: Records; hands: Hands; nowMs: number }, fate: EffectFate) {
     this.world = from.world;
     this.records = from.records;
     this.hands = from.hands;
@@ -52,7 +52,7 @@ export class Draft {
     this.world = { ...this.world, ...change };
   }
 
-  program(id: string, change: Partial<Program>): void {
+  program(id: string, change: Partial<SmallProgram>): void {
     const program = this.world.programs[id];
     if (program === undefined) throw new Error(`there is no program of ${id}`);
     this.change({ programs: { ...this.world.programs, [id]: { ...program, ...change } } });

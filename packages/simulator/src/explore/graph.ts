@@ -2,7 +2,7 @@ import type { Violation } from '../checkers/judged.ts';
 import { beginning } from './beginning.ts';
 import { broken, settled } from './checks.ts';
 import type { Small } from './kinds.ts';
-import { type Move, Moves } from './moves.ts';
+import { Moves, type Transition } from './moves.ts';
 import { type Sealed, type State, seal } from './state.ts';
 
 /** What was found wrong, and how it came about. */
@@ -144,7 +144,7 @@ class Graph {
     return found;
   }
 
-  #look(at: number, from: State, move: Move, by: string): void {
+  #look(at: number, from: State, move: Transition, by: string): void {
     this.#transitions += 1;
     for (const event of move.told) {
       if (event.event === 'phase') this.#phases.add(event.phase);

@@ -2,13 +2,13 @@ import type { decide, decideContinuity } from '@idunn/authority';
 import type { Plan } from '@idunn/release';
 import type { Behaviour } from '../world/behaviour.ts';
 import { planFor, refOf, type TargetShape } from '../world/sources.ts';
-import type { Budget } from './state.ts';
+import type { FaultBudget } from './state.ts';
 
 /** The one target of an exploration. */
 export const TARGET = 'app';
 
 /** What the refs of the target are compiled to. */
-export interface Sources {
+export interface CompiledRefs {
   readonly plans: ReadonlyMap<string, Plan>;
 }
 
@@ -20,7 +20,7 @@ export interface Small {
   readonly incumbent: Behaviour | null;
   /** How the build behaves that is deployed; `null` where nothing is asked for. */
   readonly candidate: Behaviour | null;
-  readonly budget: Budget;
+  readonly budget: FaultBudget;
   /** Whose programs may die: with an incumbent that does, its restart goes on beside the deployment. */
   readonly mortal: 'anyone' | 'candidate';
   /** Programs, observer and effects go on between two writes of the engine too; otherwise only what goes wrong does. */
@@ -34,11 +34,11 @@ export const refs = ({ incumbent, candidate }: Small): readonly [incumbent: stri
   refOf(candidate ?? 'good', 2),
 ];
 
-export const sourcesOf = (small: Small): Sources => ({
+export const sourcesOf = (small: Small): CompiledRefs => ({
   plans: new Map(refs(small).map((ref) => [ref, planFor(TARGET, ref, small.shape, 'events-v1')])),
 });
 
-export const CALM: Budget = { crash: 0, death: 0, freeze: 0, late: 0, miss: 0 };
+export const CALM: FaultBudget = { crash: 0, death: 0, freeze: 0, late: 0, miss: 0 };
 
 /** Every kind of target that takes over from another in a way of its own. */
 export const SHAPES = {
@@ -50,7 +50,11 @@ export const SHAPES = {
 } as const satisfies Record<string, TargetShape>;
 
 /** A deployment of a good build over a good one. */
-export const deployment = (shape: keyof typeof SHAPES, wrong: Partial<Budget>, more: Partial<Small> = {}): Small => ({
+export const deployment = (
+  shape: keyof typeof SHAPES,
+  wrong: Partial<FaultBudget>,
+  more: Partial<Small> = {},
+): Small => ({
   name: `${shape}: ${toldOf(wrong)}${more.mortal === undefined ? '' : ` of the ${more.mortal}`}`,
   shape: SHAPES[shape],
   incumbent: 'good',
@@ -62,12 +66,12 @@ export const deployment = (shape: keyof typeof SHAPES, wrong: Partial<Budget>, m
 });
 
 /** Nothing is asked for, and what serves may die. */
-export const restart = (shape: keyof typeof SHAPES, wrong: Partial<Budget>): Small => ({
+export const restart = (shape: keyof typeof SHAPES, wrong: Partial<FaultBudget>): Small => ({
   ...deployment(shape, wrong, { candidate: null }),
   name: `${shape}, served: ${toldOf(wrong)}`,
 });
 
-const toldOf = (wrong: Partial<Budget>): string =>
+const toldOf = (wrong: Partial<FaultBudget>): string =>
   Object.entries(wrong)
     .map(([of, times]) => `${times} ${of}`)
     .join(', ') || 'nothing goes wrong';

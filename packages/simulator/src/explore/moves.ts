@@ -2,19 +2,19 @@ import { type EngineEvent, type Memory, type Setting, type Step, Stepper } from 
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Deed } from '../world/ledger.ts';
 import { sealedFor } from '../world/sources.ts';
-import { Draft, EMPTY_HANDS, type Fate } from './draft.ts';
+import { Draft, type EffectFate, EMPTY_HANDS } from './draft.ts';
 import { aboutOf, isAlone, isOwn, type UnderWay, underWay } from './effects.ts';
-import { refs, type Small, type Sources, sourcesOf, TARGET } from './kinds.ts';
+import { type CompiledRefs, refs, type Small, sourcesOf, TARGET } from './kinds.ts';
 import { readAnew } from './memory.ts';
 import { plain } from './plain.ts';
 import { smallPorts } from './ports.ts';
 import { movesOf } from './programs.ts';
-import type { Budget, Sealed, State } from './state.ts';
+import type { FaultBudget, Sealed, State } from './state.ts';
 import { afterAMoment, atDeadline, atNextAttempt } from './time.ts';
-import { correlationOf, type Program } from './world.ts';
+import { correlationOf, type SmallProgram } from './world.ts';
 
 /** One thing that may happen in a state, and what comes of it. */
-export interface Move {
+export interface Transition {
   readonly name: string;
   /** Something that goes wrong: it is paid for from the budget. */
   readonly isFault: boolean;
@@ -40,7 +40,7 @@ interface Stepping {
 /** Everything that may happen next, in one small world. */
 export class Moves {
   readonly #small: Small;
-  readonly #sources: Sources;
+  readonly #sources: CompiledRefs;
 
   constructor(small: Small) {
     this.#small = small;
@@ -51,7 +51,7 @@ export class Moves {
    * Of moves that touch nothing in common one order stands for all. So what nobody else has to do with comes first, and
    * between what happened and the decision about it comes only what touches the same.
    */
-  async of(from: Sealed): Promise<readonly Move[]> {
+  async of(from: Sealed): Promise<readonly Transition[]> {
     const { state } = from;
     const { memory } = state;
     if (memory === null) return [await this.#takesOver(from), ...this.#world(state)];
@@ -88,20 +88,20 @@ export class Moves {
     return { ...from.state, records: draft.records, memory: memory === null ? null : { ...memory, due: true } };
   }
 
-  #stepping({ state, unused }: Sealed, fate: Fate): Stepping {
+  #stepping({ state, unused }: Sealed, fate: EffectFate): Stepping {
     const draft = new Draft({ ...state, nowMs: state.nowMs + INSTANT_MS }, fate);
     const { decide, decideContinuity } = this.#small;
     const ports = smallPorts(draft, this.#sources, unused);
     return { draft, setting: { ports, options, target: TARGET, decide, decideContinuity } };
   }
 
-  async #takesOver(from: Sealed): Promise<Move> {
+  async #takesOver(from: Sealed): Promise<Transition> {
     const { draft, setting } = this.#stepping(from, 'done');
     const step = await Stepper.takeOver(setting);
     return ended('an engine takes over', from.state, draft, null, step);
   }
 
-  async #effect(from: Sealed, memory: Memory, { run, key }: UnderWay): Promise<readonly Move[]> {
+  async #effect(from: Sealed, memory: Memory, { run, key }: UnderWay): Promise<readonly Transition[]> {
     const { budget } = from.state;
     const moves = [await this.#carriesOut(from, memory, run, key, 'done')];
     if (budget.miss === 0) return moves;
@@ -113,17 +113,23 @@ export class Moves {
     return moves;
   }
 
-  async #decides(from: Sealed, memory: Memory, name: string): Promise<Move> {
+  async #decides(from: Sealed, memory: Memory, name: string): Promise<Transition> {
     const { draft, setting } = this.#stepping(from, 'asked');
     return ended(name, from.state, draft, null, await Stepper.decide(setting, memory));
   }
 
-  async #carriesOut(from: Sealed, memory: Memory, run: string | null, key: string, fate: Fate): Promise<Move> {
+  async #carriesOut(
+    from: Sealed,
+    memory: Memory,
+    run: string | null,
+    key: string,
+    fate: EffectFate,
+  ): Promise<Transition> {
     const { draft, setting } = this.#stepping(from, fate);
     return ended(key, from.state, draft, aboutOf(from.state, key), await Stepper.carryOut(setting, memory, run, key));
   }
 
-  async #hearsOf(from: Sealed, memory: Memory, id: string): Promise<Move> {
+  async #hearsOf(from: Sealed, memory: Memory, id: string): Promise<Transition> {
     const { draft, setting } = this.#stepping(from, 'asked');
     const without = (ids: readonly string[]): readonly string[] => ids.filter((one) => one !== id);
     const { channels, watched, notices } = draft.hands;
@@ -132,9 +138,9 @@ export class Moves {
   }
 
   /** Retries and further looks come due, or the next restart. */
-  async #time(from: Sealed): Promise<readonly Move[]> {
+  async #time(from: Sealed): Promise<readonly Transition[]> {
     const { state } = from;
-    const moves: Move[] = [];
+    const moves: Transition[] = [];
     const moment = afterAMoment(state);
     if (moment?.memory) moves.push(await this.#decides({ ...from, state: moment }, moment.memory, 'a moment passes'));
     const attempt = atNextAttempt(state);
@@ -142,16 +148,16 @@ export class Moves {
     return moves;
   }
 
-  #mayDie({ sealed }: Program): boolean {
+  #mayDie({ sealed }: SmallProgram): boolean {
     const [, candidate] = refs(this.#small);
     const plan = this.#sources.plans.get(candidate);
     return this.#small.mortal === 'anyone' || (plan !== undefined && sealedFor(plan).executableDigest === sealed);
   }
 
-  #world(state: State): readonly Move[] {
+  #world(state: State): readonly Transition[] {
     const { world, budget, memory } = state;
-    const moves: Move[] = [];
-    const changed = (name: string, about: readonly string[], change: (draft: Draft) => void): Move => {
+    const moves: Transition[] = [];
+    const changed = (name: string, about: readonly string[], change: (draft: Draft) => void): Transition => {
       const draft = new Draft(state, 'done');
       change(draft);
       const to = { ...state, world: draft.world, hands: draft.hands, ...woken(state, about) };
@@ -181,12 +187,12 @@ export class Moves {
   }
 }
 
-const dies = (state: State): readonly Move[] =>
+const dies = (state: State): readonly Transition[] =>
   state.budget.crash === 0
     ? []
     : [fault('Idunn dies', { ...state, memory: null, hands: EMPTY_HANDS, about: null }, 'crash', [])];
 
-function isLate(state: State): readonly Move[] {
+function isLate(state: State): readonly Transition[] {
   const late = state.budget.late > 0 ? atDeadline(state) : null;
   return late === null ? [] : [fault('a deadline passes', late, 'late', [])];
 }
@@ -198,7 +204,13 @@ function woken({ memory, about }: State, by: readonly string[] | null): Pick<Sta
   return { memory, about: about === null || by === null ? null : [...new Set([...about, ...by])].sort() };
 }
 
-function ended(name: string, from: State, draft: Draft, about: readonly string[] | null, step: Step | null): Move {
+function ended(
+  name: string,
+  from: State,
+  draft: Draft,
+  about: readonly string[] | null,
+  step: Step | null,
+): Transition {
   const { nowMs, records, world, hands, deeds } = draft;
   const memory = step === null ? null : readAnew(step.memory, records);
   const to = { nowMs, records, world, hands, memory, about: whatIsDue(from, about, memory), budget: from.budget };
@@ -210,7 +222,7 @@ function whatIsDue({ memory, about }: State, by: readonly string[] | null, next:
   return memory?.due === true ? (about === null ? null : [...new Set([...about, ...by])].sort()) : by;
 }
 
-const plainly = (name: string, to: State, about: readonly string[] = []): Move => ({
+const plainly = (name: string, to: State, about: readonly string[] = []): Transition => ({
   name,
   isFault: false,
   to,
@@ -220,7 +232,7 @@ const plainly = (name: string, to: State, about: readonly string[] = []): Move =
   faults: [],
 });
 
-const fault = (name: string, state: State, of: keyof Budget, about: readonly string[]): Move => ({
+const fault = (name: string, state: State, of: keyof FaultBudget, about: readonly string[]): Transition => ({
   ...plainly(name, { ...state, budget: { ...state.budget, [of]: state.budget[of] - 1 } }, about),
   isFault: true,
 });

@@ -11,16 +11,16 @@ import { absent, digestJson, type Evidence, ok, refusal, refused, seen, unknown 
 import type { ReleasePort, StateContract } from '@idunn/release';
 import { digestOf, sealedFor } from '../world/sources.ts';
 import type { Draft } from './draft.ts';
-import type { Sources } from './kinds.ts';
+import type { CompiledRefs } from './kinds.ts';
 import { smallWorkload } from './programs.ts';
 import { smallStore } from './records.ts';
-import { BOOT, correlationOf, type Program, presenceOf, type SmallWorld } from './world.ts';
+import { BOOT, correlationOf, presenceOf, type SmallProgram, type SmallWorld } from './world.ts';
 
 /** The one row of a lease that is kept in a file. */
 const FILE = 'lease';
 
 /** The ports of one step over a draft. `unused` names an identifier that nothing of the state carries. */
-export function smallPorts(draft: Draft, sources: Sources, unused: (prefix: string) => string): EnginePorts {
+export function smallPorts(draft: Draft, sources: CompiledRefs, unused: (prefix: string) => string): EnginePorts {
   const observer = smallObserver(draft);
   return {
     clock: { wallMs: () => draft.nowMs, monotonicMs: () => draft.nowMs, bootId: BOOT },
@@ -38,7 +38,7 @@ export function smallPorts(draft: Draft, sources: Sources, unused: (prefix: stri
   };
 }
 
-function smallRelease(draft: Draft, { plans }: Sources): ReleasePort {
+function smallRelease(draft: Draft, { plans }: CompiledRefs): ReleasePort {
   return {
     plan: ({ ref = '' }) =>
       draft.effect('plan', () => {
@@ -111,7 +111,7 @@ function smallObserver(draft: Draft): ObserverPort {
 }
 
 function smallChannel(draft: Draft): ChannelPort {
-  const connected = (id: string): Program | null => {
+  const connected = (id: string): SmallProgram | null => {
     const program = draft.world.programs[id];
     return program?.alive === true && draft.hands.channels.includes(id) ? program : null;
   };

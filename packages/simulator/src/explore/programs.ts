@@ -3,11 +3,11 @@ import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { behaviourOf, digestOf, sealedFor } from '../world/sources.ts';
 import { added, type Draft } from './draft.ts';
-import type { Sources } from './kinds.ts';
-import { handleOf, named, observedOf, type Program } from './world.ts';
+import type { CompiledRefs } from './kinds.ts';
+import { handleOf, named, observedOf, type SmallProgram } from './world.ts';
 
 /** Starts, finds, observes and stops the programs of a draft; one launch for each activation, ever. */
-export function smallWorkload(draft: Draft, sources: Sources): WorkloadPort {
+export function smallWorkload(draft: Draft, sources: CompiledRefs): WorkloadPort {
   return {
     mint: (request) =>
       draft.effect('mint', () => {
@@ -82,12 +82,12 @@ function minted({ activation, incarnation, expected, launch }: MintRequest): Act
 }
 
 function launched(
-  { plans }: Sources,
+  { plans }: CompiledRefs,
   activation: Activation,
   release: string,
   schema: string | null,
   isGated: boolean,
-): Program {
+): SmallProgram {
   const made = [...plans].find(([, plan]) => sealedFor(plan).release === release);
   if (made === undefined) throw new Error(`no release ${release} was sealed`);
   const [ref, plan] = made;
@@ -114,7 +114,9 @@ const besides = ({ world }: Draft, id: string): readonly string[] =>
     .map(({ activation }) => activation.activation);
 
 /** What one program may do of its own accord next, each by its name. */
-export function movesOf(program: Program): readonly { readonly name: string; readonly move: (draft: Draft) => void }[] {
+export function movesOf(
+  program: SmallProgram,
+): readonly { readonly name: string; readonly move: (draft: Draft) => void }[] {
   const { activation, alive, said, granted, gate, schema, relinquished } = program;
   const id = activation.activation;
   if (!alive) return [];

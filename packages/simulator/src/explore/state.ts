@@ -6,7 +6,7 @@ import { nameOf, type Records } from './records.ts';
 import type { SmallWorld } from './world.ts';
 
 /** How often what goes wrong may still go wrong. */
-export interface Budget {
+export interface FaultBudget {
   /** Deaths of the engine. */
   readonly crash: number;
   /** Deaths of programs. */
@@ -28,7 +28,7 @@ export interface State {
   readonly hands: Hands;
   /** What has happened that the engine has not decided about yet; `null`: anything. */
   readonly about: readonly string[] | null;
-  readonly budget: Budget;
+  readonly budget: FaultBudget;
 }
 
 /** An answer that is so old that every retry is due. */

@@ -7,7 +7,7 @@ import { digestOf } from '../world/sources.ts';
 export const BOOT = 'boot';
 
 /** One program as a value: what it is, what it was told, and what it said last. */
-export interface Program {
+export interface SmallProgram {
   readonly activation: Activation;
   readonly executable: Digest;
   /** What its release was sealed with. */
@@ -30,7 +30,7 @@ export interface Program {
 }
 
 /** What the observer keeps of one incarnation, and what it signed of it last. */
-export interface Projection {
+export interface SmallProjection {
   readonly activation: Activation | null;
   readonly observed: ObservedRuntime | null;
   readonly ready: Correlation['ready'];
@@ -38,7 +38,7 @@ export interface Projection {
 
 /** Everything outside the engine, as one value that never changes. */
 export interface SmallWorld {
-  readonly programs: Readonly<Record<string, Program>>;
+  readonly programs: Readonly<Record<string, SmallProgram>>;
   readonly minted: Readonly<Record<string, Activation>>;
   /** Activations that were retired: none of them can be started again. */
   readonly spent: readonly string[];
@@ -50,7 +50,7 @@ export interface SmallWorld {
   readonly claim: OwnerClaim | null;
   readonly route: { readonly members: readonly RouteMember[] } | null;
   readonly staged: Readonly<Record<string, readonly RouteMember[]>>;
-  readonly projections: Readonly<Record<IncarnationKey, Projection>>;
+  readonly projections: Readonly<Record<IncarnationKey, SmallProjection>>;
   /** What the observer told the engine last; it lags behind what the observer would say now. */
   readonly words: Readonly<Record<IncarnationKey, Correlation>>;
   readonly frozen: boolean;
@@ -75,7 +75,7 @@ export const EMPTY: SmallWorld = {
 
 const numberOf = (activation: string): number => Number(activation.slice(activation.indexOf('-') + 1));
 
-export function handleOf({ activation }: Pick<Program, 'activation'>): WorkloadHandle {
+export function handleOf({ activation }: Pick<SmallProgram, 'activation'>): WorkloadHandle {
   const pid = 100 + numberOf(activation.activation);
   const identity = {
     kind: 'linux-process',
@@ -89,7 +89,7 @@ export function handleOf({ activation }: Pick<Program, 'activation'>): WorkloadH
 }
 
 /** What the driver sees in it: the launcher, until it has become the program. */
-export function observedOf(program: Program): ObservedRuntime {
+export function observedOf(program: SmallProgram): ObservedRuntime {
   const { identity } = handleOf(program);
   const runs = { identity, executable: program.executable, argv: digestOf('argv'), entry: null };
   const launcher = { executable: digestOf('launcher'), argv: digestOf('launcher argv'), gate: 'waiting' } as const;
@@ -97,7 +97,7 @@ export function observedOf(program: Program): ObservedRuntime {
 }
 
 /** Its own signed word, as it was said last. */
-export function presenceOf({ activation, said, schema }: Program): Presence | null {
+export function presenceOf({ activation, said, schema }: SmallProgram): Presence | null {
   if (said === null) return null;
   const { activation: id, keyId, target, incarnation, endpoint } = activation;
   return {
@@ -137,7 +137,7 @@ export function named({ rows, file }: SmallWorld): ReturnType<typeof namedIn> {
 }
 
 /** Whether a write of it would be committed now. A program that compares no row writes as soon as it runs. */
-export function writes(world: SmallWorld, { activation, ...program }: Program): boolean {
+export function writes(world: SmallWorld, { activation, ...program }: SmallProgram): boolean {
   if (!program.alive || program.schema === null) return false;
   if (program.gate !== 'none') return program.gate === 'passed';
   if (program.granted === null || program.said?.state !== 'active' || program.relinquished !== null) return false;
@@ -178,9 +178,9 @@ export function correlationOf({ projections, programs }: SmallWorld, key: Incarn
 }
 
 function receiptFor(
-  { ready }: Projection,
-  { activation: { activation, incarnation } }: Program,
-  { epoch, sequence }: NonNullable<Program['said']>,
+  { ready }: SmallProjection,
+  { activation: { activation, incarnation } }: SmallProgram,
+  { epoch, sequence }: NonNullable<SmallProgram['said']>,
 ): Correlation['ready'] {
   if (ready?.activation === activation && ready.epoch === epoch) return ready;
   const receipt = digestJson({ incarnation, activation, epoch, sequence });

@@ -1,6 +1,6 @@
 import type { ChannelPort, RelinquishAnswer } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import { type Opening, openGate } from '../world/gate.ts';
+import { type GateResult, openGate } from '../world/gate.ts';
 import { reconsider, takeGrant } from '../world/life.ts';
 import { whenAwake } from '../world/pause.ts';
 import type { World } from '../world/world.ts';
@@ -13,7 +13,7 @@ const CLOSED = {
   'stays-closed': 'gate-stays-closed',
 } as const;
 
-type Reached = { readonly opening: Promise<Opening> | null } | 'nobody' | 'silent';
+type Reached = { readonly opening: Promise<GateResult> | null } | 'nobody' | 'silent';
 
 /** The lease connections of one engine's life. */
 export function fakeChannel(world: World, life: Life): ChannelPort {

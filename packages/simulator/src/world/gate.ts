@@ -31,10 +31,10 @@ export function waitAtGate(world: World, process: Process): void {
 }
 
 /** What came of a grant at the gate, as the driver answers it. */
-export type Opening = 'open' | 'gone' | 'opened-otherwise' | 'stays-closed';
+export type GateResult = 'open' | 'gone' | 'opened-otherwise' | 'stays-closed';
 
 /** The driver tells the launcher of a grant, and answers once the program runs. */
-export async function openGate(world: World, life: Life, process: Process, epoch: number): Promise<Opening> {
+export async function openGate(world: World, life: Life, process: Process, epoch: number): Promise<GateResult> {
   world.ledger.note({ kind: 'granted', activation: process.id, epoch });
   const told = process.gate === 'waiting' ? knock(world, process, epoch) : null;
   for (let waitedMs = 0; ; waitedMs += LOOK_MS) {

@@ -1,9 +1,9 @@
 import type { KeyObject } from 'node:crypto';
 import type { LaunchDocument } from '../launch/document.ts';
 import { readAudience } from '../launch/document.ts';
-import { type Envelope, readEnvelope, type SigningKey, signEnvelope, signedBy } from '../words/envelope.ts';
+import { type Envelope, type KeyPair, readEnvelope, signEnvelope, signedBy } from '../words/envelope.ts';
 import type { JsonObject } from '../words/json.ts';
-import { Shape } from '../words/shape.ts';
+import { FieldReader } from '../words/shape.ts';
 
 /** What the authority sends. */
 export type Incoming =
@@ -33,11 +33,11 @@ const CHALLENGE = /^[0-9a-f]{64}$/;
  * signature, schema, audience and subject (I5). The sequence is the session's to check.
  */
 export function readMessage(line: unknown, launch: LaunchDocument, authority: KeyObject): Received {
-  const shape = new Shape(line, 'message');
+  const shape = new FieldReader(line, 'message');
   const type = shape.text('type');
   const { envelope, payload } = readEnvelope(shape.raw('envelope'));
   if (!signedBy(envelope, authority)) throw new SyntaxError(`${type}: not signed by the authority`);
-  const body = new Shape(payload, type);
+  const body = new FieldReader(payload, type);
   const header = body.object('header');
   const audience = readAudience(header);
   if (header.text('schema') !== `idunn.channel-${type}/v1`) throw new SyntaxError(`${type}: another schema`);
@@ -49,7 +49,7 @@ export function readMessage(line: unknown, launch: LaunchDocument, authority: Ke
   return { message: readBody(type, body), requestId: header.text('requestId'), sequence: header.integer('sequence') };
 }
 
-function readBody(type: string, body: Shape): Incoming {
+function readBody(type: string, body: FieldReader): Incoming {
   switch (type) {
     case 'hello':
       return { type, challenge: readChallenge(body.text('challenge')) };
@@ -79,7 +79,7 @@ export function signMessage(
   fields: JsonObject,
   header: { readonly requestId: string; readonly sequence: number },
   launch: LaunchDocument,
-  key: SigningKey,
+  key: KeyPair,
 ): { readonly type: OutgoingType; readonly envelope: Envelope } {
   const payload = {
     header: {

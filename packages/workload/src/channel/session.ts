@@ -1,7 +1,7 @@
 import { messageOf } from '../errors.ts';
 import type { LaunchDocument } from '../launch/document.ts';
-import type { Grant, Relinquishment } from '../lease/holder.ts';
-import { publicKeyFromBase64, type SigningKey } from '../words/envelope.ts';
+import type { GrantedLease, Relinquishment } from '../lease/holder.ts';
+import { type KeyPair, publicKeyFromBase64 } from '../words/envelope.ts';
 import type { JsonObject } from '../words/json.ts';
 import { type Incoming, type OutgoingType, type Received, readMessage, signMessage } from './message.ts';
 
@@ -13,7 +13,7 @@ export interface Commands {
   /** Answers whether the program writes now. */
   readonly withdraw: (relinquishId: string) => boolean;
   /** Called after `granted` was sent. */
-  readonly grant: (grant: Grant) => void;
+  readonly grant: (grant: GrantedLease) => void;
   /** A fresh connection was proven. */
   readonly welcomed: () => void;
 }
@@ -21,7 +21,7 @@ export interface Commands {
 /** Whom a session speaks for. */
 export interface SessionIdentity {
   readonly launch: LaunchDocument;
-  readonly key: SigningKey;
+  readonly key: KeyPair;
   readonly pid: number;
   /** 64 hexadecimal digits, fresh for each connection. */
   readonly counterChallenge: string;

@@ -1,4 +1,4 @@
-import { Shape, ShapeError, textItem } from '../words/shape.ts';
+import { FieldReader, ShapeError, textItem } from '../words/shape.ts';
 
 /** How a program that knows nothing of Idunn is looked at, every slot filled. */
 export interface AttendedContract {
@@ -32,7 +32,7 @@ export type AttendedProbe =
       readonly cwd: string;
     };
 
-export function readAttended(shape: Shape, expected: Shape): AttendedContract {
+export function readAttended(shape: FieldReader, expected: FieldReader): AttendedContract {
   return {
     probe: readProbe(shape.object('probe')),
     intervalMs: shape.integer('intervalMs', 1),
@@ -40,13 +40,13 @@ export function readAttended(shape: Shape, expected: Shape): AttendedContract {
     successes: shape.integer('successes', 1),
     failures: shape.integer('failures', 1),
     capabilities: expected.list('capabilities', (item, path) => {
-      const capability = new Shape(item, path);
+      const capability = new FieldReader(item, path);
       return { name: capability.text('name'), schema: capability.text('schema') };
     }),
   };
 }
 
-function readProbe(probe: Shape): AttendedProbe {
+function readProbe(probe: FieldReader): AttendedProbe {
   const kind = probe.text('kind');
   switch (kind) {
     case 'http': {
@@ -75,7 +75,7 @@ function readProbe(probe: Shape): AttendedProbe {
 }
 
 function readTexts(value: unknown, field: string): Readonly<Record<string, string>> {
-  const shape = new Shape(value, `launch.attended.probe.${field}`);
+  const shape = new FieldReader(value, `launch.attended.probe.${field}`);
   return Object.fromEntries(Object.keys(value as object).map((name) => [name, shape.text(name)]));
 }
 

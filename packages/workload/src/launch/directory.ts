@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { IdunnError, messageOf } from '../errors.ts';
-import { keyFromSeed, type SigningKey } from '../words/envelope.ts';
+import { type KeyPair, keyFromSeed } from '../words/envelope.ts';
 import { type LaunchDocument, readLaunchDocument } from './document.ts';
 import { Secrets } from './secrets.ts';
 
@@ -11,10 +11,10 @@ const OTHERS = 0o077;
 const SECRET_LIMIT_BYTES = 1_048_576;
 
 /** What one activation directory gives its program. */
-export interface Activation {
+export interface LoadedActivation {
   readonly launch: LaunchDocument;
   /** The activation's key first, then the service signer: the order of a presence's signatures. */
-  readonly keys: readonly [SigningKey, SigningKey];
+  readonly keys: readonly [KeyPair, KeyPair];
   readonly channelPath: string;
   readonly secrets: Secrets;
 }
@@ -23,7 +23,7 @@ export interface Activation {
  * Reads an activation directory whole; nothing is taken from a directory of another activation (I5). `publicId` is the
  * value of IDUNN_ACTIVATION, if there is one. Throws `IdunnError`.
  */
-export function readActivation(directory: string, publicId: string | undefined): Activation {
+export function readActivation(directory: string, publicId: string | undefined): LoadedActivation {
   const launch = readLaunch(join(directory, 'launch.json'));
   if (publicId !== undefined && publicId !== launch.activation) {
     const reason = `${directory} belongs to activation ${launch.activation}, not to ${publicId}`;
@@ -57,7 +57,7 @@ function readLaunch(path: string): LaunchDocument {
   }
 }
 
-function readKey(path: string): SigningKey {
+function readKey(path: string): KeyPair {
   const seed = Buffer.from(readPrivate(path).trim(), 'base64');
   try {
     return keyFromSeed(seed);

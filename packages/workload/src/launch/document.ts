@@ -1,6 +1,6 @@
 import type { Audience } from '../words/envelope.ts';
 import { publicKeyFromBase64, readEnvelope, signedBy } from '../words/envelope.ts';
-import { Shape, ShapeError, textItem } from '../words/shape.ts';
+import { FieldReader, ShapeError, textItem } from '../words/shape.ts';
 import { type AttendedContract, readAttended } from './attended.ts';
 
 export const LAUNCH_SCHEMA = 'idunn.launch/v1';
@@ -20,7 +20,7 @@ export interface Endpoint {
 }
 
 /** A key of the other side. */
-export interface Peer {
+export interface PeerKey {
   readonly keyId: string;
   /** Raw Ed25519, base64. */
   readonly publicKey: string;
@@ -32,9 +32,9 @@ export interface LaunchDocument {
   readonly target: string;
   readonly incarnation: string;
   readonly activation: string;
-  readonly authority: Peer;
+  readonly authority: PeerKey;
   /** `null` for the observer itself. */
-  readonly observer: (Peer & { readonly socket: string }) | null;
+  readonly observer: (PeerKey & { readonly socket: string }) | null;
   readonly endpoint: Endpoint | null;
   /** The Unix socket on which the program serves in the place of the endpoint's port. */
   readonly socket?: string | null;
@@ -56,14 +56,14 @@ export interface LaunchDocument {
 /** Reads `launch.json`'s value. Throws `ShapeError`, `SyntaxError` or `TypeError` for what is no launch document. */
 export function readLaunchDocument(value: unknown): LaunchDocument {
   const { envelope, payload } = readEnvelope(value);
-  const launch = readPayload(new Shape(payload, 'launch'));
+  const launch = readPayload(new FieldReader(payload, 'launch'));
   if (!signedBy(envelope, publicKeyFromBase64(launch.authority.publicKey))) {
     throw new ShapeError('launch', 'signed by the authority that it names');
   }
   return launch;
 }
 
-function readPayload(shape: Shape): LaunchDocument {
+function readPayload(shape: FieldReader): LaunchDocument {
   const header = shape.object('header');
   if (header.text('schema') !== LAUNCH_SCHEMA) throw new ShapeError('launch.header.schema', LAUNCH_SCHEMA);
   return {
@@ -86,22 +86,22 @@ function readPayload(shape: Shape): LaunchDocument {
   };
 }
 
-export function readAudience(header: Shape): Audience {
+export function readAudience(header: FieldReader): Audience {
   const audience = header.object('audience');
   return { fleet: audience.text('fleet'), machine: audience.text('machine') };
 }
 
-const readPeer = (shape: Shape): Peer => ({ keyId: shape.text('keyId'), publicKey: shape.text('publicKey') });
+const readPeer = (shape: FieldReader): PeerKey => ({ keyId: shape.text('keyId'), publicKey: shape.text('publicKey') });
 
-const readEndpoint = (shape: Shape): Endpoint => ({ host: shape.text('host'), port: shape.integer('port', 1) });
+const readEndpoint = (shape: FieldReader): Endpoint => ({ host: shape.text('host'), port: shape.integer('port', 1) });
 
-function readState(state: Shape): NonNullable<LaunchDocument['state']> {
+function readState(state: FieldReader): NonNullable<LaunchDocument['state']> {
   return {
     stateId: state.text('stateId'),
     schema: state.text('schema'),
     accepts: state.list('accepts', textItem),
     stores: state.list('stores', (item, path) => {
-      const store = new Shape(item, path);
+      const store = new FieldReader(item, path);
       const kind = store.text('kind');
       if (kind !== 'sqlite' && kind !== 'files' && kind !== 'postgres') {
         throw new ShapeError(`${path}.kind`, 'a known kind of store');

@@ -18,7 +18,7 @@ import {
 /** How soon a row that could not be read is asked for again. */
 const ROW_RETRY_MS = 100;
 
-export interface Grant {
+export interface GrantedLease {
   readonly stateId: string;
   readonly epoch: number;
 }
@@ -32,7 +32,7 @@ export type Relinquishment = {
 
 export interface LeaseEvents {
   /** A new grant was taken and every open store names it. */
-  readonly granted: (grant: Grant) => void;
+  readonly granted: (grant: GrantedLease) => void;
   /** Whether it may write has changed in another way. */
   readonly changed: () => void;
   /** The first commit under an epoch. */
@@ -99,7 +99,7 @@ export class LeaseHolder implements Permit {
   /**
    * Takes a grant; the row is looked at before the program is told. Answers whether the message was for this program.
    */
-  grant(grant: Grant): 'taken' | 'stale' {
+  grant(grant: GrantedLease): 'taken' | 'stale' {
     if (grant.stateId !== this.#stateId) return 'stale';
     const answer = onGrant(this.#lease, grant.epoch);
     switch (answer.kind) {
@@ -142,7 +142,7 @@ export class LeaseHolder implements Permit {
     this.#stopTimer();
   }
 
-  #take(grant: Grant, next: Lease): void {
+  #take(grant: GrantedLease, next: Lease): void {
     this.#stopTimer();
     let elsewhere: ConnectionStore | undefined;
     try {

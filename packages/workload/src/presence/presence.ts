@@ -1,12 +1,5 @@
 import type { Endpoint } from '../launch/document.ts';
-import {
-  type Audience,
-  type Envelope,
-  keyIdOf,
-  rawPublicKey,
-  type SigningKey,
-  signEnvelope,
-} from '../words/envelope.ts';
+import { type Audience, type Envelope, type KeyPair, keyIdOf, rawPublicKey, signEnvelope } from '../words/envelope.ts';
 
 export type PresenceState = 'warming' | 'active' | 'degraded' | 'failed';
 
@@ -35,7 +28,7 @@ export interface Speaker {
   readonly activation: string;
   readonly pid: number;
   /** The activation's key, then the service signer. */
-  readonly keys: readonly [SigningKey, SigningKey];
+  readonly keys: readonly [KeyPair, KeyPair];
 }
 
 export const PRESENCE_SCHEMA = 'idunn.presence/v1';

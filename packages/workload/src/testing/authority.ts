@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test';
 import type { StoreLocation } from '../launch/document.ts';
 import type { SqlConnection, SqliteDriver } from '../sqlite/driver.ts';
 import { nodeSqlite } from '../sqlite/node-sqlite.ts';
-import { type Envelope, keyFromSeed, rawPublicKey, type SigningKey, signEnvelope } from '../words/envelope.ts';
+import { type Envelope, type KeyPair, keyFromSeed, rawPublicKey, signEnvelope } from '../words/envelope.ts';
 import type { JsonObject } from '../words/json.ts';
 
 export const STATE_ID = 'state-1';
@@ -14,7 +14,7 @@ export const ACTIVATION = 'act-00000000000000000000000000000001';
 export const OTHER = 'act-00000000000000000000000000000002';
 export const AUDIENCE = { fleet: 'alpha', machine: 'local' };
 
-const seed = (byte: number): SigningKey => keyFromSeed(Buffer.alloc(32, byte));
+const seed = (byte: number): KeyPair => keyFromSeed(Buffer.alloc(32, byte));
 export const AUTHORITY_KEY = seed(1);
 export const ACTIVATION_KEY = seed(2);
 export const SIGNER_KEY = seed(3);
@@ -22,7 +22,7 @@ export const OBSERVER_KEY = seed(4);
 export const STRANGER_KEY = seed(9);
 
 export const seedBase64 = (byte: number): string => Buffer.alloc(32, byte).toString('base64');
-export const publicBase64 = (key: SigningKey): string => rawPublicKey(key.publicKey).toString('base64');
+export const publicBase64 = (key: KeyPair): string => rawPublicKey(key.publicKey).toString('base64');
 
 /** A directory of the test's own, gone with it. */
 export function scratch(t: TestContext): string {
@@ -90,7 +90,7 @@ export interface LaunchFields {
   readonly port?: number;
   readonly secrets?: Readonly<Record<string, string>>;
   readonly presenceEveryMs?: number;
-  readonly signedWith?: SigningKey;
+  readonly signedWith?: KeyPair;
   readonly attended?: JsonObject;
   readonly activation?: string;
 }
@@ -154,7 +154,7 @@ export function command(
   fields: JsonObject,
   sequence: number,
   requestId = `req-${sequence}`,
-  more: { readonly header?: JsonObject; readonly key?: SigningKey } = {},
+  more: { readonly header?: JsonObject; readonly key?: KeyPair } = {},
 ): { readonly type: string; readonly envelope: Envelope } {
   const header = {
     schema: `idunn.channel-${type}/v1`,

@@ -1,6 +1,6 @@
 import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { canonicalJson, type JsonObject } from './json.ts';
-import { Shape } from './shape.ts';
+import { FieldReader } from './shape.ts';
 
 /** The fleet and machine that a message is meant for; it is worth nothing elsewhere (I5). */
 export interface Audience extends JsonObject {
@@ -27,7 +27,7 @@ export interface Envelope {
   readonly signatures: readonly { readonly keyid: string; readonly sig: string }[];
 }
 
-export interface SigningKey {
+export interface KeyPair {
   readonly keyId: string;
   readonly privateKey: KeyObject;
   readonly publicKey: KeyObject;
@@ -46,7 +46,7 @@ export function preAuthEncoding(payloadType: string, payload: Uint8Array): Buffe
 }
 
 /** Signs the canonical form of `payload` with each key in turn. */
-export function signEnvelope(payload: unknown, keys: readonly SigningKey[], payloadType = PAYLOAD_TYPE): Envelope {
+export function signEnvelope(payload: unknown, keys: readonly KeyPair[], payloadType = PAYLOAD_TYPE): Envelope {
   const bytes = Buffer.from(canonicalJson(payload), 'utf8');
   const encoded = preAuthEncoding(payloadType, bytes);
   return {
@@ -64,12 +64,12 @@ export function signedBy(envelope: Envelope, publicKey: KeyObject): boolean {
 
 /** Throws `ShapeError` or `SyntaxError` for what is no envelope of ours. */
 export function readEnvelope(value: unknown): { readonly envelope: Envelope; readonly payload: unknown } {
-  const shape = new Shape(value, 'envelope');
+  const shape = new FieldReader(value, 'envelope');
   const envelope: Envelope = {
     payloadType: shape.text('payloadType'),
     payload: shape.text('payload'),
     signatures: shape.list('signatures', (item, path) => {
-      const signature = new Shape(item, path);
+      const signature = new FieldReader(item, path);
       return { keyid: signature.text('keyid'), sig: signature.text('sig') };
     }),
   };
@@ -83,7 +83,7 @@ export function keyIdOf(rawPublicKey: Uint8Array): string {
 }
 
 /** A key pair from its 32-byte seed. */
-export function keyFromSeed(seed: Uint8Array): SigningKey {
+export function keyFromSeed(seed: Uint8Array): KeyPair {
   if (seed.length !== SEED_BYTES) throw new TypeError(`an Ed25519 seed has ${SEED_BYTES} bytes`);
   const privateKey = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' });
   const publicKey = createPublicKey(privateKey);

@@ -9,7 +9,7 @@ export class ShapeError extends Error {
 }
 
 /** Reads typed fields of a value from outside, one by one; unknown fields are left to later versions. */
-export class Shape {
+export class FieldReader {
   readonly #value: JsonObject;
   readonly #path: string;
 
@@ -38,8 +38,8 @@ export class Shape {
     return value;
   }
 
-  object(name: string): Shape {
-    return new Shape(this.#value[name], `${this.#path}.${name}`);
+  object(name: string): FieldReader {
+    return new FieldReader(this.#value[name], `${this.#path}.${name}`);
   }
 
   list<T>(name: string, read: (item: unknown, path: string) => T): readonly T[] {

@@ -8,7 +8,7 @@ import {
   type Slot,
 } from '@idunn/ladder';
 import type { Environment } from '../../edge/environment.ts';
-import { type Answered, type LadderContext, type LadderOptions, withLadder } from '../../ladder/context.ts';
+import { type CommandOutput, type LadderContext, type LadderOptions, withLadder } from '../../ladder/context.ts';
 import { rolloutEnd } from '../../render/ladder.ts';
 
 export interface RolloutOptions extends LadderOptions {
@@ -95,7 +95,7 @@ async function roll(
   operations: ReleaseOperations,
   clearance: Clearance,
   plan: RolloutPlan,
-): Promise<Outcome<Answered>> {
+): Promise<Outcome<CommandOutput>> {
   const outcome = await rollout(operations, clearance, plan, ({ ready, wanted, waitingOn }) =>
     say(`${plan.workload}: ${ready} of ${wanted} ready, waits on ${waitingOn}`),
   );
@@ -119,13 +119,13 @@ export function dryRun(
   plan: string,
   { guard, say }: Pick<LadderContext, 'guard' | 'say'>,
   slot: string,
-): Outcome<Answered> {
+): Outcome<CommandOutput> {
   const allowed = guard.preview({ slot });
   if (!allowed.ok) say(`This would be refused: ${allowed.refusal.reason}`);
   return printedPlan(plan, allowed.ok ? null : allowed.refusal.code);
 }
 
-export function printedPlan(plan: string, refusal: string | null = null): Outcome<Answered> {
+export function printedPlan(plan: string, refusal: string | null = null): Outcome<CommandOutput> {
   const steps = plan.split('\n');
   return ok({ lines: steps, value: { schema: 'idunn.ladder-plan/v1', steps, refusal } });
 }

@@ -14,7 +14,13 @@ import {
 } from '@idunn/ladder';
 import type { Environment } from '../../edge/environment.ts';
 import { EXIT } from '../../exit.ts';
-import { type Answered, answer, type LadderContext, type LadderOptions, withLadder } from '../../ladder/context.ts';
+import {
+  answer,
+  type CommandOutput,
+  type LadderContext,
+  type LadderOptions,
+  withLadder,
+} from '../../ladder/context.ts';
 import { confirmDiscard, stillAgreed } from '../../ladder/discard.ts';
 import { meter, metered, sizeOf } from '../../ladder/meter.ts';
 import { inScratch } from '../../ladder/scratch.ts';
@@ -108,7 +114,7 @@ async function sealed(
   bundle: string,
   staging: string,
   say: LadderContext['say'],
-): Promise<Outcome<Answered>> {
+): Promise<Outcome<CommandOutput>> {
   const takenAtMs = environment.nowMs();
   const report = await metered(environment, 'dumped', staging, () => data.dump(slot, staging));
   if (!report.ok) return report;

@@ -16,7 +16,7 @@ import {
   wakePlan,
 } from '@idunn/ladder';
 import type { Environment } from '../../edge/environment.ts';
-import { type Answered, type LadderContext, type LadderOptions, withLadder } from '../../ladder/context.ts';
+import { type CommandOutput, type LadderContext, type LadderOptions, withLadder } from '../../ladder/context.ts';
 import { dryRun } from './code.ts';
 
 export interface StepOptions extends LadderOptions {
@@ -176,7 +176,7 @@ async function carryOut(
   clearance: Clearance,
   steps: readonly PlanStep[],
   { deadline }: StepOptions,
-): Promise<Outcome<Answered>> {
+): Promise<Outcome<CommandOutput>> {
   const done = await runPlan(operations, clearance, steps, {
     stepDeadlineMs: deadline * 1_000,
     progress: (step, index) => say(`${index + 1}/${steps.length} ${renderPlan([step]).slice(3)}`),

@@ -1,12 +1,12 @@
 import { evidence, type Facts, placeOf, sources } from '../facts.ts';
-import type { Capability, Guess, Store } from '../model.ts';
+import type { Guess, ProposedCapability, Store } from '../model.ts';
 
 /** What an embedded program says of itself in its sources, in the words of the workload package. */
 export interface Contract {
   readonly stores: readonly Store[];
   /** `null` where the sources name none. */
   readonly schema: string | null;
-  readonly capabilities: readonly Capability[];
+  readonly capabilities: readonly ProposedCapability[];
   readonly guesses: readonly Guess[];
 }
 

@@ -1,11 +1,11 @@
 import { evidence, type Facts, sources, textOf } from '../facts.ts';
-import type { BuildStep, Launch } from '../model.ts';
+import type { BuildStep, ProposedLaunch } from '../model.ts';
 
 const BUILD_MS = 900_000;
 const TEST: BuildStep = { id: 'test', stage: 'test', argv: ['go', 'test', './...'], timeoutMs: BUILD_MS };
 
 /** A program of Go, built to one file: the main package at the top, or the one in `cmd/`. `null` when it is none. */
-export function guessGo(facts: Facts): Launch | null {
+export function guessGo(facts: Facts): ProposedLaunch | null {
   const module = textOf(facts, 'go.mod');
   if (module === null) return null;
   const path = /^module\s+(\S+)/m.exec(module)?.[1] ?? '';

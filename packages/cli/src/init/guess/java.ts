@@ -1,11 +1,11 @@
 import { type Facts, textOf } from '../facts.ts';
-import type { Launch } from '../model.ts';
+import type { ProposedLaunch } from '../model.ts';
 import { startedBy } from './follow.ts';
 import { launched } from './launched.ts';
 import { plainWords } from './plain-words.ts';
 
 /** A jar that Maven makes to be run; `null` where nothing says that it can be. */
-export function guessJava(facts: Facts): Launch | null {
+export function guessJava(facts: Facts): ProposedLaunch | null {
   const project = (textOf(facts, 'pom.xml') ?? '').replace(/<parent>[^]*?<\/parent>/, '');
   const runs = /<artifactId>(?:spring-boot-maven-plugin|maven-shade-plugin|quarkus-maven-plugin)</.test(project);
   const said = (name: string): string => new RegExp(`<${name}>([^<$]+)</${name}>`).exec(project)?.[1]?.trim() ?? '';
@@ -19,7 +19,7 @@ export function guessJava(facts: Facts): Launch | null {
 }
 
 /** What a Procfile starts, whatever it is written in. */
-export function guessProcfile(facts: Facts): Launch | null {
+export function guessProcfile(facts: Facts): ProposedLaunch | null {
   const web = /^web:\s*(.+)$/m.exec(textOf(facts, 'Procfile') ?? '')?.[1] ?? '';
   const line = plainWords(web);
   const started = line === null ? null : startedBy(facts, line);

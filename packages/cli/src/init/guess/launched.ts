@@ -1,5 +1,5 @@
 import { type Facts, sources } from '../facts.ts';
-import type { Launch, Program, Variable } from '../model.ts';
+import type { ProposedLaunch, ProposedService, Variable } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { javaSteps } from './java-steps.ts';
 import { npmSteps, type Steps } from './npm-steps.ts';
@@ -8,7 +8,7 @@ import { isShellName, type Started } from './started.ts';
 import { wordFrom } from './words.ts';
 
 /** What a command line starts as a whole launch: its packages installed, the repository sealed with them. */
-export function launched(facts: Facts, started: Started, because: string): Omit<Launch, 'kind' | 'name'> {
+export function launched(facts: Facts, started: Started, because: string): Omit<ProposedLaunch, 'kind' | 'name'> {
   const { service, language, several, brought } = started;
   const built = stepsOf(facts, started);
   const own = started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because }));
@@ -52,7 +52,7 @@ function usualVariables(facts: Facts, { service, language, brought }: Started): 
 }
 
 /** A program in the words that start it. */
-function said({ path, interpreter, interpreterArgs = [], module, becomes }: Program): string {
+function said({ path, interpreter, interpreterArgs = [], module, becomes }: ProposedService): string {
   if (interpreter === null) return `${path} is executed as it is`;
   const runs = `${[interpreter, ...interpreterArgs].join(' ')} runs ${module ?? path}`;
   return becomes === undefined

@@ -1,5 +1,5 @@
 import { evidence, type Facts, firstTracked, isTracked, sources } from '../facts.ts';
-import type { Doubt, Launch } from '../model.ts';
+import type { Doubt, ProposedLaunch } from '../model.ts';
 import { startedBy } from './follow.ts';
 import { launched } from './launched.ts';
 import { type Manifest, manifestOf } from './manifest.ts';
@@ -25,7 +25,7 @@ const ENTRIES = [
 ];
 
 /** A program of Node: by its package.json, or by a source file with a usual name. `null` when it is none. */
-export function guessNode(facts: Facts): Launch | null {
+export function guessNode(facts: Facts): ProposedLaunch | null {
   const manifest = manifestOf(facts);
   const script = manifest?.scripts?.['start'];
   const said = `scripts.start of package.json is "${String(script)}"`;

@@ -1,5 +1,5 @@
 import { evidence, type Facts, firstTracked, isTracked, sources, textOf } from '../facts.ts';
-import type { Doubt, Launch } from '../model.ts';
+import type { Doubt, ProposedLaunch } from '../model.ts';
 import { startedBy } from './follow.ts';
 import { launched } from './launched.ts';
 import { plainWords } from './plain-words.ts';
@@ -18,7 +18,7 @@ const SERVERS: readonly (readonly [name: string, serves: RegExp, ...command: str
 ];
 
 /** A program of Python: what its Procfile says, an application under its server, or a file that is run. */
-export function guessPython(facts: Facts): Launch | null {
+export function guessPython(facts: Facts): ProposedLaunch | null {
   const entry = entryOf(facts);
   if (entry === null) return null;
   const name = /^name\s*=\s*["']([^"']+)["']/m.exec(textOf(facts, 'pyproject.toml') ?? '')?.[1] ?? '';

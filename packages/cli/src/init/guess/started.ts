@@ -1,10 +1,10 @@
 import { type Facts, isTracked } from '../facts.ts';
-import type { Doubt, Launch } from '../model.ts';
+import type { Doubt, ProposedLaunch } from '../model.ts';
 import type { CommandLine } from './plain-words.ts';
 
 /** What a command line starts, as a recipe declares it. */
 export interface Started {
-  readonly service: Launch['service'];
+  readonly service: ProposedLaunch['service'];
   /** Placeholders such as `{port}` stand in them. */
   readonly args: readonly string[];
   readonly variables: CommandLine['variables'];

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { anyOf, evidence, type Facts, sources } from '../facts.ts';
-import type { Doubt, Guess, Store, Word } from '../model.ts';
+import type { Doubt, Guess, ProposedArgument, Store } from '../model.ts';
 import type { ReadVariable } from './environment.ts';
 
 const SQLITE = anyOf(
@@ -90,7 +90,10 @@ function doubtOf(lying: string, stores: readonly Store[]): Doubt {
 }
 
 /** What tells the program where its state is; `null` where no store is meant. */
-export function placeOfState({ name, purpose, fallback, where }: ReadVariable, stores: readonly Store[]): Word | null {
+export function placeOfState(
+  { name, purpose, fallback, where }: ReadVariable,
+  stores: readonly Store[],
+): ProposedArgument | null {
   const database = stores.find(({ kind }) => kind === 'sqlite');
   const [first] = stores;
   if (first === undefined) return null;

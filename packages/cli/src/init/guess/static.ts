@@ -1,5 +1,5 @@
 import { type Facts, firstTracked, textOf } from '../facts.ts';
-import type { BuildStep, Launch } from '../model.ts';
+import type { BuildStep, ProposedLaunch } from '../model.ts';
 import { STATIC_SERVER } from './static-server.ts';
 
 const BUILD_MS = 600_000;
@@ -7,7 +7,7 @@ const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
 const SERVER = 'deployment/idunn/serve.mjs';
 
 /** A site of files alone, committed or built. Until Idunn publishes such trees itself, a small server of Node does. */
-export function guessStatic(facts: Facts): Launch | null {
+export function guessStatic(facts: Facts): ProposedLaunch | null {
   const built = buildsSite(facts);
   const index = firstTracked(facts, ['index.html', ...PLACES.map((place) => `${place}/index.html`)]);
   if (built === null && index === null) return null;

@@ -1,4 +1,4 @@
-import type { Word } from '../model.ts';
+import type { ProposedArgument } from '../model.ts';
 
 /** Words of a command line that stand for what Idunn fills in. */
 const PLACEHOLDERS: Readonly<Record<string, string>> = {
@@ -10,7 +10,7 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
 const PLACEHOLDER = new RegExp(Object.keys(PLACEHOLDERS).join('|'), 'g');
 
 /** A word whose placeholders are slots: `{port}` alone, and `--port={port}` within its text. */
-export function wordFrom(word: string): Word {
+export function wordFrom(word: string): ProposedArgument {
   const slot = PLACEHOLDERS[word];
   return slot === undefined ? word.replaceAll(PLACEHOLDER, (name) => `{${PLACEHOLDERS[name]}}`) : { slot };
 }

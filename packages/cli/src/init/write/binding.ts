@@ -6,7 +6,7 @@ import { RECIPE } from './recipe.ts';
 import { comment, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
 
 /** What the machine and the fleet add to a proposal. */
-export interface Place {
+export interface BindingResources {
   /** Absolute; the state's directory. */
   readonly stateRoot: string;
   readonly port: number;
@@ -16,7 +16,7 @@ export interface Place {
 export function bindingText(
   proposal: Proposal,
   facts: Facts,
-  place: Place,
+  place: BindingResources,
 ): { readonly text: string; readonly missing: readonly string[] } {
   const { target, steps, service, stores, variables, open, capabilities } = proposal;
   const missing = new Set<string>();

@@ -1,12 +1,12 @@
-import type { Word } from '../model.ts';
+import type { ProposedArgument } from '../model.ts';
 
 /** A TOML string: JSON's escapes are TOML's. */
 export const quoted = (text: string): string => JSON.stringify(text).replaceAll('\u007f', '\\u007f');
 
-export const wordOf = (word: Word): string =>
+export const wordOf = (word: ProposedArgument): string =>
   typeof word === 'string' ? quoted(word) : `{ slot = ${quoted(word.slot)} }`;
 
-export const listOf = (words: readonly Word[]): string => `[${words.map(wordOf).join(', ')}]`;
+export const listOf = (words: readonly ProposedArgument[]): string => `[${words.map(wordOf).join(', ')}]`;
 
 /** A comment of one line or several, each begun anew. */
 export const comment = (text: string): string =>

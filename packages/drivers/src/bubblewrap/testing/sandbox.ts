@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type BubblewrapGrant, type RunReport, type Step, stagePaths } from '@idunn/release';
+import { type BubblewrapGrant, type PlannedStep, type RunReport, stagePaths } from '@idunn/release';
 import { temporary } from '../../git/testing/repository.ts';
 import { type BubblewrapRunnerOptions, createBubblewrapRunner } from '../runner.ts';
 
@@ -17,7 +17,7 @@ export interface SandboxBench {
   /** Runs a script of Python in the sandbox. */
   readonly run: (
     script: string,
-    more?: Partial<Step>,
+    more?: Partial<PlannedStep>,
     grant?: Partial<BubblewrapGrant>,
     signal?: AbortSignal,
   ) => Promise<Outcome<RunReport>>;
@@ -64,7 +64,7 @@ export async function sandboxBench(
     runner,
     lines,
     run(script, more = {}, grant = {}, signal = new AbortController().signal) {
-      const step: Step = {
+      const step: PlannedStep = {
         id: 'compile',
         stage: 'build',
         profile: 'build',

@@ -33,7 +33,7 @@ const clock = systemClock();
 type Said = { readonly type: string; readonly header: Header } & Readonly<Record<string, unknown>>;
 
 /** A tiny program in this very process: listens, proves itself, and answers as a test tells it to. */
-export class Peer {
+export class FakePeer {
   readonly activation = randomIds.fresh('act');
   readonly authorityKey = key();
   readonly activationKey = key();

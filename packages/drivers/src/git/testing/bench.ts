@@ -5,7 +5,7 @@ import { type Outcome, systemClock } from '@idunn/kernel';
 import { type ResolvedSource, type SourceRequest, stagePaths } from '@idunn/release';
 import { type Reading, readerFor } from '../reader.ts';
 import { createGitSource, type GitSourceOptions } from '../source.ts';
-import { Repository, temporary } from './repository.ts';
+import { TestRepository, temporary } from './repository.ts';
 
 export const RECIPE = 'deployment/idunn/recipe.toml';
 export const STAGE = `app-${'0'.repeat(64)}`;
@@ -17,7 +17,7 @@ export async function bench(
   options: Partial<GitSourceOptions> & { readonly place?: string } = {},
 ) {
   const root = await temporary(context);
-  const repository = await Repository.create(join(root, 'origin'), objectFormat);
+  const repository = await TestRepository.create(join(root, 'origin'), objectFormat);
   await repository.write(RECIPE, 'target = "app"\n');
   await repository.write('src/main.js', 'console.log(1)\r\nwith\tboth\n');
   const first = await repository.commit('first');

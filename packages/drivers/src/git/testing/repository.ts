@@ -13,7 +13,7 @@ const run = promisify(execFile);
 export type RawEntry = readonly [mode: string, name: string | Uint8Array, id: string];
 
 /** A real repository in a temporary directory; its commits are the same in every run. */
-export class Repository {
+export class TestRepository {
   readonly path: string;
   readonly #objectFormat: string;
   private constructor(path: string, objectFormat: string) {
@@ -21,9 +21,9 @@ export class Repository {
     this.path = path;
   }
 
-  static async create(path: string, objectFormat: 'sha1' | 'sha256' = 'sha1'): Promise<Repository> {
+  static async create(path: string, objectFormat: 'sha1' | 'sha256' = 'sha1'): Promise<TestRepository> {
     await mkdir(path, { recursive: true });
-    const repository = new Repository(path, objectFormat);
+    const repository = new TestRepository(path, objectFormat);
     await repository.git('init', '--quiet', '--initial-branch=main', `--object-format=${objectFormat}`);
     return repository;
   }

@@ -8,7 +8,7 @@ import type { ObserverEvent } from '@idunn/authority';
 import { type Evidence, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import { audience, authorityKey, type SampleWorkload, sampleLaunch, sampleWorkload } from '@idunn/readiness/testing';
-import { createObserverLink, type ObserverLink, type ObserverLinkOptions } from '../observer-link.ts';
+import { createObserverLink, type ObserverDriver, type ObserverLinkOptions } from '../observer-link.ts';
 
 /** The observer is another program: it is started from the repository as the daemon would start it, never imported. */
 const MAIN = join(import.meta.dirname, '../../../../observer/src/main.ts');
@@ -17,11 +17,11 @@ export const { bootId } = systemClock();
 export const odin = sampleWorkload({ target: 'observer', stateful: false, bootId });
 
 /** One fleet's observer process, its directories, and links to it. */
-export class Fleet {
+export class ObserverFixture {
   readonly root = mkdtempSync(join(tmpdir(), 'idunn-link-'));
   readonly sockets = join(this.root, 'run');
   readonly #anchors = new Map<string, SampleWorkload['anchor']>();
-  readonly #links: ObserverLink[] = [];
+  readonly #links: ObserverDriver[] = [];
   readonly #observers: ChildProcess[] = [];
   #launches = 0;
 
@@ -60,7 +60,7 @@ export class Fleet {
     }
   }
 
-  link(changes: Partial<ObserverLinkOptions> = {}): ObserverLink {
+  link(changes: Partial<ObserverLinkOptions> = {}): ObserverDriver {
     const link = createObserverLink({
       socket: join(this.sockets, 'link.sock'),
       audience,
@@ -96,7 +96,7 @@ export class Fleet {
 }
 
 /** Waits until the events make `holds` true. */
-export async function until(link: Pick<ObserverLink, 'subscribe'>, holds: () => boolean): Promise<void> {
+export async function until(link: Pick<ObserverDriver, 'subscribe'>, holds: () => boolean): Promise<void> {
   let wake: (event: ObserverEvent) => void = () => undefined;
   link.subscribe((event) => wake(event));
   while (!holds()) {
@@ -106,10 +106,10 @@ export async function until(link: Pick<ObserverLink, 'subscribe'>, holds: () => 
   }
 }
 
-export const linked = (link: ObserverLink): Promise<void> => until(link, () => link.peer() !== null);
+export const linked = (link: ObserverDriver): Promise<void> => until(link, () => link.peer() !== null);
 
 /** The receipt that the link holds for an incarnation. */
-export function receiptOf(link: Pick<ObserverLink, 'read'>, key: IncarnationKey): string | null {
+export function receiptOf(link: Pick<ObserverDriver, 'read'>, key: IncarnationKey): string | null {
   const word: Evidence<{ readonly ready: { readonly receipt: string } | null }> = link.read(key);
   return word.kind === 'seen' ? (word.value.ready?.receipt ?? null) : null;
 }

@@ -21,7 +21,7 @@ import {
 } from '@idunn/release';
 import { createBubblewrapRunner } from '../../bubblewrap/runner.ts';
 import { createGitSource } from '../../git/source.ts';
-import { Repository, temporary } from '../../git/testing/repository.ts';
+import { TestRepository, temporary } from '../../git/testing/repository.ts';
 import { createRunner } from '../by-grant.ts';
 import { createHostRunner } from '../runner.ts';
 
@@ -79,8 +79,8 @@ path = ${JSON.stringify(process.execPath)}
 
 export async function appRepository(
   path: string,
-): Promise<{ readonly repository: Repository; readonly first: string }> {
-  const repository = await Repository.create(path);
+): Promise<{ readonly repository: TestRepository; readonly first: string }> {
+  const repository = await TestRepository.create(path);
   await repository.write('deployment/idunn/recipe.toml', RECIPE);
   await repository.write('build.cjs', BUILD);
   await repository.write('server.js', 'console.log("one")\n');
@@ -88,7 +88,7 @@ export async function appRepository(
   return { repository, first: await repository.commit('first') };
 }
 
-export interface Bench {
+export interface RunnerBench {
   readonly root: string;
   readonly fleet: Fleet;
   readonly release: ReturnType<typeof createLocalReleaseService>;
@@ -105,7 +105,7 @@ export async function bench(
     installed?: readonly InstalledTarget[];
     authorizations?: Pick<AuthorizationBook, 'current'>;
   },
-): Promise<Bench> {
+): Promise<RunnerBench> {
   const root = await temporary(context);
   const { id = 'home', bindings, installed = [], authorizations } = options;
   const directories = ['state', 'runtime', 'releases', 'logs', 'cache']

@@ -39,20 +39,20 @@ export class Yard {
   }
 
   /** A writer that is ready. `lines` tells what it says; `grant` tells it an epoch. */
-  async writer(activation: string, connections: number, ...stores: readonly string[]): Promise<Writer> {
+  async writer(activation: string, connections: number, ...stores: readonly string[]): Promise<ChildWriter> {
     const child = this.#spawn('writer.ts', [
       activation,
       String(connections),
       ...stores.map((store) => this.path(store)),
     ]);
-    const writer = new Writer(child);
+    const writer = new ChildWriter(child);
     await writer.said('ready');
     return writer;
   }
 
   /** A process that holds the store's write lock. */
-  async holder(store: string): Promise<Program> {
-    const program = new Program(this.#spawn('holder.ts', [this.path(store)]));
+  async holder(store: string): Promise<ChildProgram> {
+    const program = new ChildProgram(this.#spawn('holder.ts', [this.path(store)]));
     await program.said('holding');
     return program;
   }
@@ -84,7 +84,7 @@ async function end(child: ChildProcess): Promise<void> {
   await exited;
 }
 
-export class Program {
+export class ChildProgram {
   readonly child: ChildProcess;
   readonly #said = new Set<string>();
   readonly #waiting = new Map<string, () => void>();
@@ -108,7 +108,7 @@ export class Program {
   }
 }
 
-export class Writer extends Program {
+export class ChildWriter extends ChildProgram {
   grant(epoch: number): void {
     this.child.stdin?.write(`${epoch}\n`);
   }

@@ -1,23 +1,23 @@
 import { Worker } from 'node:worker_threads';
 import { MAX_WAITING } from '../limits.ts';
 import { type CommitResult, StoreFault } from '../port.ts';
-import type { Answer, OperationName, Operations, Request, ThreadData, ThreadMessage } from './protocol.ts';
+import type { OperationName, Operations, ThreadAnswer, ThreadData, ThreadMessage, ThreadRequest } from './protocol.ts';
 
 /** The way to the store's thread: requests wait while a turn is carried out, then go together as the next one. */
-export interface Connection {
+export interface ThreadConnection {
   ask<Name extends OperationName>(name: Name, details: Operations[Name]['ask']): Promise<Operations[Name]['answer']>;
   /** Resolves when the thread has ended. */
   ended(): Promise<void>;
 }
 
 interface Waiting {
-  readonly request: Request;
+  readonly request: ThreadRequest;
   readonly resolve: (value: Operations[OperationName]['answer']) => void;
   readonly reject: (fault: StoreFault) => void;
 }
 
 /** Starts the thread and resolves when it holds the lock and the store is whole. Throws `StoreFault`. */
-export async function connect(data: ThreadData, thread: URL = storeThread()): Promise<Connection> {
+export async function connect(data: ThreadData, thread: URL = storeThread()): Promise<ThreadConnection> {
   const worker = new Worker(thread, { workerData: data });
   const ended = new Promise<void>((resolve) => worker.once('exit', () => resolve()));
   const waiting: Waiting[] = [];
@@ -34,7 +34,7 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
     worker.postMessage(turn.map((one) => one.request));
   };
 
-  const settle = (answer: Answer): void => {
+  const settle = (answer: ThreadAnswer): void => {
     const one = sent.get(answer.id);
     sent.delete(answer.id);
     if (answer.ok) one?.resolve(answer.value);
@@ -91,7 +91,7 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
         if (waiting.length >= MAX_WAITING) {
           return reject(new StoreFault('store-write-failed', `${MAX_WAITING} operations wait for the record store.`));
         }
-        const request = { id: nextId++, name, ...details } as unknown as Request;
+        const request = { id: nextId++, name, ...details } as unknown as ThreadRequest;
         waiting.push({ request, resolve, reject });
         send();
       }),

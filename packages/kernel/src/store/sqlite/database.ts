@@ -7,10 +7,10 @@ import type { CommitResult, RecordKey, Space } from '../port.ts';
 import { StoreFault } from '../port.ts';
 import { isFull, writeFault } from './faults.ts';
 import { createPrivateFile, publishFile, removeFile } from './files.ts';
-import { type Head, openDatabase, readHead, verifyChain, writeHead } from './schema.ts';
+import { openDatabase, readHead, type StoreHead, verifyChain, writeHead } from './schema.ts';
 
 /** A record as it is stored. */
-export interface Row {
+export interface RecordRow {
   readonly id: string;
   readonly generation: number;
   readonly text: string;
@@ -31,14 +31,14 @@ export interface HistoryQuery {
   readonly newestFirst: boolean;
 }
 
-export type Applied = CommitResult | StoreFault;
+export type BatchResult = CommitResult | StoreFault;
 
 /** The database behind the store, used from its one thread. */
 export interface Database {
   /** Applies batches in order, each whole or not at all, with one sync of the disk for all of them. */
-  commit(batches: readonly EncodedBatch[]): readonly Applied[];
-  get(key: RecordKey): Row | null;
-  list(query: ListQuery): readonly Row[];
+  commit(batches: readonly EncodedBatch[]): readonly BatchResult[];
+  get(key: RecordKey): RecordRow | null;
+  list(query: ListQuery): readonly RecordRow[];
   history(query: HistoryQuery): readonly { readonly sequence: number; readonly text: string }[];
   stateVersion(): number;
   verifyHistory(): number;
@@ -61,7 +61,7 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
     return row === undefined ? 'absent' : Number(row['generation']);
   };
 
-  const apply = (before: Head, batch: EncodedBatch): { next: Head; result: CommitResult } => {
+  const apply = (before: StoreHead, batch: EncodedBatch): { next: StoreHead; result: CommitResult } => {
     const conflict = conflictOf(batch, generationOf);
     if (conflict !== null) return { next: before, result: { kind: 'conflict', ...conflict } };
     const versions = raised(before.versions, batch);
@@ -94,7 +94,7 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
     }
   };
 
-  const together = (batches: readonly EncodedBatch[]): readonly Applied[] => {
+  const together = (batches: readonly EncodedBatch[]): readonly BatchResult[] => {
     let next = head;
     const results: CommitResult[] = [];
     open.exec('BEGIN IMMEDIATE');
@@ -182,7 +182,7 @@ function rollback(open: DatabaseSync): void {
   if (open.isTransaction) open.exec('ROLLBACK');
 }
 
-const rowOf = (row: Record<string, unknown>): Row => ({
+const rowOf = (row: Record<string, unknown>): RecordRow => ({
   id: String(row['id']),
   generation: Number(row['generation']),
   text: String(row['value']),

@@ -4,7 +4,7 @@ import { isBusy } from './faults.ts';
 import { createPrivateFile } from './files.ts';
 
 /** Who holds a store, for the message that the next one gets. */
-export interface Holder {
+export interface LockHolder {
   readonly pid: number;
   /** ISO 8601. */
   readonly since: string;
@@ -24,7 +24,7 @@ export interface StoreLock {
  * the process. The holder's name is committed first, so others can read it beside the transaction that is held.
  * Nothing else may open this file: closing any descriptor of it would end the lock. Throws `StoreFault` `store-locked`.
  */
-export function takeLock(file: string, holder: Holder): StoreLock {
+export function takeLock(file: string, holder: LockHolder): StoreLock {
   createPrivateFile(file);
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
   const committed = (statement: string, ...values: (number | string)[]): void => {
@@ -67,7 +67,7 @@ function locked(database: DatabaseSync): StoreFault {
 }
 
 /** The holder's name, unless others keep even that from being read. */
-function nameOf(database: DatabaseSync): Holder | null {
+function nameOf(database: DatabaseSync): LockHolder | null {
   try {
     return holderOf(database);
   } catch (error) {
@@ -76,7 +76,7 @@ function nameOf(database: DatabaseSync): Holder | null {
   }
 }
 
-function holderOf(database: DatabaseSync): Holder | null {
+function holderOf(database: DatabaseSync): LockHolder | null {
   const table = database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'holder'").get();
   if (table === undefined) return null;
   const row = database.prepare('SELECT pid, since FROM holder WHERE id = 1').get();

@@ -5,7 +5,7 @@ import { type RecordKind, recordCodec } from '../kinds.ts';
 import { MAX_STORE_BYTES } from '../limits.ts';
 import type { RecordKey, RecordStore, StoredRecord } from '../port.ts';
 import { connect } from './connection.ts';
-import type { Row } from './database.ts';
+import type { RecordRow } from './database.ts';
 
 /** The record store on SQLite, and what only this one can do. */
 export interface SqliteRecordStore extends RecordStore {
@@ -42,7 +42,7 @@ export async function openRecordStore(options: {
   const { file, maxBytes = MAX_STORE_BYTES } = options;
   const connection = await connect({ file, holder: { pid: process.pid, since }, maxBytes });
 
-  const decoded = (key: RecordKey, row: Row): StoredRecord => ({
+  const decoded = (key: RecordKey, row: RecordRow): StoredRecord => ({
     key,
     generation: row.generation,
     value: codec.decode(key, row.text),

@@ -31,12 +31,12 @@ const TABLES = `
 `;
 
 /** Where the store stands: what the next batch rises from. */
-export interface Head {
+export interface StoreHead {
   readonly versions: Versions;
   readonly history: HistoryHead;
 }
 
-const EMPTY_STORE: Head = { versions: { catalogue: 0, journal: 0 }, history: EMPTY_HISTORY };
+const EMPTY_STORE: StoreHead = { versions: { catalogue: 0, journal: 0 }, history: EMPTY_HISTORY };
 
 /**
  * Opens the database and makes sure that it is a whole store: SQLite's own check, our tables, and the last history
@@ -112,7 +112,7 @@ function keepCopy(database: DatabaseSync, file: string, format: number): void {
   }
 }
 
-export function readHead(database: DatabaseSync): Head {
+export function readHead(database: DatabaseSync): StoreHead {
   const row = database.prepare('SELECT catalogue, journal, sequence, digest FROM head WHERE id = 1').get();
   if (row === undefined) throw new StoreFault('store-unreadable', 'The record store has no head.');
   return {
@@ -121,7 +121,7 @@ export function readHead(database: DatabaseSync): Head {
   };
 }
 
-export function writeHead(database: DatabaseSync, { versions, history }: Head): void {
+export function writeHead(database: DatabaseSync, { versions, history }: StoreHead): void {
   database
     .prepare('INSERT OR REPLACE INTO head (id, catalogue, journal, sequence, digest) VALUES (1, ?, ?, ?, ?)')
     .run(versions.catalogue, versions.journal, history.sequence, history.digest);

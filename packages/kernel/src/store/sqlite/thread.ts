@@ -4,7 +4,7 @@ import { StoreFault } from '../port.ts';
 import { type Database, database } from './database.ts';
 import { openFault, readFault } from './faults.ts';
 import { type StoreLock, takeLock } from './lock.ts';
-import type { Answer, Fault, Operations, Request, ThreadData, ThreadMessage } from './protocol.ts';
+import type { Operations, ThreadAnswer, ThreadData, ThreadFault, ThreadMessage, ThreadRequest } from './protocol.ts';
 
 /** The store's own thread: it takes the lock, opens the database, and carries out each turn in order. */
 if (parentPort === null) throw new Error('this module is the store’s thread');
@@ -13,7 +13,7 @@ const say = (message: ThreadMessage): void => port.postMessage(message);
 
 try {
   const { lock, store } = openStore(workerData as ThreadData);
-  port.on('message', (turn: readonly Request[]) => {
+  port.on('message', (turn: readonly ThreadRequest[]) => {
     say({ kind: 'turn', answers: carryOut(turn, lock, store) });
     if (turn.some((request) => request.name === 'close')) port.close();
   });
@@ -35,8 +35,8 @@ function openStore({ file, holder, maxBytes }: ThreadData): { lock: StoreLock; s
 }
 
 /** Consecutive commits share one transaction and one sync; everything else is carried out by itself, in its place. */
-function carryOut(turn: readonly Request[], lock: StoreLock, store: Database): readonly Answer[] {
-  const answers: Answer[] = [];
+function carryOut(turn: readonly ThreadRequest[], lock: StoreLock, store: Database): readonly ThreadAnswer[] {
+  const answers: ThreadAnswer[] = [];
   for (let next = 0; next < turn.length; ) {
     const group = commitsFrom(turn, next);
     answers.push(...commitTogether(group, store));
@@ -48,9 +48,9 @@ function carryOut(turn: readonly Request[], lock: StoreLock, store: Database): r
   return answers;
 }
 
-type Commit = Extract<Request, { name: 'commit' }>;
+type Commit = Extract<ThreadRequest, { name: 'commit' }>;
 
-function commitsFrom(turn: readonly Request[], start: number): readonly Commit[] {
+function commitsFrom(turn: readonly ThreadRequest[], start: number): readonly Commit[] {
   const group: Commit[] = [];
   for (const request of turn.slice(start, start + MAX_GROUP)) {
     if (request.name !== 'commit') break;
@@ -59,7 +59,7 @@ function commitsFrom(turn: readonly Request[], start: number): readonly Commit[]
   return group;
 }
 
-function commitTogether(group: readonly Commit[], store: Database): readonly Answer[] {
+function commitTogether(group: readonly Commit[], store: Database): readonly ThreadAnswer[] {
   const results = group.length === 0 ? [] : store.commit(group.map((request) => request.batch));
   return results.map((result, index) => {
     const { id } = group[index] as Commit;
@@ -68,16 +68,16 @@ function commitTogether(group: readonly Commit[], store: Database): readonly Ans
 }
 
 /** Takes as long as it takes; turns go on meanwhile. */
-function backUp({ id, file }: Extract<Request, { name: 'backup' }>, store: Database): void {
+function backUp({ id, file }: Extract<ThreadRequest, { name: 'backup' }>, store: Database): void {
   void store.backup(file).then(
     () => say({ kind: 'late', answer: { id, ok: true, value: null } }),
     (error: unknown) => say({ kind: 'late', answer: failed(id, error) }),
   );
 }
 
-type Immediate = Exclude<Request, { name: 'commit' | 'backup' }>;
+type Immediate = Exclude<ThreadRequest, { name: 'commit' | 'backup' }>;
 
-function answered(request: Immediate, lock: StoreLock, store: Database): Answer {
+function answered(request: Immediate, lock: StoreLock, store: Database): ThreadAnswer {
   try {
     return { id: request.id, ok: true, value: valueOf(request, lock, store) };
   } catch (error) {
@@ -104,10 +104,10 @@ function valueOf(request: Immediate, lock: StoreLock, store: Database): Operatio
   }
 }
 
-function failed(id: number, error: unknown): Answer {
+function failed(id: number, error: unknown): ThreadAnswer {
   return { id, ok: false, fault: faultOf(readFault(error)) };
 }
 
-function faultOf({ code, message }: StoreFault): Fault {
+function faultOf({ code, message }: StoreFault): ThreadFault {
   return { code, message };
 }

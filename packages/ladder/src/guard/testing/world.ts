@@ -5,7 +5,7 @@ import type {
   Auditing,
   AuditLine,
   Clearance,
-  Keys,
+  GuardKeys,
   ReleaseOperations,
   Slot,
   TargetRef,
@@ -33,7 +33,7 @@ export const SLOTS: readonly Slot[] = [
   slotOf('production', { role: 'production', guarded: true, hosts: ['shop.example.test', 'bücher.example.test'] }),
 ];
 
-export const BOTH_KEYS: Keys = { allowGuarded: true, environment: { IDUNN_ALLOW_GUARDED: '1' } };
+export const BOTH_KEYS: GuardKeys = { allowGuarded: true, environment: { IDUNN_ALLOW_GUARDED: '1' } };
 
 /** An audit trail in memory; `broken` makes it refuse. */
 export function memoryAuditing(broken = false): Auditing & { readonly lines: AuditDraft[] } {
@@ -67,12 +67,12 @@ export function valueOf<T>(outcome: Outcome<T>): T {
 /** The code of a refusal, or `granted`. */
 export const answerOf = (outcome: Outcome<unknown>): string => (outcome.ok ? 'granted' : outcome.refusal.code);
 
-export interface World {
-  readonly clear: (ref: TargetRef, keys?: Keys) => Promise<Outcome<Clearance>>;
+export interface GuardFixture {
+  readonly clear: (ref: TargetRef, keys?: GuardKeys) => Promise<Outcome<Clearance>>;
   readonly auditing: ReturnType<typeof memoryAuditing>;
 }
 
-export function worldOf(ladder: LadderPackage, slots: readonly Slot[] = SLOTS): World {
+export function worldOf(ladder: LadderPackage, slots: readonly Slot[] = SLOTS): GuardFixture {
   const registry = valueOf(ladder.createRegistry(slots));
   const auditing = memoryAuditing();
   return {

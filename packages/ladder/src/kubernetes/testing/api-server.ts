@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { type Fields, isFields } from './fields.ts';
-import { type Event, type Kept, Objects } from './objects.ts';
+import { isFields, type JsonFields } from './fields.ts';
+import { type Event, type FakeObject, Objects } from './objects.ts';
 import { type Matched, OpenApi } from './openapi.ts';
-import { type Answer, answer, status } from './status.ts';
+import { answer, type FakeResponse, status } from './status.ts';
 
 /** The self-signed certificate that all test servers share; its key is public, so it proves nothing. */
 const fixture = (name: string): string =>
@@ -22,7 +22,7 @@ interface Request {
 }
 
 /** What a test does to one request: another answer, or the connection cut before or after it was carried out. */
-export type Meddling = (request: Request) => Answer | 'cut-before' | 'cut-after' | null;
+export type Meddling = (request: Request) => FakeResponse | 'cut-before' | 'cut-after' | null;
 
 /**
  * An API server of its own, over HTTPS on loopback. Every request and every answer is held against Kubernetes'
@@ -120,7 +120,7 @@ export class ApiServer {
     send(response, made);
   }
 
-  #answer(matched: Matched, { method, path, query, body }: Request, type: string | undefined): Answer {
+  #answer(matched: Matched, { method, path, query, body }: Request, type: string | undefined): FakeResponse {
     const discovered = this.#discovery(matched);
     if (discovered !== null) return discovered;
     const resource = this.#api.resources().find(({ template }) => template === matched.template);
@@ -154,7 +154,7 @@ export class ApiServer {
     return this.cluster.objects.has(`/api/v1/namespaces/${name}`);
   }
 
-  #discovery({ template }: Matched): Answer | null {
+  #discovery({ template }: Matched): FakeResponse | null {
     const [, group = '', version = ''] = /^\/(?:api|apis\/([^/{]+))\/([^/{]+)\/$/.exec(template) ?? [];
     if (version === '') return null;
     const resources = this.#api
@@ -169,7 +169,7 @@ export class ApiServer {
     return answer(200, { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources });
   }
 
-  #list(path: string, query: URLSearchParams): Answer {
+  #list(path: string, query: URLSearchParams): FakeResponse {
     const all = this.#inside(path, query);
     const limit = Number(query.get('limit') ?? all.length);
     const token = query.get('continue');
@@ -189,7 +189,7 @@ export class ApiServer {
     });
   }
 
-  #inside(path: string, query: URLSearchParams): readonly Kept[] {
+  #inside(path: string, query: URLSearchParams): readonly FakeObject[] {
     return [...this.cluster.objects]
       .filter(([at, object]) => covers(path, at) && selected(object, query))
       .map(([, object]) => object);
@@ -227,7 +227,7 @@ function covers(collection: string, path: string): boolean {
   return across.test(path);
 }
 
-function selected({ metadata }: Kept, query: URLSearchParams): boolean {
+function selected({ metadata }: FakeObject, query: URLSearchParams): boolean {
   const field = query.get('fieldSelector');
   if (field !== null && field !== `metadata.name=${metadata.name}`) return false;
   const labels = query.get('labelSelector')?.split(',') ?? [];
@@ -237,9 +237,9 @@ function selected({ metadata }: Kept, query: URLSearchParams): boolean {
   });
 }
 
-function send(response: ServerResponse, { status: code, body }: Answer): void {
+function send(response: ServerResponse, { status: code, body }: FakeResponse): void {
   response.writeHead(code, { 'content-type': 'application/json' });
   response.end(JSON.stringify(body));
 }
 
-export type { Fields };
+export type { JsonFields };

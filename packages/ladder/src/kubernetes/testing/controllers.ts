@@ -1,13 +1,13 @@
 import { isFields } from './fields.ts';
-import type { Event, Kept, Objects } from './objects.ts';
+import type { Event, FakeObject, Objects } from './objects.ts';
 
 /** Images of which no pod ever becomes available, and of which the rollout stops half way. */
 export const BROKEN = 'registry.example.test/broken:1';
 export const STUCK = 'registry.example.test/stuck:1';
 
-const spec = (object: Kept): { replicas?: number } => (isFields(object['spec']) ? object['spec'] : {});
-const text = (object: Kept): string => JSON.stringify(object['spec'] ?? {});
-const observed = (object: Kept): number => {
+const spec = (object: FakeObject): { replicas?: number } => (isFields(object['spec']) ? object['spec'] : {});
+const text = (object: FakeObject): string => JSON.stringify(object['spec'] ?? {});
+const observed = (object: FakeObject): number => {
   const status = object['status'];
   return isFields(status) && typeof status['observedGeneration'] === 'number' ? status['observedGeneration'] : 0;
 };

@@ -1,7 +1,7 @@
 /** A JSON object, as the API server keeps it. */
-export type Fields = { [name: string]: unknown };
+export type JsonFields = { [name: string]: unknown };
 
-export const isFields = (value: unknown): value is Fields =>
+export const isFields = (value: unknown): value is JsonFields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Items of a list that are told apart by name, as containers and variables are; every other list is one leaf. */
@@ -40,7 +40,7 @@ export function leavesOf(value: unknown, at = ''): Map<string, unknown> {
 /** Merges what is applied into an object; keyed lists by name, other lists whole. */
 export function merged(into: unknown, from: unknown): unknown {
   if (isFields(into) && isFields(from)) {
-    const result: Fields = { ...into };
+    const result: JsonFields = { ...into };
     for (const [name, value] of Object.entries(from)) result[name] = merged(into[name], value);
     return result;
   }
@@ -57,7 +57,7 @@ export function merged(into: unknown, from: unknown): unknown {
 /** RFC 7386: `null` removes. */
 export function mergePatched(into: unknown, patch: unknown): unknown {
   if (!isFields(patch)) return patch;
-  const result: Fields = isFields(into) ? { ...into } : {};
+  const result: JsonFields = isFields(into) ? { ...into } : {};
   for (const [name, value] of Object.entries(patch)) {
     if (value === null) delete result[name];
     else result[name] = mergePatched(result[name], value);

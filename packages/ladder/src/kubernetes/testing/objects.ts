@@ -1,11 +1,11 @@
-import { type Fields, isFields, leavesOf, merged, mergePatched } from './fields.ts';
-import { type Answer, answer, status } from './status.ts';
+import { isFields, type JsonFields, leavesOf, merged, mergePatched } from './fields.ts';
+import { answer, type FakeResponse, status } from './status.ts';
 
 /** An object of the fake cluster, with the fields that everything here reads. */
-export interface Kept extends Fields {
+export interface FakeObject extends JsonFields {
   apiVersion: string;
   kind: string;
-  metadata: Fields & {
+  metadata: JsonFields & {
     name: string;
     namespace?: string;
     uid: string;
@@ -20,7 +20,7 @@ export interface Event {
   readonly version: number;
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
   readonly path: string;
-  readonly object: Kept;
+  readonly object: FakeObject;
 }
 
 export interface Applying {
@@ -31,7 +31,7 @@ export interface Applying {
 
 /** Objects by path, with versions, generations, field owners and a history, as the API server keeps them. */
 export class Objects {
-  readonly objects = new Map<string, Kept>();
+  readonly objects = new Map<string, FakeObject>();
   readonly history: Event[] = [];
   version = 1;
   /** Told of each change that was kept. */
@@ -39,20 +39,20 @@ export class Objects {
   readonly #owners = new Map<string, Map<string, Set<string>>>();
 
   /** Puts an object there as `manager` would have. */
-  put(path: string, object: Fields, manager = 'somebody'): Kept {
+  put(path: string, object: JsonFields, manager = 'somebody'): FakeObject {
     const owners = new Map([...leavesOf(object).keys()].map((leaf) => [leaf, new Set([manager])]));
     this.#owners.set(path, owners);
     return this.#keep(path, object);
   }
 
   /** As a controller does: the status changes, the generation stays. */
-  setStatus(path: string, statusOf: (object: Kept) => Fields): void {
+  setStatus(path: string, statusOf: (object: FakeObject) => JsonFields): void {
     const object = this.objects.get(path);
     if (object !== undefined) this.#keep(path, { ...object, status: statusOf(object) });
   }
 
   /** Server-side apply: conflicts with other managers' fields, and takes away what this manager no longer sets. */
-  apply(path: string, fields: Fields, { manager, force, dryRun }: Applying): Answer {
+  apply(path: string, fields: JsonFields, { manager, force, dryRun }: Applying): FakeResponse {
     const before = this.objects.get(path);
     const broken = this.#precondition(before, fields);
     if (broken !== null) return broken;
@@ -78,7 +78,7 @@ export class Objects {
         dropped.map(([leaf]) => leaf),
       ),
       fields,
-    ) as Fields;
+    ) as JsonFields;
     if (dryRun) return answer(before === undefined ? 201 : 200, this.#completed(path, next));
     for (const [leaf] of dropped) owners.delete(leaf);
     for (const [leaf] of conflicts) owners.set(leaf, new Set());
@@ -87,7 +87,7 @@ export class Objects {
     return answer(before === undefined ? 201 : 200, this.#keep(path, next));
   }
 
-  mergePatch(path: string, patch: Fields, manager: string): Answer {
+  mergePatch(path: string, patch: JsonFields, manager: string): FakeResponse {
     const before = this.objects.get(path);
     if (before === undefined) return status(404, 'NotFound', `${path} is not found`);
     const broken = this.#precondition(before, patch);
@@ -95,10 +95,13 @@ export class Objects {
     const owners = this.#owners.get(path) ?? new Map<string, Set<string>>();
     for (const leaf of leavesOf(patch).keys()) owners.set(leaf, new Set([manager]));
     this.#owners.set(path, owners);
-    return answer(200, this.#keep(path, mergePatched(before, patch) as Fields));
+    return answer(200, this.#keep(path, mergePatched(before, patch) as JsonFields));
   }
 
-  remove(path: string, preconditions: { readonly uid?: unknown; readonly resourceVersion?: unknown } = {}): Answer {
+  remove(
+    path: string,
+    preconditions: { readonly uid?: unknown; readonly resourceVersion?: unknown } = {},
+  ): FakeResponse {
     const object = this.objects.get(path);
     if (object === undefined) return status(404, 'NotFound', `${path} is not found`);
     const broken = this.#precondition(object, { metadata: { ...preconditions } });
@@ -109,7 +112,7 @@ export class Objects {
     return { status: 200, body: { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' } };
   }
 
-  #precondition(object: Kept | undefined, change: Fields): Answer | null {
+  #precondition(object: FakeObject | undefined, change: JsonFields): FakeResponse | null {
     const said = isFields(change['metadata']) ? change['metadata'] : {};
     for (const name of ['uid', 'resourceVersion'] as const) {
       if (said[name] === undefined || said[name] === object?.metadata[name]) continue;
@@ -118,7 +121,7 @@ export class Objects {
     return null;
   }
 
-  #keep(path: string, fields: Fields): Kept {
+  #keep(path: string, fields: JsonFields): FakeObject {
     const before = this.objects.get(path);
     const object = this.#completed(path, fields);
     this.version += 1;
@@ -128,7 +131,7 @@ export class Objects {
     return object;
   }
 
-  #completed(path: string, fields: Fields): Kept {
+  #completed(path: string, fields: JsonFields): FakeObject {
     const before = this.objects.get(path);
     const metadata = isFields(fields['metadata']) ? fields['metadata'] : {};
     const again = before !== undefined && JSON.stringify(before['spec']) === JSON.stringify(fields['spec']);
@@ -140,10 +143,10 @@ export class Objects {
         resourceVersion: before?.metadata.resourceVersion ?? '0',
         generation: (before?.metadata.generation ?? 0) + (again ? 0 : 1),
       },
-    } as Kept;
+    } as FakeObject;
   }
 
-  #tell(type: Event['type'], path: string, object: Kept): void {
+  #tell(type: Event['type'], path: string, object: FakeObject): void {
     if (type === 'DELETED') this.version += 1;
     const event = { version: this.version, type, path, object: structuredClone(object) };
     this.history.push(event);
@@ -152,7 +155,7 @@ export class Objects {
 }
 
 /** The object without these leaves. Only what is not in a keyed list is ever dropped here. */
-function without(object: Fields, leaves: readonly string[]): Fields {
+function without(object: JsonFields, leaves: readonly string[]): JsonFields {
   const result = structuredClone(object);
   for (const leaf of leaves) {
     const names = leaf.split('.');

@@ -1,12 +1,17 @@
-export interface Answer {
+export interface FakeResponse {
   readonly status: number;
   readonly body: object;
 }
 
-export const answer = (code: number, body: object): Answer => ({ status: code, body });
+export const answer = (code: number, body: object): FakeResponse => ({ status: code, body });
 
 /** A `Status`, as the API server answers what it refuses. */
-export const status = (code: number, reason: string, message: string, causes: readonly object[] = []): Answer => ({
+export const status = (
+  code: number,
+  reason: string,
+  message: string,
+  causes: readonly object[] = [],
+): FakeResponse => ({
   status: code,
   body: {
     kind: 'Status',

@@ -1,10 +1,10 @@
 import type { Listener } from '@idunn/kernel/ownership';
 import { lives } from '@idunn/kernel/ownership';
 import {
-  type Activation,
   type AttendedContract,
   type Envelope,
   isRepeatedTogether,
+  type LoadedActivation,
   type Machine,
   ObserverLink,
   type PresenceState,
@@ -13,60 +13,60 @@ import {
 } from '@idunn/workload/attending';
 import type { Coalescer } from './coalescer.ts';
 import { LIMITS } from './limits.ts';
-import { type Health, healthOf, judge, stateOf, type Verdict } from './model/health.ts';
-import { type Finding, type Reading, sentenceOf } from './model/reading.ts';
+import { healthOf, judge, type ProbeHealth, type ProbeVerdict, stateOf } from './model/health.ts';
+import { type ProbeReading, type ProbeResult, sentenceOf } from './model/reading.ts';
 import type { AttendedRecord } from './model/record.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt, type Probing } from './probes/probe.ts';
 
-export interface SubjectParts {
+export interface ProberParts {
   readonly machine: Machine;
   /** Waits for its turn, then looks. */
-  readonly turn: (kind: 'connection' | 'command', look: () => Promise<Finding>) => Promise<Finding>;
+  readonly turn: (kind: 'connection' | 'command', look: () => Promise<ProbeResult>) => Promise<ProbeResult>;
   /** Who listens on the port of its endpoint. */
   readonly listener: (record: AttendedRecord, port: number) => Promise<Listener>;
   /** What may wait a moment happens here, together with that of others. */
   readonly coalescer: Pick<Coalescer, 'add' | 'soon' | 'drop'>;
-  readonly spoke: (subject: Subject, presence: Envelope) => void;
+  readonly spoke: (prober: Prober, presence: Envelope) => void;
   /** Keeps the verdict, before anything is said under it. */
-  readonly verdict: (subject: Subject) => Promise<void>;
+  readonly verdict: (prober: Prober) => Promise<void>;
   /** Its process was seen gone: nothing is left to speak for. */
-  readonly gone: (subject: Subject) => void;
+  readonly gone: (prober: Prober) => void;
   readonly log: (line: string) => void;
 }
 
 /** What is known of one attended program. */
-export interface SubjectView {
+export interface ProberView {
   readonly target: string;
   readonly activation: string;
   readonly state: PresenceState | null;
   readonly epoch: number | null;
-  readonly verdict: Verdict;
+  readonly verdict: ProbeVerdict;
   /** Readings of the newest kind in a row. */
   readonly inARow: number;
-  readonly reading: (Reading & { readonly ageMs: number }) | null;
+  readonly reading: (ProbeReading & { readonly ageMs: number }) | null;
 }
 
 /** Microseconds of CLOCK_MONOTONIC: they rise over every restart within one boot, and activations end with the boot. */
 const MICROSECONDS = 1_000;
 
 /** Speaks for one activation: probes its program in turns and signs what the readings come to. */
-export class Subject {
-  readonly #activation: Activation;
+export class Prober {
+  readonly #activation: LoadedActivation;
   readonly #contract: AttendedContract;
   readonly #record: AttendedRecord;
-  readonly #parts: SubjectParts;
+  readonly #parts: ProberParts;
   readonly #link: ObserverLink | null;
-  #health: Health;
+  #health: ProbeHealth;
   #epoch: number | null;
-  #last: Reading | null = null;
+  #last: ProbeReading | null = null;
   #said: { readonly state: PresenceState; readonly envelope: Envelope; readonly atMs: number } | null = null;
   #sequence = 0;
   #quickMs: number;
   #cancel = (): void => undefined;
   #stopped = false;
 
-  constructor(activation: Activation, contract: AttendedContract, record: AttendedRecord, parts: SubjectParts) {
+  constructor(activation: LoadedActivation, contract: AttendedContract, record: AttendedRecord, parts: ProberParts) {
     this.#activation = activation;
     this.#contract = contract;
     this.#record = record;
@@ -110,7 +110,7 @@ export class Subject {
     return 'granted';
   }
 
-  view(): SubjectView {
+  view(): ProberView {
     const nowMs = this.#parts.machine.monotonicMs();
     return {
       target: this.#activation.launch.target,
@@ -177,7 +177,7 @@ export class Subject {
     this.#later(this.#pauseMs(judged.good));
   }
 
-  async #take(finding: Finding, fromMs: number): Promise<void> {
+  async #take(finding: ProbeResult, fromMs: number): Promise<void> {
     const atMs = this.#parts.machine.monotonicMs();
     this.#last = { ...this.#shown(finding), atMs, tookMs: Math.round(atMs - fromMs) };
     const before = this.#health.verdict;
@@ -250,7 +250,7 @@ export class Subject {
   }
 
   /** Secrets go first, and only then is the rest cut, so that no half of one is left (F30). */
-  #shown(finding: Finding): Finding {
+  #shown(finding: ProbeResult): ProbeResult {
     const clean = (text: string): string => this.#activation.secrets.redact(text);
     const body = finding.body === null ? null : clean(finding.body).slice(0, LIMITS.shownCharacters).toWellFormed();
     return { ...finding, said: clean(finding.said), body };

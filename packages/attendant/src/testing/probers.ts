@@ -6,9 +6,9 @@ import type { Listener } from '@idunn/kernel/ownership';
 import { type AttendedContract, type Envelope, readActivation } from '@idunn/workload/attending';
 import { ACTIVATION, FakeMachine, makeActivation, payloadOf } from '@idunn/workload/testing';
 import { Coalescer } from '../coalescer.ts';
-import { bad, type Finding, good } from '../model/reading.ts';
+import { bad, good, type ProbeResult } from '../model/reading.ts';
 import type { AttendedRecord } from '../model/record.ts';
-import { Subject } from '../subject.ts';
+import { Prober } from '../prober.ts';
 
 export const CONTRACT = {
   probe: { kind: 'http', method: 'GET', path: '/', statuses: [200], body: null },
@@ -18,7 +18,7 @@ export const CONTRACT = {
   failures: 3,
 } as const;
 
-export interface Setting {
+export interface ProberSetup {
   readonly stateful?: boolean;
   readonly secrets?: Readonly<Record<string, string>>;
   readonly contract?: Partial<Omit<AttendedContract, 'probe' | 'capabilities'>>;
@@ -32,7 +32,10 @@ export const ownStartTime = (): string => {
   return line.slice(line.lastIndexOf(')') + 2).split(' ')[19] ?? '';
 };
 
-export function activationDirectory(t: TestContext, { stateful, secrets, contract, presenceEveryMs }: Setting): string {
+export function activationDirectory(
+  t: TestContext,
+  { stateful, secrets, contract, presenceEveryMs }: ProberSetup,
+): string {
   const directory = mkdtempSync(join(tmpdir(), 'idunn-att-'));
   t.after(() => rmSync(directory, { recursive: true }));
   return makeActivation(directory, {
@@ -45,17 +48,17 @@ export function activationDirectory(t: TestContext, { stateful, secrets, contrac
 }
 
 /** One attended program on virtual time; what its probes find is the test's to say. */
-export class Stage {
+export class ProberFixture {
   readonly machine = new FakeMachine();
   readonly said: { state: string; epoch: number | null; detail: string; sequence: number; atMs: number }[] = [];
   readonly verdicts: string[] = [];
-  readonly subject: Subject;
+  readonly prober: Prober;
   gone = 0;
   probes = 0;
   listener: Listener = { kind: 'own', held: null };
-  finds: Finding = good('GET / answered 200');
+  finds: ProbeResult = good('GET / answered 200');
 
-  constructor(t: TestContext, setting: Setting = {}) {
+  constructor(t: TestContext, setting: ProberSetup = {}) {
     const directory = activationDirectory(t, setting);
     const activation = readActivation(directory, ACTIVATION);
     const { attended } = activation.launch;
@@ -69,7 +72,7 @@ export class Stage {
       verdict: 'unproven',
       ...setting.record,
     };
-    this.subject = new Subject(activation, attended, record, {
+    this.prober = new Prober(activation, attended, record, {
       machine: this.machine,
       turn: () => {
         this.probes += 1;
