@@ -114,7 +114,7 @@ test('a user that says too much is not read until the next period, on any of its
   const { open, receive, time } = world();
   const sockets = [open(1), open(1), open(2), open(3)] as const;
   receive(sockets[0], '{"type":"noise"}\n'.repeat(USER_SHARE.lines));
-  for (let line = 0; line < 8; line++) receive(sockets[2], `{"type":"${'x'.repeat(USER_SHARE.bytes / 8)}"}\n`);
+  for (let line = 0; line < 8; line++) receive(sockets[2], `{"type":"noise"}${' '.repeat(USER_SHARE.bytes / 8)}\n`);
   assert.deepEqual(
     sockets.map((socket) => socket.isPaused()),
     [true, true, true, false],
