@@ -45,8 +45,13 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   await forEachTarget(fleet, 'verify');
   const pidsUnchanged = (await served()).every(({ pid }, index) => pid > 0 && pid === before[index]?.pid);
 
+  // A restart launches what the release planned and sealed.
+  await forEachTarget(fleet, 'restart');
+  const restarted = await served();
   for (let version = 2; version <= rounds + 1; version++) await deploy(fleet, version);
-  const replaced = (await served()).every(({ pid }, index) => pid !== before[index]?.pid);
+  const replaced = (await served()).every(
+    ({ pid }, index) => new Set([before[index]?.pid, restarted[index]?.pid, pid]).size === 3,
+  );
   const reports = await Promise.all([embedded.stop(), attended.stop()]);
   const events = judge((await journal(fleet.url)) as JournalEvent[], reports[0].acked);
   const entries = judgeEntries(database, reports[1].acked);
@@ -70,12 +75,12 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
       claim(`${PROGRAMS.join(', ')}: each was exchanged`, exchanged.length === PROGRAMS.length),
       claim('both workloads kept their pids across the exchange', pidsUnchanged),
       claim('both wrote enough during the exchange to show it', ackedInExchange >= 100),
-      claim('the new daemon then deployed both', replaced),
+      claim('the new daemon then restarted and deployed both', replaced),
       claim('no request failed on its first try', failures.length === 0),
       claim('no acknowledged write was lost', lost === 0),
       claim('no write was doubled', doubled === 0),
       claim('the hash chain is intact and epochs only rise', events.chainIntact && events.epochsRise),
-      claim('only deployments moved the lease', events.epochs === rounds + 1),
+      claim('only the restart and the deployments moved the lease', events.epochs === rounds + 2),
     ],
   };
 }

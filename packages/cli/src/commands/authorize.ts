@@ -1,11 +1,17 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Answer, type Authorizations, answered, declined, type RefusalAnswer } from '@idunn/client';
+import {
+  type Answer,
+  type AuthorizationRequest,
+  type Authorizations,
+  answered,
+  declined,
+  type RefusalAnswer,
+} from '@idunn/client';
 import {
   type Digest,
   decodeJson,
   isDigest,
-  type Json,
   loadKeyFile,
   type Refusal,
   type SigningKey,
@@ -89,7 +95,7 @@ function signed(
   target: string,
   sequence: number,
   { commit = '', build, from, until }: AuthorizeOptions,
-): Json {
+): SentEnvelope {
   const now = environment.nowMs();
   const envelope = signReleaseAuthorization(
     {
@@ -122,12 +128,14 @@ async function signingKey(environment: Environment, options: AuthorizeOptions): 
 /** A refusal of a key file as one of the command's own. */
 export const plain = ({ code, reason, remedy }: Refusal): RefusalAnswer => ({ code, reason, remedy });
 
-async function envelopeOf(file: string): Promise<Answer<Json>> {
+type SentEnvelope = AuthorizationRequest['envelope'];
+
+async function envelopeOf(file: string): Promise<Answer<SentEnvelope>> {
   const unusable = (reason: string): Answer<never> =>
     declined('envelope-malformed', reason, 'Name the file that idunn authorize --for wrote.');
   try {
     const json = decodeJson(await readFile(file));
-    if (!('fault' in json)) return answered(json.value as Json);
+    if (!('fault' in json)) return answered(json.value as SentEnvelope);
     const { line, column, because } = json.fault;
     return unusable(`${file}:${line}:${column} holds no envelope: ${because}`);
   } catch (error) {
@@ -135,8 +143,8 @@ async function envelopeOf(file: string): Promise<Answer<Json>> {
   }
 }
 
-const submit = (context: Context, target: string, envelope: Json): Promise<number> =>
-  show(context, context.client.authorize(target, envelope as never), authorizationLines);
+const submit = (context: Context, target: string, envelope: SentEnvelope): Promise<number> =>
+  show(context, context.client.authorize(target, envelope), authorizationLines);
 
 const authorizationTable = ({ authorizers, authorizations, current, refusal, target }: Authorizations): string[] => [
   ...table([
