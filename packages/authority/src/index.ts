@@ -1,8 +1,7 @@
 export { uidOf } from '@idunn/release';
 export { decide } from './decisions/decide.ts';
 export { decideContinuity } from './decisions/restart/continuity.ts';
-export type { ContinuityDecision } from './decisions/restart/continuity-decision.ts';
-export type { ContinuityEvidence } from './decisions/restart/continuity-evidence.ts';
+export type { ContinuityDecision, ContinuityEvidence } from './decisions/restart/restart-steps.ts';
 export type { Decision, Persist, Wait } from './decisions/steps/decision.ts';
 export type { Effect, EffectKind } from './decisions/steps/effects.ts';
 export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } from './decisions/steps/evidence.ts';

@@ -1,85 +1,84 @@
 import type { TransactionRecord } from '../records/transaction.ts';
-import { decideExpected, decideLaunching, issue } from './candidate/candidate.ts';
-import { decideMaterialized, decidePlanned, decideSealed } from './candidate/preparing.ts';
-import { decideWarming } from './candidate/warming.ts';
+import { issue, launchCandidate, publishExpected } from './candidate/candidate.ts';
+import { materialize, planDeployment, seal } from './candidate/preparing.ts';
+import { prepareHandover } from './candidate/warming.ts';
 import { decideHandover } from './handover/handover.ts';
-import { isOver } from './operator/freeze.ts';
-import { decideRestart } from './operator/restarting.ts';
-import { decideTakeover } from './operator/takeover.ts';
+import { handoverContext } from './handover/progress.ts';
+import { isThawed } from './operator/freeze.ts';
+import { beginRestart } from './operator/restarting.ts';
+import { takeOver } from './operator/takeover.ts';
 import { decideWithdrawn } from './operator/withdrawing.ts';
-import { decideAborting, decideDraining } from './recovery/clearing.ts';
+import { clearAborted, drain } from './recovery/clearing.ts';
+import { orAbort, orReject } from './recovery/failing.ts';
 import { fencedAfterAll } from './recovery/fenced-after-all.ts';
 import { decideReturning } from './recovery/returning.ts';
-import { decideContinuing, decideRestoring } from './restart/restoring.ts';
+import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
 import type { DeployEvidence } from './steps/evidence.ts';
+import { decideBy, type Fallible } from './steps/steps.ts';
 
-/**
- * The next step of a transaction. Pure: the same record and evidence always give the same step; it cannot act and
- * cannot read a clock.
- */
+/** The next step of a transaction. Pure: it cannot act or read a clock, so the same inputs give the same step. */
 export function decide(tx: TransactionRecord, e: DeployEvidence): Decision {
-  const rebooted = afterReboot(tx, e);
-  if (rebooted !== null) return rebooted;
-  const withdrawn = decideWithdrawn(tx, e);
-  if (withdrawn !== null) return withdrawn;
-  if (isOver(tx, e)) return persist(tx.state, { clock: 'thaw' });
-  return tx.request.kind === 'continuity' ? decideContinuing(tx, e, () => step(tx, e)) : step(tx, e);
+  const interruption = afterReboot(tx, e) ?? decideWithdrawn(tx, e);
+  if (interruption !== null) return interruption;
+  if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
+  if (tx.request.kind !== 'continuity') return decidePhase(tx, e);
+  return restartGivesWay(tx, e) ?? flagOverdue(tx, e, decidePhase(tx, e));
 }
 
-function step(tx: TransactionRecord, e: DeployEvidence): Decision {
+function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   switch (state.phase) {
     case 'queued':
-      return enter({ phase: 'planned' }, { entered: [{ phase: 'planned' }], clock: 'restart' });
+      return enter({ phase: 'planned' });
     case 'planned':
-      return decideBegun(tx, e);
+      return orReject(tx, beginRequest(tx, e));
     case 'materialized':
-      return decideMaterialized(tx, e, state);
+      return orAbort(e, state, materialize(tx, e, state));
     case 'sealed':
-      return decideSealed(tx, e, state);
+      return orAbort(e, state, seal(tx, e, state));
     case 'expected-published':
-      return decideExpected(tx, e, state);
+      return orAbort(e, state, publishExpected(tx, e, state));
     case 'activation-issued':
     case 'candidate-started':
     case 'activation-observed':
-      return decideLaunching(tx, e, state);
+      return orAbort(e, state, launchCandidate(tx, e, state));
     case 'warming':
-      return decideWarming(tx, e, state);
+      return orAbort(e, state, prepareHandover(tx, e, state));
     case 'incumbent-fenced':
     case 'write-lease-granted':
     case 'ready-observed':
     case 'route-published':
     case 'route-observed':
-      return tx.request.kind === 'continuity' ? decideRestoring(tx, e, state) : decideHandover(tx, e, state);
+      return decideHandover(handoverContext(tx, e, state, state.passage));
     case 'draining':
-      return decideDraining(tx, e, state);
+      return decideBy(drain(tx, e, state));
     case 'returning':
-      return decideReturning(tx, e, state);
+      return decideBy(decideReturning(tx, e, state));
     case 'aborting':
-      return fencedAfterAll(tx, e, state) ?? decideAborting(tx, e, state);
+      return fencedAfterAll(tx, e, state) ?? decideBy(clearAborted(tx, e, state));
     case 'complete':
       throw new Error('a complete transaction decides nothing');
   }
 }
 
-function decideBegun(tx: TransactionRecord, e: DeployEvidence): Decision {
+function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const { request } = tx;
   switch (request.kind) {
     case 'up':
-      return decidePlanned(tx, e, request.ref);
+      return planDeployment(tx, e, request.ref);
     case 'takeover':
-      return decideTakeover(tx, e, request.confirm);
+      return takeOver(tx, e, request.confirm);
     case 'restart':
-      return decideRestart(tx, e);
+      return beginRestart(tx, e);
     case 'continuity':
       throw new Error('a restart of continuity begins with its launch');
   }
 }
 
 /**
- * A monotonic clock says nothing over a reboot (F29): the phase's clock begins anew. An activation of before is void,
- * and before the fence a new one is minted for the same release.
+ * Monotonic times of two boots cannot be compared, so the phase's clock starts again. A reboot also voids the
+ * candidate's activation: before the fence, Idunn issues a new one for the same release.
  */
 function afterReboot(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   if (tx.clock.startedAt.bootId === e.now.bootId) return null;

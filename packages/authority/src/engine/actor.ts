@@ -1,7 +1,6 @@
 import { type Mutation, moment, ok, StoreFault } from '@idunn/kernel';
-import type { Concern } from '../decisions/restart/continuity-decision.ts';
+import type { Concern } from '../decisions/restart/restart-steps.ts';
 import type { Act, Persist, Wait } from '../decisions/steps/decision.ts';
-import { effectKey } from '../decisions/steps/effects.ts';
 import { hiddenBy, type IncidentCode } from '../model/incident-code.ts';
 import { keyOf } from '../records/kinds.ts';
 import type { TargetRecord } from '../records/target.ts';
@@ -13,12 +12,11 @@ import { FirstWrites } from './first-writes.ts';
 import { gather } from './gather.ts';
 import type { Causes } from './incident-book.ts';
 import { put, type Versioned } from './journal.ts';
-import { perform } from './perform.ts';
 import { launchIn } from './read-evidence.ts';
 import { changesTheWorld, moveInReadings, wantsMore } from './readings.ts';
 import { RestartController } from './restart-controller.ts';
 import { Teller } from './teller.ts';
-import { begun, TransactionRun } from './transaction-run.ts';
+import { TransactionRun } from './transaction-run.ts';
 
 /** Steps that one wake may take before the actor yields to others; nothing legitimate needs as many. */
 const STEPS_PER_WAKE = 256;
@@ -57,10 +55,7 @@ export class TargetActor {
     return id === undefined ? null : (this.runs.get(id)?.tx ?? null);
   }
 
-  /**
-   * What is admitted and runs as that; `null` while it is gone, a transaction owns it and tells of it itself, or
-   * another holds its lease, for which a person was called.
-   */
+  /** The admitted replica; `null` while it is gone, a transaction owns the target, or another holds the lease. */
   get standing(): TargetRecord['admitted'] {
     const { admitted = null, stranded = null, takenBy = null, restart = null } = this.record?.value ?? {};
     if (stranded !== null || takenBy !== null || restart !== null || this.restarts.isGone) return null;
@@ -104,14 +99,14 @@ export class TargetActor {
 
   /** A lease connection has closed. */
   closed(activation: string): void {
-    for (const run of this.runs.values()) run.forgetChannel(activation);
+    for (const run of this.runs.values()) run.effects.forgetChannel(activation);
     this.dropReadings();
   }
 
   /** A link is back. */
   linked(): void {
-    for (const run of this.runs.values()) run.forgetRefusals();
-    this.restarts.linked();
+    for (const run of this.runs.values()) run.effects.forgetRefusals();
+    this.restarts.effects.forgetRefusals();
     this.dropReadings();
   }
 
@@ -125,12 +120,12 @@ export class TargetActor {
     await this.#turning;
   }
 
-  /** The proxy has no open request towards an incarnation that left: its drain need not be asked again (F25). */
+  /** The proxy reports that a displaced incarnation has no open request, so its drain ends at once. */
   drained(incarnation: string): void {
     for (const run of this.runs.values()) {
       const key = `open-requests ${incarnation}`;
-      const known = run.answers.get(key);
-      if (known !== undefined) run.remember(key, { ...known, outcome: ok(0) });
+      const known = run.effects.answers[key];
+      if (known !== undefined) run.effects.remember(key, { ...known, outcome: ok(0) });
     }
     this.wake();
   }
@@ -179,7 +174,7 @@ export class TargetActor {
     }
   }
 
-  /** A store that cannot be read or written is loud, and nothing is acted on until it can (F28). */
+  /** A failing store opens an incident, and the actor does nothing until the store works again. */
   #pause(fault: unknown): void {
     if (this.#core.stopped) return;
     this.#core.fault(fault, this.target);
@@ -238,9 +233,9 @@ export class TargetActor {
   }
 
   async #turn(run: TransactionRun): Promise<void> {
-    if (run.tx.ended || run.busy) return;
+    if (run.tx.ended || run.effects.busy) return;
     // An observer that is back is told first what stands, so that what disagrees shows before the graph changes (I4).
-    if (isAtDoor(run.tx) && this.restarts.acting) return;
+    if (isAtDoor(run.tx) && this.restarts.effects.busy) return;
     if (this.record === null) return;
     const evidence = await gather(this.#core, run, this.record.value, this.#firstWrites.shown);
     if (this.#core.stopped || this.#stale) return this.#again();
@@ -288,7 +283,7 @@ export class TargetActor {
     run.generation = result.generations[0] ?? run.generation;
     this.record = { value: applied.target, generation: result.generations[1] ?? record.generation };
     this.#teller.waits(run, null, now);
-    if (before.state.phase !== applied.tx.state.phase) run.abandonLong();
+    if (before.state.phase !== applied.tx.state.phase) run.effects.abandonLong();
     this.#teller.persisted(run, before, decision, now);
     if (applied.tx.ended) this.#drop(run.tx.id);
     if (decision.leaves !== undefined) {
@@ -304,37 +299,22 @@ export class TargetActor {
 
   #act(run: TransactionRun, { effect, beside = [] }: Act): void {
     for (const each of [effect, ...beside]) {
-      const key = effectKey(each);
-      if (run.running.has(key)) continue;
-      run.running.set(key, begun(each));
-      void this.carryOut(run, key);
+      const key = run.effects.begin(each);
+      if (key !== null) void this.carryOut(run, key);
     }
-    if (!run.busy) this.#again();
+    if (!run.effects.busy) this.#again();
   }
 
-  /** Carries out an effect that was begun; what came of it is remembered unless the run has given it up. */
-  async carryOut(run: TransactionRun, key: string): Promise<void> {
-    const now = run.running.get(key);
-    if (now === undefined) return;
-    const { effect, abort } = now;
-    const attempts = (run.answers.get(key)?.attempts ?? 0) + 1;
-    const { ports, library } = this.#core;
-    const progress = (note: { step: string; text: string }): void => this.#teller.progress(run.tx.id, note);
-    const context = {
-      ports,
-      library,
+  carryOut(run: TransactionRun, key: string): Promise<void> {
+    return run.effects.carryOut(this.#core, key, {
       target: this.target,
-      signal: abort.signal,
-      progress,
-      takenPorts: this.#core.takenPorts,
-    };
-    const outcome = await this.#core.building(effect.kind, () => perform(context, effect));
-    if (this.#core.stopped || run.running.get(key) !== now) return;
-    run.running.delete(key);
-    run.remember(key, { effect, outcome, atMs: ports.clock.monotonicMs(), attempts });
-    if (changesTheWorld(effect, { outcome })) run.dropReadings();
-    else if (effect.kind === 'swap') moveInReadings(run, effect);
-    this.wake();
+      progress: (note) => this.#teller.progress(run.tx.id, note),
+      onAnswer: ({ effect, outcome }) => {
+        if (changesTheWorld(effect, { outcome })) run.dropReadings();
+        else if (effect.kind === 'swap') moveInReadings(run, effect);
+        this.wake();
+      },
+    });
   }
 
   #wait(run: TransactionRun, decision: Wait): void {
@@ -354,6 +334,6 @@ export class TargetActor {
 /** Built, and about to change the graph. */
 const isAtDoor = (tx: TransactionRecord | null): boolean => tx?.state.phase === 'sealed' && tx.state.subject !== null;
 
-/** What has a run: the restart that is under way, the head of the queue, and what still drains. */
+/** The transactions that have a run: the restart, the head of the queue, and those that still drain. */
 const atWork = ({ restart, queue, draining }: TargetRecord): readonly string[] =>
   [restart, queue[0], ...draining].filter((id) => id !== undefined && id !== null);

@@ -1,11 +1,10 @@
-import { onDuty } from '../decisions/restart/continuity-evidence.ts';
 import type { ContinuityRecord } from '../records/continuity.ts';
 import type { Replica } from '../records/replica.ts';
-import type { TargetRecord } from '../records/target.ts';
+import { onDuty, type TargetRecord } from '../records/target.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
 import type { Versioned } from './journal.ts';
-import { look } from './look.ts';
+import { observeReplica } from './read-evidence.ts';
 
 /** Processes that are looked at at once. */
 const LOOKS_AT_ONCE = 64;
@@ -56,7 +55,7 @@ async function adopt(core: EngineCore, actors: readonly TargetActor[]): Promise<
 async function adoptOne({ ports }: EngineCore, actor: TargetActor, replica: Replica): Promise<void> {
   const target = actor.record?.value;
   const isOnDuty = target !== undefined && replica === onDuty(target);
-  const process = isOnDuty ? await actor.restarts.look(replica) : await look(ports, replica);
+  const process = isOnDuty ? await actor.restarts.look(replica) : await observeReplica(ports, replica);
   // One that cannot be had now is opened by the deployment that needs it.
   if (process.kind === 'seen' && replica.epoch !== null) void ports.channel.open(replica.handle).catch(() => undefined);
 }

@@ -11,7 +11,7 @@ export interface Requester {
 }
 
 export type Command = Requester & {
-  /** The caller's own id for this exact request; a repeat returns the first answer (F24, I12). */
+  /** The caller's own id for this exact request; a repeat returns the first answer (I12). */
   readonly operationId: string;
   readonly target: string;
 } & (

@@ -10,7 +10,7 @@ export interface AppliedDecision {
   readonly history: readonly HistoryDraft[];
 }
 
-/** Whole milliseconds between two moments; 0 over a reboot, which makes the span unknown (F29). */
+/** Whole milliseconds between two moments; 0 over a reboot, which makes the span unknown. */
 export const spanMs = (from: Moment, to: Moment): number =>
   from.bootId === to.bootId ? Math.max(0, to.monotonicMs - from.monotonicMs) : 0;
 
@@ -114,7 +114,7 @@ function dequeued(target: TargetRecord, id: string, leaves: Persist['leaves']): 
   };
 }
 
-/** Everything durable leaves a line; secrets have no way into one (F30). */
+/** Every commit adds a history entry. Its fields are listed here, so that no secret can reach one. */
 function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Persist, now: Moment): HistoryDraft[] {
   const draft = (kind: string, body: Json): HistoryDraft => ({
     kind,

@@ -1,4 +1,4 @@
-import type { Concern } from '../decisions/restart/continuity-decision.ts';
+import type { Concern } from '../decisions/restart/restart-steps.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { Causes } from './incident-book.ts';
 import type { TransactionRun } from './transaction-run.ts';

@@ -3,7 +3,7 @@ import type { EngineCore } from './core.ts';
 
 /**
  * Every release that something may still need: admitted, stranded, named by an open transaction, or among the last that
- * the binding keeps (F4, F13).
+ * the binding keeps.
  */
 export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[]> {
   const keep = new Set<Digest>();

@@ -1,5 +1,5 @@
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
-import type { Begin } from '../decisions/restart/continuity-decision.ts';
+import type { Begin } from '../decisions/restart/restart-steps.ts';
 import type { ContinuityRecord } from '../records/continuity.ts';
 
 /** What a change of continuity's record leaves in the history; a spare leaves nothing. */

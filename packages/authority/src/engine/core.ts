@@ -24,7 +24,7 @@ export interface EngineCore {
   fault(fault: unknown, target: string): void;
   /** Ports that living activations of the fleet were promised, those of one target left out. */
   readonly takenPorts: (except: string | null) => readonly number[];
-  /** Runs an effect; builds and the collection of what nobody names keep out of each other's way (F4). */
+  /** Runs an effect. Builds and garbage collection exclude each other, so that no release in use is removed. */
   building<T>(kind: EffectKind, work: () => Promise<T>): Promise<T>;
   /** A transaction of the target left its queue. */
   concluded(target: string): void;

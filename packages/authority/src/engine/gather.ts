@@ -10,7 +10,7 @@ import type { RunReadings, TransactionRun } from './transaction-run.ts';
 /** How long a reading before the handover counts as fresh. */
 const FRESH_MS = 100;
 
-/** Everything that a decision about one transaction is shown now: read anew only where it does not stand. */
+/** The evidence for one decision. Only stale readings are taken again. */
 export async function gather(
   core: EngineCore,
   run: TransactionRun,
@@ -21,7 +21,7 @@ export async function gather(
     core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
   const plan = planAtHand(run, plans);
   const context = core.reader;
-  const readings = standing(core, run, plan) ?? (await readNow(core, run, target, plan));
+  const readings = freshReadings(core, run, plan) ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const slots = words(context, run, target, readings);
   run.hear(slots);
@@ -33,18 +33,15 @@ export async function gather(
     target,
     plans,
     incarnations,
-    answers: run.shown,
+    answers: run.effects.answers,
     marks: run.marks(firstWrites),
-    running: [...run.running.keys()],
+    running: run.effects.running,
     slots,
   };
 }
 
-/**
- * What still stands of what was read: until something puts it in doubt, and before the handover no longer than a moment
- * in any case.
- */
-function standing(core: EngineCore, run: TransactionRun, plan: Plan | null): RunReadings | null {
+/** The readings that the run still keeps. Before the handover they also expire after `FRESH_MS`. */
+function freshReadings(core: EngineCore, run: TransactionRun, plan: Plan | null): RunReadings | null {
   const { reads, each } = readingsOf(run.tx, plan);
   // Before there is a plan nothing is decided by what stands.
   if (reads.length === 0 || (run.tx.state.phase === 'planned' && plan === null)) return NOTHING_READ;

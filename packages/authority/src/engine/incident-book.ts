@@ -95,7 +95,7 @@ export class IncidentBook {
     }
   }
 
-  /** A write came to nothing, or was not heard to have come to something: that is told now (F27). */
+  /** A write failed or its answer was lost, so the incident is reported now. */
   async #readAgain(): Promise<void> {
     const before = [...this.#open.values()].map(({ record }) => record);
     await this.#read();

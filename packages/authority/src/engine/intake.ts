@@ -34,11 +34,7 @@ export const blankTarget = (target: string, machine: string): TargetRecord => ({
   retained: [],
 });
 
-/**
- * Takes a command by one compare-and-swap: receipt, desire, queue and transaction stand together or not at all (F24).
- * A repeat returns the first receipt; another request under the same id is refused, and so is an id whose receipt may
- * have been let go (I12).
- */
+/** One compare-and-swap writes receipt, desired state, queue and transaction, so that no command is lost or doubled. */
 export async function takeIn(context: IntakeContext, command: Command): Promise<Outcome<OperationReceipt>> {
   const { options, journal } = context;
   const known = await journal.read('operation', command.operationId);

@@ -15,7 +15,7 @@ export interface Versioned<T> {
   readonly generation: number;
 }
 
-/** Typed access to the record store. Faults of the store are thrown on, and nothing is acted on after one (F28). */
+/** Typed access to the record store. Faults of the store are thrown on, and nothing is acted on after one. */
 export class Journal {
   readonly #store: RecordStore;
 

@@ -7,7 +7,7 @@ import type { EnginePorts } from '../ports/engine-ports.ts';
 import type { LeasePort, LeaseRows } from '../ports/lease-port.ts';
 import type { Library } from './library.ts';
 
-/** Lines of a dead candidate's log that come with its refusal (F7). */
+/** Lines of a dead candidate's log that come with its refusal. */
 export const LAST_LINES = 20;
 /** How long a process may take to read the nonce back. */
 export const ECHO_MS = 1_000;

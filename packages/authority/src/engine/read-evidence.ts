@@ -1,11 +1,18 @@
 import { absent, type Digest, type Evidence, isRecordId, seen, unknown } from '@idunn/kernel';
-import type { IncarnationKey } from '@idunn/readiness';
+import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
 import { isOlderThanClaim } from '../decisions/checks/claim.ts';
-import type { VerdictStatus } from '../decisions/checks/disclosure.ts';
+import { incumbentsOf } from '../decisions/checks/lease-at-hand.ts';
 import { standsAlone } from '../decisions/checks/strategy.ts';
 import { isRestart } from '../decisions/operator/freeze.ts';
-import { type ActivationEvidence, type DeployEvidence, UNREAD_SLOT } from '../decisions/steps/evidence.ts';
+import type { ContinuityEvidence } from '../decisions/restart/restart-steps.ts';
+import {
+  type ActivationEvidence,
+  type DeployEvidence,
+  NOT_READ,
+  UNREAD_SLOT,
+  type VerdictStatus,
+} from '../decisions/steps/evidence.ts';
 import { type EvidenceSource, phaseRow } from '../model/phase-table.ts';
 import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
@@ -36,14 +43,13 @@ export interface ReaderContext {
   readonly standing: () => Promise<readonly VerdictStatus[]>;
 }
 
-const notRead = unknown('not read');
 export const NOTHING_READ: RunReadings = {
-  rows: notRead,
-  route: notRead,
-  claim: notRead,
+  rows: NOT_READ,
+  route: NOT_READ,
+  claim: NOT_READ,
   consent: null,
-  holder: { issued: false, found: notRead },
-  others: notRead,
+  holder: { issued: false, found: NOT_READ },
+  others: NOT_READ,
   processes: {},
 };
 
@@ -72,58 +78,55 @@ function isToStart(tx: TransactionRecord): boolean {
   return step === 'issued' || step === 'minted';
 }
 
-/** Reads the processes, rows, claim and route that a state wants. What is not read stays unknown (I10). */
+/**
+ * Reads the given sources for a transaction's run, or for the restart controller if `run` is `null`. A source that is
+ * not read stays unknown (I10).
+ */
 export async function read(
   context: ReaderContext,
-  run: TransactionRun,
+  run: TransactionRun | null,
   target: TargetRecord,
   plan: Plan | null,
   reads: readonly EvidenceSource[],
 ): Promise<RunReadings> {
   const { ports, journal } = context;
-  const wants = (reading: EvidenceSource): boolean => reads.includes(reading);
+  const wants = (source: EvidenceSource): boolean => reads.includes(source);
   const state = plan?.state ?? null;
   const route = plan?.route ?? null;
   const admitted = wants('admitted');
-  const wanted = namedActivations(run.tx, target).filter(
-    ({ role }) => wants(role) || (admitted && role === 'predecessor'),
-  );
+  const wanted =
+    run === null
+      ? incumbentsOf({ target }).map(predecessor)
+      : namedActivations(run.tx, target).filter(({ role }) => wants(role) || (admitted && role === 'predecessor'));
   const [rows, claim, served, consent, running, ...processes] = await Promise.all([
-    state !== null && (wants('rows') || admitted) ? ports.lease.read(state) : notRead,
-    state !== null && wants('claim') ? ports.lease.readClaim(state) : notRead,
-    route !== null && (wants('route') || admitted) ? ports.route.read(route.name) : notRead,
-    state !== null && wants('claim') ? journal.read('takeover', run.tx.target) : null,
-    wants('others') ? ports.workload.running(run.tx.target) : notRead,
-    ...wanted.map((one) => process(context, run, one)),
+    state !== null && (wants('rows') || admitted) ? ports.lease.read(state) : NOT_READ,
+    state !== null && wants('claim') ? ports.lease.readClaim(state) : NOT_READ,
+    route !== null && (wants('route') || admitted) ? ports.route.read(route.name) : NOT_READ,
+    state !== null && wants('claim') ? journal.read('takeover', target.target) : null,
+    wants('others') ? ports.workload.running(target.target) : NOT_READ,
+    ...(run === null ? [] : wanted.map((one) => process(context, run, one))),
   ]);
+  const known = wanted.map(({ activation }) => activation);
   return {
     rows,
     claim,
     route: served,
     consent: consent?.value ?? null,
-    holder: await holder(
-      context,
-      run.tx.target,
-      wanted.map(({ activation }) => activation),
-      rows,
-    ),
-    others: isWarmingOver(run.tx, claim, target)
-      ? await unissued(journal, target, await ports.workload.running(target.target))
-      : await beside(context, run.tx, target, running),
-    processes: Object.fromEntries(wanted.map(({ activation }, index) => [activation, processes[index] ?? UNREAD_SLOT])),
+    holder: await holder(context, target.target, known, rows),
+    others: run === null ? NOT_READ : await beside(context, run.tx, target, claim, running),
+    processes: Object.fromEntries(known.map((activation, index) => [activation, processes[index] ?? UNREAD_SLOT])),
   };
 }
 
-/**
- * What runs of a target and is none of those that its records name at the moment. What a takeover may end is nothing
- * that other transactions have at work either.
- */
+/** The target's running launches that this transaction does not name. A takeover spares those of other transactions. */
 async function beside(
-  { journal }: ReaderContext,
+  { ports, journal }: ReaderContext,
   tx: TransactionRecord,
   target: TargetRecord,
+  claim: DeployEvidence['claim'],
   running: Evidence<readonly RunningLaunch[]>,
 ): Promise<Evidence<readonly RunningLaunch[]>> {
+  if (isWarmingOver(tx, claim, target)) return unissued(journal, target, await ports.workload.running(target.target));
   if (running.kind !== 'seen') return running;
   const known = new Set(namedActivations(tx, target).map(({ activation }) => activation));
   const others = running.value.filter(({ activation }) => !known.has(activation));
@@ -142,7 +145,7 @@ async function unissued(
   return seen(running.value.filter((_, index) => issued[index] !== true));
 }
 
-/** It is about to take a lease whose claim tells of epochs that no record knows of. */
+/** The candidate is about to take a lease whose claim names epochs that no record knows. */
 const isWarmingOver = ({ state }: TransactionRecord, claim: DeployEvidence['claim'], target: TargetRecord): boolean =>
   state.phase === 'warming' && isOlderThanClaim({ claim, target });
 
@@ -151,8 +154,8 @@ async function process(
   run: TransactionRun,
   { activation, release, handle, mayRun }: NamedActivation,
 ): Promise<Pick<ActivationEvidence, 'found' | 'process'>> {
-  if (!mayRun) return { found: notRead, process: notRead };
-  const started = run.answers.get(`start ${activation}`)?.outcome;
+  if (!mayRun) return { found: NOT_READ, process: NOT_READ };
+  const started = run.effects.answers[`start ${activation}`]?.outcome;
   const known = handle ?? (started?.ok === true ? (started.value as WorkloadHandle) : null);
   const found: Evidence<WorkloadHandle> =
     known === null ? await ports.workload.find(run.tx.target, activation) : seen(known);
@@ -168,8 +171,8 @@ async function process(
   }
 }
 
-/** Who stands behind a row that names none of the processes at hand. */
-export async function holder(
+/** Looks for the process behind a row that names none of the `known` activations. */
+async function holder(
   { ports, journal }: Pick<ReaderContext, 'ports' | 'journal'>,
   target: string,
   known: readonly string[],
@@ -177,10 +180,12 @@ export async function holder(
 ): Promise<RunReadings['holder']> {
   if (rows.kind !== 'seen') return NOTHING_READ.holder;
   const named = Object.values(rows.value).find(({ activation }) => activation !== null)?.activation ?? null;
-  if (named === null || known.includes(named)) return { issued: true, found: notRead };
+  if (named === null || known.includes(named)) return { issued: true, found: NOT_READ };
   // A row lies where a workload writes: it may hold any words at all.
   const isOurs = (await isIssued(journal, target, named)) || (await isSpare(journal, target, named));
-  return isOurs ? { issued: true, found: await ports.workload.find(target, named) } : { issued: false, found: notRead };
+  return isOurs
+    ? { issued: true, found: await ports.workload.find(target, named) }
+    : { issued: false, found: NOT_READ };
 }
 
 /** A transaction of this target has launched it, as far as our records go, or a takeover ended it. */
@@ -195,7 +200,7 @@ async function isSpare(journal: ReaderContext['journal'], target: string, named:
   return (await journal.read('continuity', target))?.value.spare?.activation === named;
 }
 
-/** The live words about every activation that the records name; they are in memory and cost nothing. */
+/** The presence and the observer's verdict for every named activation. Both are in memory. */
 export function words(
   { ports }: ReaderContext,
   run: TransactionRun,
@@ -213,7 +218,7 @@ export function words(
 }
 
 type Stops = Pick<DeployEvidence, 'freeze' | 'hold' | 'observer' | 'standing'>;
-export const STOPS_NOT_READ: Stops = { freeze: notRead, hold: notRead, observer: notRead, standing: [] };
+export const STOPS_NOT_READ: Stops = { freeze: NOT_READ, hold: NOT_READ, observer: NOT_READ, standing: [] };
 
 /** Whether anything that may stop the transaction is read at all. */
 export function wantsStops(tx: TransactionRecord, plan: Plan | null): boolean {
@@ -228,12 +233,12 @@ export async function stops(context: ReaderContext, tx: TransactionRecord, plan:
   // A restart is not gated by freezes, nor a deployment by holds (I8).
   const restart = isRestart(tx);
   return {
-    freeze: reads.includes('freeze') && !restart ? await freeze.read(tx.target, plan?.steward ?? null) : notRead,
+    freeze: reads.includes('freeze') && !restart ? await freeze.read(tx.target, plan?.steward ?? null) : NOT_READ,
     hold:
       restart && (reads.includes('freeze') || tx.state.phase === 'planned')
         ? await freeze.readHold(tx.target)
-        : notRead,
-    observer: reads.includes('observer') ? await observerUp(context, tx.target) : notRead,
+        : NOT_READ,
+    observer: reads.includes('observer') ? await observerUp(context, tx.target) : NOT_READ,
     standing: restart || tx.target === context.options.observerTarget ? [] : await context.standing(),
   };
 }
@@ -248,13 +253,13 @@ async function observerUp({ options, journal, linkDown }: ReaderContext, target:
 
 function namedActivations(tx: TransactionRecord, target: TargetRecord): readonly NamedActivation[] {
   const { state } = tx;
-  const standing = [target.stranded, target.admitted].filter((replica) => replica !== null).map(predecessor);
+  const incumbents = [target.stranded, target.admitted].filter((replica) => replica !== null).map(predecessor);
   switch (state.phase) {
     case 'activation-issued':
     case 'candidate-started':
     case 'activation-observed':
     case 'warming':
-      return [successor(state.subject, state.launch), ...standing];
+      return [successor(state.subject, state.launch), ...incumbents];
     case 'incumbent-fenced':
     case 'write-lease-granted':
     case 'ready-observed':
@@ -275,8 +280,8 @@ function namedActivations(tx: TransactionRecord, target: TargetRecord): readonly
     }
     case 'aborting':
       return state.subject !== null && state.launch !== null
-        ? [successor(state.subject, state.launch), ...standing]
-        : standing;
+        ? [successor(state.subject, state.launch), ...incumbents]
+        : incumbents;
     case 'queued':
     case 'planned':
     case 'materialized':
@@ -284,7 +289,7 @@ function namedActivations(tx: TransactionRecord, target: TargetRecord): readonly
     case 'expected-published':
     case 'draining':
     case 'complete':
-      return standing;
+      return incumbents;
   }
 }
 
@@ -305,3 +310,27 @@ const successor = (subject: Deployable, launch: Launch): NamedActivation => ({
   mayRun: launch.step !== 'issued',
   role: 'successor',
 });
+
+/** Observes a replica's process, and watches it from then on. A driver that throws has seen nothing. */
+export async function observeReplica({ workload }: EnginePorts, replica: Replica): Promise<Evidence<ObservedRuntime>> {
+  try {
+    const observed = await workload.observe(replica.handle, replica.release);
+    if (observed.kind === 'seen') workload.watch(replica.handle);
+    return observed;
+  } catch (fault) {
+    return unknown(fault instanceof Error ? fault.message : String(fault));
+  }
+}
+
+/** One reading for the restart controller. A driver that throws has seen nothing. */
+export async function readOnRequest(
+  context: ReaderContext,
+  { target, plan }: ContinuityEvidence,
+  source: 'rows' | 'route',
+): Promise<RunReadings> {
+  try {
+    return await read(context, null, target, plan, [source]);
+  } catch (fault) {
+    return { ...NOTHING_READ, [source]: unknown(String(fault)) };
+  }
+}

@@ -28,7 +28,7 @@ const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean 
 export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
   const { state } = run.tx;
   if (state.phase === 'planned') {
-    const answer = run.answers.get('plan');
+    const answer = run.effects.answers['plan'];
     return answer?.outcome.ok === true ? (answer.outcome.value as EffectResult<'plan'>).plan : null;
   }
   if ('plan' in state) return plans[state.plan] ?? null;
@@ -54,7 +54,7 @@ const QUIET: ReadonlySet<Effect['kind']> = new Set([
   'in-flight',
 ]);
 
-/** Whether what was read before may no longer hold. An uncertain answer always means that (F8). */
+/** Whether an effect has made the readings stale. A refused or uncertain effect may still have happened. */
 export function changesTheWorld(effect: Effect, { outcome }: Pick<EffectAnswer, 'outcome'>): boolean {
   if (!outcome.ok) return true;
   if (effect.kind === 'swap') return (outcome.value as SwapAnswer).kind !== 'swapped';

@@ -1,27 +1,22 @@
-import { absent, type Evidence, type Moment, type Mutation, moment, StoreFault, unknown } from '@idunn/kernel';
+import { type Evidence, type Moment, type Mutation, moment, StoreFault } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
-import { incumbentsOf } from '../decisions/checks/lease-at-hand.ts';
-import { recordOfAdmission } from '../decisions/restart/continuity-admission.ts';
-import type { Concern, ContinuityDecision, Rest } from '../decisions/restart/continuity-decision.ts';
-import { type ContinuityEvidence, NOT_READ, onDuty } from '../decisions/restart/continuity-evidence.ts';
-import { type Effect, type EffectAnswer, effectKey } from '../decisions/steps/effects.ts';
+import { recordOfAdmission } from '../decisions/restart/continuity.ts';
+import type { Concern, ContinuityDecision, ContinuityEvidence, Rest } from '../decisions/restart/restart-steps.ts';
+import type { Effect } from '../decisions/steps/effects.ts';
+import { NOT_READ } from '../decisions/steps/evidence.ts';
 import { type ContinuityRecord, noContinuity } from '../records/continuity.ts';
 import type { Replica } from '../records/replica.ts';
-import type { TargetRecord } from '../records/target.ts';
+import { onDuty, type TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import { continuityHistory } from './continuity-history.ts';
 import type { EngineCore } from './core.ts';
+import { type EffectMemory, EffectRunner } from './effect-runner.ts';
 import { put, type Versioned } from './journal.ts';
-import { look } from './look.ts';
-import { perform } from './perform.ts';
-import { holder, isIssued, NOTHING_READ } from './read-evidence.ts';
-import { type Begun, begun } from './transaction-run.ts';
+import { isIssued, NOTHING_READ, observeReplica, readOnRequest } from './read-evidence.ts';
 
 /** Steps that one turn may take. */
 const STEPS_PER_TURN = 64;
-/** Answers that are remembered; the oldest are dropped beyond it. */
-const ANSWERS_LIMIT = 64;
 
 /** Concerns for which the rows are read anew. */
 const OF_ROWS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'lease-row-unreadable']);
@@ -29,11 +24,9 @@ type Lease = Pick<ContinuityEvidence, 'rows' | 'holder'>;
 const LEASE_NOT_READ: Lease = { rows: NOT_READ, holder: NOTHING_READ.holder };
 
 /** What a restart controller knows beside its record, as plain values; a crash takes it. */
-export interface RestartMemory {
+export interface RestartMemory extends EffectMemory {
   readonly process: Evidence<ObservedRuntime>;
   readonly heard: { readonly activation: string; readonly sinceMs: number } | null;
-  readonly answers: readonly (readonly [string, EffectAnswer])[];
-  readonly running: readonly (readonly [string, Effect])[];
   readonly rest: Rest | null;
 }
 
@@ -50,8 +43,8 @@ export interface RestartHost {
 }
 
 /**
- * Continuity of one target: a run without a transaction, which begins one each time. It runs in its actor's turn, so
- * nothing of the target is written beside it. What it remembers here a crash may take; its record may not.
+ * Follows `decideContinuity` for one target, and begins a transaction for each restart. It runs in its actor's turn, so
+ * nothing else writes the target meanwhile. Only its record survives a crash.
  */
 export class RestartController {
   readonly #core: EngineCore;
@@ -59,18 +52,17 @@ export class RestartController {
   #record: Versioned<ContinuityRecord> | null = null;
   #loaded = false;
   #process: Evidence<ObservedRuntime> = NOT_READ;
-  /** Rises with each look and each doubt: what a look saw that began before the last of them is not kept. */
+  /** Counts looks and dropped readings, so that the result of an overtaken look is not kept. */
   #asked = 0;
   #hold: ContinuityEvidence['hold'] = NOT_READ;
   #lease: Lease = LEASE_NOT_READ;
-  /** What was read and is read anew, since somebody else is named: it stands until another reading says more (I10). */
+  /** The last reading of the lease. It still counts if the next one fails (I10). */
   #previousLease: Lease | null = null;
   #route: ContinuityEvidence['route'] = NOT_READ;
   #projected: ContinuityEvidence['projected'] = null;
   /** The activation that is listened to, and since when. */
   #heard: RestartMemory['heard'] = null;
-  readonly #answers = new Map<string, EffectAnswer>();
-  readonly #running = new Map<string, Begun>();
+  readonly effects = new EffectRunner();
   #cancelTimer: (() => void) | null = null;
   #rest: { readonly decision: Rest; readonly since: Moment } | null = null;
 
@@ -80,21 +72,14 @@ export class RestartController {
   }
 
   get memory(): RestartMemory {
-    return {
-      process: this.#process,
-      heard: this.#heard,
-      answers: [...this.#answers],
-      running: [...this.#running].map(([key, { effect }]) => [key, effect]),
-      rest: this.#rest?.decision ?? null,
-    };
+    return { ...this.effects.memory, process: this.#process, heard: this.#heard, rest: this.#rest?.decision ?? null };
   }
 
   /** Goes on from what was known at a moment, with the same effects under way. */
   recall({ process, heard, answers, running, rest }: RestartMemory): void {
     this.#process = process;
     this.#heard = heard;
-    for (const [key, answered] of answers) this.#answers.set(key, answered);
-    for (const [key, effect] of running) this.#running.set(key, begun(effect));
+    this.effects.recall({ answers, running });
     this.#rest = rest === null ? null : { decision: rest, since: moment(this.#core.ports.clock) };
   }
 
@@ -104,12 +89,12 @@ export class RestartController {
     this.#loaded = true;
   }
 
-  /** Looks at the process of what is on duty; it need not be looked at again until it is doubted. */
+  /** Observes the process on duty. The result is kept until `dropReadings`. */
   async look(replica: Replica): Promise<Evidence<ObservedRuntime>> {
     this.#heardSince(replica);
     this.#asked += 1;
     const asked = this.#asked;
-    const process = await look(this.#core.ports, replica);
+    const process = await observeReplica(this.#core.ports, replica);
     if (asked === this.#asked) this.#process = process;
     return process;
   }
@@ -119,19 +104,9 @@ export class RestartController {
     this.#asked += 1;
   }
 
-  /** The observer is back: what it refused or did not hear is asked again at once. */
-  linked(): void {
-    for (const [key, { outcome }] of this.#answers) if (!outcome.ok) this.#answers.delete(key);
-  }
-
   stop(): void {
-    for (const { abort } of this.#running.values()) abort.abort();
+    this.effects.abort();
     this.#cancelTimer?.();
-  }
-
-  /** Something of it is under way. */
-  get acting(): boolean {
-    return this.#running.size > 0;
   }
 
   /** What is on duty was seen to be gone. */
@@ -161,7 +136,7 @@ export class RestartController {
     this.#hold = NOT_READ;
     this.#route = NOT_READ;
     this.#projected = null;
-    for (let steps = 0; steps < STEPS_PER_TURN && !this.#core.stopped && this.#running.size === 0; steps += 1) {
+    for (let steps = 0; steps < STEPS_PER_TURN && !this.#core.stopped && !this.effects.busy; steps += 1) {
       const target = this.#host.record?.value ?? null;
       const replica = target === null ? null : onDuty(target);
       if (target === null || replica === null) return this.#resting(null, []);
@@ -178,13 +153,13 @@ export class RestartController {
 
   /** Answers whether there is more to decide now. */
   async #follow(decision: ContinuityDecision, evidence: ContinuityEvidence): Promise<boolean> {
-    const { ports } = this.#core;
+    const { ports, reader } = this.#core;
     switch (decision.kind) {
       case 'look': {
         const replica = onDuty(evidence.target);
         if (decision.at === 'hold') this.#hold = await ports.freeze.readHold(this.#host.target);
         else if (decision.at === 'rows') await this.#lookAtRows(evidence);
-        else if (decision.at === 'route') this.#route = await this.#readRoute(evidence);
+        else if (decision.at === 'route') this.#route = (await readOnRequest(reader, evidence, 'route')).route;
         else if (decision.at === 'projected') this.#projected = await this.#readProjected(evidence);
         else if (replica !== null) await this.look(replica);
         return true;
@@ -218,8 +193,8 @@ export class RestartController {
       route: this.#route,
       projected: this.#projected,
       listened: this.#listened(replica),
-      answers: Object.fromEntries(this.#answers),
-      running: [...this.#running.keys()],
+      answers: this.effects.answers,
+      running: this.effects.running,
     };
   }
 
@@ -231,30 +206,8 @@ export class RestartController {
   async #lookAtRows(evidence: ContinuityEvidence): Promise<void> {
     const before = this.#previousLease;
     this.#previousLease = null;
-    const lease = await this.#readLease(evidence);
-    this.#lease = lease.rows.kind === 'unknown' && before !== null ? before : lease;
-  }
-
-  /** Rows that could not be read are not asked for again and again: whoever needs them reads them. */
-  async #readLease(e: ContinuityEvidence): Promise<Lease> {
-    const { state } = e.plan;
-    if (state === null) return { ...LEASE_NOT_READ, rows: unknown('it keeps no state') };
-    try {
-      const rows = await this.#core.ports.lease.read(state);
-      const known = incumbentsOf(e).map(({ document }) => document.activation);
-      return { rows, holder: await holder(this.#core, this.#host.target, known, rows) };
-    } catch (fault) {
-      return { ...LEASE_NOT_READ, rows: unknown(String(fault)) };
-    }
-  }
-
-  async #readRoute({ plan }: ContinuityEvidence): Promise<ContinuityEvidence['route']> {
-    if (plan.route === null) return absent;
-    try {
-      return await this.#core.ports.route.read(plan.route.name);
-    } catch (fault) {
-      return unknown(String(fault));
-    }
+    const { rows, holder } = await readOnRequest(this.#core.reader, evidence, 'rows');
+    this.#lease = rows.kind === 'unknown' && before !== null ? before : { rows, holder };
   }
 
   async #readProjected({ word }: ContinuityEvidence): Promise<ContinuityEvidence['projected']> {
@@ -318,29 +271,19 @@ export class RestartController {
   }
 
   #act(effect: Effect): void {
-    const key = effectKey(effect);
-    this.#running.set(key, begun(effect));
-    void this.carryOut(key);
+    const key = this.effects.begin(effect);
+    if (key !== null) void this.carryOut(key);
   }
 
-  /** Carries out an effect that was begun. */
-  async carryOut(key: string): Promise<void> {
-    const now = this.#running.get(key);
-    if (now === undefined) return;
-    const { effect, abort } = now;
-    const { ports, library, takenPorts } = this.#core;
-    const { target } = this.#host;
-    const attempts = (this.#answers.get(key)?.attempts ?? 0) + 1;
-    const context = { ports, library, target, signal: abort.signal, progress: () => undefined, takenPorts };
-    const outcome = await perform(context, effect);
-    this.#running.delete(key);
-    if (this.#core.stopped) return;
-    this.#answers.delete(key);
-    this.#answers.set(key, { effect, outcome, atMs: ports.clock.monotonicMs(), attempts });
-    const oldest = this.#answers.keys().next();
-    if (this.#answers.size > ANSWERS_LIMIT && oldest.done !== true) this.#answers.delete(oldest.value);
-    if (effect.kind === 'end-process') this.dropReadings();
-    this.#host.wake();
+  carryOut(key: string): Promise<void> {
+    return this.effects.carryOut(this.#core, key, {
+      target: this.#host.target,
+      progress: () => undefined,
+      onAnswer: ({ effect }) => {
+        if (effect.kind === 'end-process') this.dropReadings();
+        this.#host.wake();
+      },
+    });
   }
 
   #resting(decision: Rest | null, concerns: readonly Concern[]): void {

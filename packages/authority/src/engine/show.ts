@@ -11,7 +11,7 @@ export const isoAt = ({ wallMs }: Pick<Moment, 'wallMs'>): string => {
 };
 let last = { wallMs: 0, iso: new Date(0).toISOString() };
 
-/** A moment of the monotonic clock on the wall clock of now (F29). */
+/** Shows a monotonic time relative to the present wall clock, which may have jumped since. */
 export const isoAtMs = (atMs: number, now: Moment): string => isoAt({ wallMs: now.wallMs + atMs - now.monotonicMs });
 
 /** A wait as people see it; its deadline is shown on the wall clock of now. */

@@ -20,7 +20,7 @@ export class StoreOutage {
     return this.#detail !== null;
   }
 
-  /** A write came to nothing. Answers what is to be told of it. */
+  /** A write failed or its answer was lost, so the incident is reported now. */
   failed(detail: string, id: () => string, openedAt: Moment): IncidentRecord | null {
     const isFirst = this.#detail === null;
     this.#detail = detail;

@@ -58,7 +58,7 @@ export class Teller {
     }
   }
 
-  /** An outcome that turned out to be durable: the answer to its commit was lost (F27). */
+  /** An outcome that turned out to be durable: the answer to its commit was lost. */
   missed({ tx }: TransactionRun, { id, result }: TransactionRecord): void {
     if (tx.result !== null || result === null) return;
     this.#emit(id, moment(this.#core.ports.clock), { event: 'outcome', ...result });

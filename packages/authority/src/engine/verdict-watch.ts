@@ -1,4 +1,5 @@
-import { decideDisclosure, type VerdictStatus, verdictOf, verdictUntilMs } from '../decisions/checks/disclosure.ts';
+import { decideDisclosure, verdictOf, verdictUntilMs } from '../decisions/checks/disclosure.ts';
+import type { VerdictStatus } from '../decisions/steps/evidence.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';

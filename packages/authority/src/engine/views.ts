@@ -229,7 +229,7 @@ function incarnationView(
     word.kind === 'seen' && (activation === null || word.value.activation === activation) ? word.value : null;
   const present = said?.present ?? null;
   const ready = said?.ready ?? null;
-  // Observed on the monotonic clock, shown on the wall clock of now (F29).
+  // Observed on the monotonic clock, shown on the wall clock of now.
   const observedAt = (atMs: number): string => isoAtMs(atMs, now);
   return {
     incarnation,

@@ -17,8 +17,8 @@ export interface Withdrawn {
 }
 
 /**
- * An operator's word that ends a transaction: receipt and word are one compare-and-swap with the transaction as it
- * stands, so it is either followed or refused, and never overtaken by a fence (F21, I12).
+ * Cancels or expires a transaction. One compare-and-swap covers the receipt and the transaction, so the transaction
+ * cannot pass its fence in between (I12).
  */
 export async function withdraw(context: IntakeContext, command: Withdrawal): Promise<Outcome<Withdrawn>> {
   const { journal, ports } = context;

@@ -21,7 +21,7 @@ export interface PhaseRow {
   readonly reads: readonly EvidenceSource[];
   /** What is read besides before a launch of what cannot overlap, whose intent is on leaving `activation-issued`. */
   readonly readsToStop: readonly EvidenceSource[];
-  /** Inside the handover the processes, rows and route are read when something put them in doubt, not each time. */
+  /** `in-doubt`: the engine reads processes, rows and route again only when they may have changed. */
   readonly read: 'always' | 'in-doubt';
   /** `on-entry`: a record of its own; `by-intent`: covered by the handover intent and recorded afterwards. */
   readonly durable: 'on-entry' | 'by-intent';

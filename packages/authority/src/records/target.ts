@@ -1,12 +1,12 @@
 import { z } from 'zod';
-import { replicaSchema } from './replica.ts';
+import { type Replica, replicaSchema } from './replica.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
-/** Commands that may wait behind the one at work, per target (F24). */
+/** Commands that may wait behind the one at work, per target. */
 export const QUEUE_LIMIT = 16;
-/** Displaced processes that may still be leaving while the next deployment goes on (F10). */
+/** Displaced processes that may still be leaving while the next deployment goes on. */
 export const DRAINING_LIMIT = 4;
-/** Releases remembered per target for retention; the binding's `retain` narrows it (F4). */
+/** Releases remembered per target for retention; the binding's `retain` narrows it. */
 export const RETAINED_LIMIT = 64;
 
 export const admittedSchema = z.strictObject({
@@ -31,7 +31,7 @@ export const targetSchema = z.strictObject({
   takenBy: nameSchema.nullable(),
   /** The restart that continuity has under way, until nothing is left of it or its process is admitted. */
   restart: nameSchema.nullable(),
-  /** A deployment that is ready to take the target from a restart: one that cannot prove its route gives way (F22). */
+  /** A deployment that is ready to take the target from a restart: one that cannot prove its route gives way. */
   awaitedBy: nameSchema.nullable(),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
@@ -59,3 +59,6 @@ export const desiredSchema = z.strictObject({
   at: momentSchema,
 });
 export type DesiredRecord = z.infer<typeof desiredSchema>;
+
+/** The replica that continuity keeps alive: a stranded lease holder, else the admitted one. */
+export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => stranded ?? admitted;

@@ -1,44 +1,38 @@
-import type { Launch } from '../../records/replica.ts';
-import type { DeployState, StateOf, TransactionRecord } from '../../records/transaction.ts';
+import type { Deployable } from '../../records/replica.ts';
+import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { heldBySomebody, keptApart } from '../checks/lease-at-hand.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { standsAlone } from '../checks/strategy.ts';
-import { giveUp, late } from '../recovery/failing.ts';
+import { late } from '../recovery/failing.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
-import { attempt, type Decision, enter } from '../steps/decision.ts';
-import { publicationKey } from '../steps/effects.ts';
+import { type Decision, enter, type Persist } from '../steps/decision.ts';
+import { effectKey, publicationKey } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { decideLaunch, issueRecord, neverWarmed } from './launch.ts';
-import { decideStop, stopsFirst } from './stopping.ts';
+import { attempt, type Fallible, fail } from '../steps/steps.ts';
+import { candidateContext } from './intent.ts';
+import { advanceLaunch, issuedBy, neverWarmed } from './launch.ts';
+import { prepareStop, stopsFirst } from './stopping.ts';
 
-/** `expected-published`: Expected stands beside the incumbent's and the observer said so (I4). */
-export function decideExpected(
+/** `expected-published`: the observer acknowledges the candidate's Expected beside the incumbent's (I4). */
+export function* publishExpected(
   tx: TransactionRecord,
   e: DeployEvidence,
-  state: StateOf<'expected-published'>,
-): Decision {
-  const { subject } = state;
+  { subject }: StateOf<'expected-published'>,
+): Fallible<Decision> {
   const untilMs = deadlineMs(tx, 'expected-published', planOf(e, subject.plan));
-  const failed = (why: Parameters<typeof giveUp>[2]): Decision => giveUp(e, { subject, launch: null }, why);
-  if (isPast(e, untilMs))
-    return failed(
-      late(e, [`publish-expected ${subject.incarnation}`], 'The observer did not acknowledge Expected in time.'),
-    );
   const effect = { kind: 'publish-expected', subject } as const;
-  return attempt(e, effect, { what: 'the observer’s acknowledgement', untilMs, failed }, () => issue(tx, e, subject));
+  if (isPast(e, untilMs)) {
+    yield fail(late(e, [effectKey(effect)], 'The observer did not acknowledge Expected in time.'));
+  }
+  yield* attempt(e, effect, { what: 'the observer’s acknowledgement', untilMs });
+  return issue(tx, e, subject);
 }
 
-/** A fresh activation: its id is durable before anything is minted under it. */
-export function issue(tx: TransactionRecord, e: DeployEvidence, subject: StateOf<'warming'>['subject']): Decision {
+/** Issues an activation. Its id is durable before anything is minted under it (I6). */
+export function issue(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Persist {
   const id = e.fresh.activation;
-  return enter(
-    { phase: 'activation-issued', subject, launch: { step: 'issued', id } },
-    {
-      entered: [{ phase: 'activation-issued' }],
-      clock: 'restart',
-      extra: [{ kind: 'activation', id, value: issueRecord(tx, e, subject, id) }],
-    },
-  );
+  const extra = [{ kind: 'activation', id, value: issuedBy(tx, e.now, subject, id) }] as const;
+  return enter({ phase: 'activation-issued', subject, launch: { step: 'issued', id } }, { extra });
 }
 
 type Launching = StateOf<'activation-issued' | 'candidate-started' | 'activation-observed'>;
@@ -51,32 +45,18 @@ const PHASE_OF_STEP = {
 } as const;
 
 /** `activation-issued` to `activation-observed`: the candidate starts privately, without route or lease (I7). */
-export function decideLaunching(tx: TransactionRecord, e: DeployEvidence, state: Launching): Decision {
-  const { subject, launch } = state;
-  const untilMs = deadlineMs(tx, state.phase, planOf(e, subject.plan));
-  const failed = (why: Parameters<typeof giveUp>[2]): Decision => giveUp(e, { subject, launch }, why);
-  if (isPast(e, untilMs)) return failed(tooLate(tx, e, state));
-  if (state.phase === 'activation-issued' && stopsFirst(e, planOf(e, subject.plan))) {
-    return decideStop(tx, e, { ...state, phase: 'activation-issued' }, { untilMs, failed });
-  }
-  return decideLaunch(e, subject, launch, {
-    untilMs,
-    alone: tx.request.kind === 'continuity',
-    failed,
-    anew: () => issue(tx, e, subject),
-    advance: (next) => advance(state, next),
-    warm: (running) =>
-      enter(
-        { phase: 'warming', subject, launch: running },
-        { entered: [{ phase: 'warming' }], clock: 'restart', foreignMs: ownStartMs(tx, e) },
-      ),
-  });
-}
-
-function advance(state: Launching, launch: Launch): Decision {
+export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state: Launching): Fallible<Decision> {
+  const at = candidateContext(tx, e, state);
+  const { subject, plan, untilMs } = at;
+  if (isPast(e, untilMs)) yield fail(tooLate(tx, e, state));
+  if (state.phase === 'activation-issued' && stopsFirst(e, plan)) return yield* prepareStop(at);
+  const alone = tx.request.kind === 'continuity';
+  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone }, state.launch);
+  if (next.kind === 'spent') return issue(tx, e, subject);
+  const { launch } = next;
+  if (next.kind === 'warm') return enter({ phase: 'warming', subject, launch }, { foreignMs: ownStartMs(tx, e) });
   const phase = PHASE_OF_STEP[launch.step];
-  const next: DeployState = { ...state, phase, launch };
-  return enter(next, phase === state.phase ? { entered: [] } : { entered: [{ phase }], clock: 'restart' });
+  return enter({ phase, subject, launch }, phase === state.phase ? { entered: [] } : {});
 }
 
 function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
@@ -96,6 +76,6 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   return neverWarmed(e, state.subject, id);
 }
 
-/** From the observed process to its `warming` the program itself was starting. */
+/** The time from the observed process to its `warming` counts as the program's, not Idunn's. */
 const ownStartMs = (tx: TransactionRecord, e: DeployEvidence): number =>
   Math.max(0, e.now.monotonicMs - tx.since.monotonicMs);

@@ -1,12 +1,55 @@
-import type { TransactionRecord } from '../../records/transaction.ts';
-import { isRestart, readFreeze } from '../operator/freeze.ts';
-import { type Decision, persist } from '../steps/decision.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
+import type { Plan } from '@idunn/release';
+import type { Handover } from '../../records/handover.ts';
+import type { Deployable, Launch } from '../../records/replica.ts';
+import type { DeployState, TransactionRecord } from '../../records/transaction.ts';
+import { claimFor } from '../checks/claim.ts';
+import { awaitDisclosure } from '../checks/disclosure.ts';
+import { type Blocker, incumbentsOf, type LeaseAtHand, leaseAtHand } from '../checks/lease-at-hand.ts';
+import { observerAway } from '../checks/receipt.ts';
+import { endsFirst } from '../checks/strategy.ts';
+import { isRestart, passFreeze } from '../operator/freeze.ts';
+import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
+import { enter, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
 
-/**
- * A restart that is not this transaction stands before it: it owns the target, or it was given up and is not cleared
- * away yet, and where `endsFirst` nothing may be launched or granted beside what may still run of it (I1).
- */
+/** What the steps that lead to the handover's intent know. */
+export interface CandidateContext {
+  readonly tx: TransactionRecord;
+  readonly e: DeployEvidence;
+  readonly subject: Deployable;
+  readonly launch: Launch;
+  readonly plan: Plan;
+  readonly untilMs: number | null;
+}
+
+export function candidateContext(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  { phase, subject, launch }: Extract<DeployState, { launch: Launch }>,
+): CandidateContext {
+  const plan = planOf(e, subject.plan);
+  return { tx, e, subject, launch, plan, untilMs: deadlineMs(tx, phase, plan) };
+}
+
+/** A wait before the fence, where the incumbent is still untouched (I7). */
+export function lookAgain({ e, untilMs }: CandidateContext, what: string, blocker?: Blocker): Wait {
+  const remedy = blocker?.remedy ?? 'idunn doctor; the incumbent keeps serving meanwhile';
+  return wait(what, remedy, { untilMs, wakeAtMs: nextLookMs(e), incident: blocker?.incident });
+}
+
+/** Waits if a check found something in the way. */
+export function* blockedBy(at: CandidateContext, what: string | null, blocker?: Blocker): Steps {
+  if (what !== null) yield lookAgain(at, what, blocker);
+}
+
+/** Idunn does not touch the incumbent for a build that no observer could call Ready (I4). */
+export function* awaitObserver(at: CandidateContext): Steps {
+  yield* blockedBy(at, observerAway(at.e, at.launch.id)?.reason ?? null);
+  yield* awaitDisclosure(at.e, at.untilMs);
+}
+
+/** Another restart owns the target. With `endsFirst`, an aborted one also counts until it is cleared away (I1). */
 export function isRestarting(
   tx: TransactionRecord,
   { target: { restart, takenBy } }: DeployEvidence,
@@ -16,13 +59,60 @@ export function isRestarting(
   return takenBy === restart || (endsFirst && takenBy === null);
 }
 
-/**
- * A deployment that is ready to take the target says so, if no freeze holds it: a restart that has not proven its route
- * then gives way (F22). An operator's restart waits for the one at work.
- */
-export function awaitTarget(tx: TransactionRecord, e: DeployEvidence, lookAgain: (what: string) => Decision): Decision {
-  const { takenBy, restart } = e.target;
+/** A deployment that is not frozen asks a restart to give way, so that a failing release can always be replaced. */
+export function* awaitRestart(at: CandidateContext): Steps {
+  const { tx, e } = at;
+  if (!isRestarting(tx, e, endsFirst(e, at.plan, incumbentsOf(e)))) return;
+  const { takenBy, restart, awaitedBy } = e.target;
   const owner = takenBy === null ? `${restart}, which is being cleared away` : `${takenBy}, which owns the target`;
-  if (isRestart(tx) || e.target.awaitedBy === tx.id) return lookAgain(owner);
-  return readFreeze(tx, e, 'warming', () => persist(tx.state, { target: { awaitedBy: tx.id } }));
+  if (isRestart(tx) || awaitedBy === tx.id) yield lookAgain(at, owner);
+  yield* passFreeze(tx, e, 'warming');
+  yield persist(tx.state, { target: { awaitedBy: tx.id } });
+}
+
+export type FreeLease = Extract<LeaseAtHand, { kind: 'free' }>;
+
+/** The lease, once Idunn may move it; `null` for a target without state. */
+export function* awaitLease(at: CandidateContext): Fallible<FreeLease | null> {
+  if (at.plan.state === null) return null;
+  const lease = leaseAtHand(at.tx, at.e, at.plan, at.launch.id);
+  if (lease.kind === 'free') return lease;
+  return yield lease.kind === 'refused' ? fail(lease.why) : lookAgain(at, lease.what, lease);
+}
+
+export function* writeClaim({ e, subject, untilMs }: CandidateContext, lease: FreeLease | null): Fallible {
+  const claim = lease === null ? null : claimFor(e, subject, lease.epoch);
+  if (claim !== null) yield* attempt(e, claim, { what: 'the owner claim beside the state', untilMs });
+}
+
+/** One compare-and-swap takes the target and records the intent. From then on the lease row shows the progress (I6). */
+export function recordIntent(at: CandidateContext, lease: FreeLease | null, echoed: readonly string[]): Persist {
+  const { tx, e, subject, launch } = at;
+  // For a candidate that is not launched yet, the move is recorded later, once it warms.
+  const to = lease !== null && launch.step === 'current' ? { epoch: lease.epoch, activation: launch.id } : null;
+  const handover: Handover = {
+    direction: directionOf(tx, e, subject),
+    requestId: e.fresh.request,
+    successor: { subject, launch },
+    spent: [],
+    relaunches: 0,
+    predecessors: incumbentsOf(e),
+    move: lease === null ? null : { from: lease.row, to: to ?? lease.row },
+    origin: lease?.row ?? null,
+    echoed,
+  };
+  return enter(
+    { phase: 'incumbent-fenced', passage: handover, stuck: null },
+    {
+      note: lease === null ? 'not-applicable' : undefined,
+      target: { takenBy: tx.id, highestEpoch: lease?.epoch ?? e.target.highestEpoch },
+      ...(lease?.takenOver === true ? { extra: [{ kind: 'takeover', id: tx.target, value: null }] } : {}),
+    },
+  );
+}
+
+/** Continuity restarts the admitted release in the direction `back`, which needs no new Ready receipt (I4). */
+export function directionOf(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Handover['direction'] {
+  const same = e.target.admitted?.incarnation === subject.incarnation;
+  return tx.request.kind === 'continuity' && same ? 'back' : 'forward';
 }

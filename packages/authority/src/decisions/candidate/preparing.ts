@@ -1,209 +1,147 @@
-import { catalogue, type Digest, digestJson, type Refusal } from '@idunn/kernel';
+import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
-import type { Plan, SealedRelease } from '@idunn/release';
-import type { Deployable } from '../../records/replica.ts';
+import type { Plan } from '@idunn/release';
+import type { SealedIncarnationRecord } from '../../records/content.ts';
+import { type Deployable, deployableOf } from '../../records/replica.ts';
+import type { Admitted } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
-import { awaitDisclosure } from '../checks/await-disclosure.ts';
 import { judgeClaim } from '../checks/claim.ts';
-import { readFreeze } from '../operator/freeze.ts';
-import { because, giveUp } from '../recovery/failing.ts';
-import { deadlineMs, isPast, LOOK_AGAIN_MS } from '../steps/deadline.ts';
-import { attempt, conclude, type Decision, enter, persist, wait } from '../steps/decision.ts';
-import { type DeployEvidence, planOf, slotOf } from '../steps/evidence.ts';
-import { rehearse } from './rehearsing.ts';
+import { awaitDisclosure } from '../checks/disclosure.ts';
+import { passFreeze } from '../operator/freeze.ts';
+import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
 
-/** How long a deployment of what seems to be admitted waits for the observer's word before it deploys anew. */
+/** How long a deployment of the admitted plan waits for evidence that it still serves. */
 const UNCHANGED_WORD_MS = 5_000;
-/** How long after its begin a deployment of what is dead gives a first restart the time to begin. */
+/** How long a deployment of the admitted plan waits for the restart of a dead replica to begin. */
 const RESTART_SOON_MS = 500;
 
-/** A plan is asked for its digest at every step of its phase; it never changes. */
+/** Every decision in `planned` needs the plan's digest, and a plan never changes. */
 const digests = new WeakMap<Plan, Digest>();
+
 function planDigest(plan: Plan): Digest {
   const digest = digests.get(plan) ?? digestJson(plan);
   digests.set(plan, digest);
   return digest;
 }
 
-/** `planned`: the ref becomes an exact plan; whatever can refuse is asked before anything is fetched (F1). */
-export function decidePlanned(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Decision {
+/** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
+export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   const untilMs = deadlineMs(tx, 'planned', null);
   const { admitted } = e.target;
-  const reject = (why: Refusal): Decision =>
-    conclude(tx.state, 'rejected', { incarnation: null, revision: null, refusal: why });
-  if (isPast(e, untilMs)) {
-    const plan = e.answers['plan']?.outcome.ok === true;
-    const claim = e.claim.kind === 'unknown' ? e.claim.because : '';
-    if (plan && claim !== '') return reject(because('claim-unreadable', `The owner claim: ${claim}.`));
-    return reject(because('phase-deadline', 'No plan could be made in time.'));
+  if (isPast(e, untilMs)) yield fail(whyUnplanned(e));
+  const running = admitted === null ? {} : { running: admitted.document.activation };
+  const planning = { what: 'the source and its plan', untilMs, failFast: true };
+  const { plan, fetchMs, otherSecrets } = yield* attempt(e, { kind: 'plan', ref, ...running }, planning);
+  const digest = planDigest(plan);
+  if (admitted?.plan === digest && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
+  const claim = judgeClaim(tx, e, plan);
+  if (claim.kind === 'refused') yield fail(claim.why);
+  if (claim.kind === 'unknown') {
+    yield wait(claim.because, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'claim-unreadable' });
   }
-  return attempt(
-    e,
-    { kind: 'plan', ref, ...(admitted === null ? {} : { running: admitted.document.activation }) },
-    { what: 'the source and its plan', untilMs, impatient: true, failed: reject },
-    ({ plan, fetchMs, otherSecrets = false }) => {
-      const digest = planDigest(plan);
-      if (admitted?.plan === digest && !otherSecrets) {
-        const standing = standsAsAdmitted(e, admitted);
-        if (standing === 'stands') return unchanged(tx, e);
-        const revived = waitForRestart(tx, e, standing, untilMs);
-        if (revived !== null) return revived;
-        const patienceMs = tx.clock.startedAt.monotonicMs + UNCHANGED_WORD_MS;
-        if (standing === 'unknown' && e.now.monotonicMs < patienceMs) {
-          return wait('the evidence about what is admitted', 'idunn status', {
-            untilMs: patienceMs,
-            wakeAtMs: e.now.monotonicMs + 50,
-          });
-        }
-      }
-      const claim = judgeClaim(tx, e, plan);
-      if (claim.kind === 'refused') return reject(claim.why);
-      if (claim.kind === 'unknown')
-        return wait(claim.because, 'idunn doctor', {
-          untilMs,
-          wakeAtMs: e.now.monotonicMs + LOOK_AGAIN_MS,
-          incident: 'claim-unreadable',
-        });
-      return enter(
-        { phase: 'materialized', plan: digest },
-        {
-          entered: [{ phase: 'materialized', ...unasked(plan) }],
-          clock: 'restart',
-          foreignMs: fetchMs,
-          extra: [
-            { kind: 'plan', id: digest, value: { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } },
-          ],
-        },
-      );
-    },
-  );
+  const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
+  const extra = [{ kind: 'plan', id: digest, value }] as const;
+  return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), foreignMs: fetchMs, extra });
 }
 
-/** A person reads it beside the phase: the program runs without what they have just bound. */
+const whyUnplanned = ({ answers, claim }: DeployEvidence): Refusal =>
+  answers['plan']?.outcome.ok === true && claim.kind === 'unknown' && claim.because !== ''
+    ? refusal('claim-unreadable', `The owner claim: ${claim.because}.`)
+    : refusal('phase-deadline', 'No plan could be made in time.');
+
+/** Warns the operator that the program will run without something that the binding offers. */
 const unasked = ({ unasked: names }: Plan): { readonly note?: string } =>
   names === undefined ? {} : { note: `bound, but not asked for by the recipe: ${names.join(', ')}`.slice(0, 512) };
 
-/**
- * What is admitted has just died, or is being restarted: that is what was asked for. A restart that does not come about
- * soon, held or waiting for its next attempt, is no reason not to deploy (F22).
- */
-function waitForRestart(
+/** The admitted plan is not deployed again while it serves or restarts. A held or delayed restart does not count. */
+function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
+  const status = standsAsAdmitted(e, admitted);
+  if (status === 'stands') yield conclude(tx.state, 'unchanged', resultAbout(admitted, null));
+  const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_WORD_MS : RESTART_SOON_MS);
+  const briefly = { untilMs: limitMs, wakeAtMs: e.now.monotonicMs + 50 };
+  const restart = wait('the restart of what is admitted', 'it ends by itself', briefly);
+  if (status === 'fallen' && e.target.restart !== null) yield { ...restart, untilMs };
+  if (isPast(e, limitMs)) return;
+  if (status === 'unknown') yield wait('the evidence about what is admitted', 'idunn status', briefly);
+  if (isGone(e, admitted.document.activation)) yield restart;
+}
+
+/** `materialized`: Idunn writes the exact tree into its own stage. */
+export function* materialize(
   tx: TransactionRecord,
   e: DeployEvidence,
-  standing: 'stands' | 'fallen' | 'unknown',
-  untilMs: number | null,
-): Decision | null {
-  const { restart, admitted } = e.target;
-  if (standing !== 'fallen' || admitted === null) return null;
-  const gone = slotOf(e, admitted.document.activation).process.kind === 'absent';
-  const soonMs = tx.clock.startedAt.monotonicMs + RESTART_SOON_MS;
-  if (restart === null && !(gone && e.now.monotonicMs < soonMs)) return null;
-  return wait('the restart of what is admitted', 'it ends by itself', {
-    untilMs: restart === null ? soonMs : untilMs,
-    wakeAtMs: e.now.monotonicMs + 50,
-  });
+  { plan }: StateOf<'materialized'>,
+): Fallible<Decision> {
+  const untilMs = deadlineMs(tx, 'materialized', planOf(e, plan));
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The source and its inputs were not there in time.'));
+  const what = 'the exact tree and its pinned inputs';
+  const { fetchMs } = yield* attempt(e, { kind: 'materialize', plan }, { what, untilMs, failFast: true });
+  return enter({ phase: 'sealed', plan, subject: null }, { foreignMs: fetchMs });
 }
 
-function unchanged(tx: TransactionRecord, e: DeployEvidence): Decision {
-  const { incarnation, revision } = e.target.admitted ?? { incarnation: null, revision: null };
-  return conclude(tx.state, 'unchanged', { incarnation, revision, refusal: null });
+/** `sealed`: Idunn builds and rehearses the release. Only publishing it needs the observer and no freeze (I8). */
+export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
+  const { subject } = state;
+  if (subject === null) return yield* build(tx, e, state);
+  const foreignMs = yield* rehearse(tx, e, subject);
+  yield* awaitObserverUp(e);
+  yield* awaitDisclosure(e, null);
+  const freeze = yield* passFreeze(tx, e, 'sealed');
+  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs });
 }
 
-/** `materialized`: the exact tree lies in the authority's own stage. */
-export function decideMaterialized(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'materialized'>): Decision {
-  const untilMs = deadlineMs(tx, 'materialized', planOf(e, state.plan));
-  const failed = (why: Refusal): Decision => giveUp(e, { subject: null, launch: null }, why);
-  if (isPast(e, untilMs)) return failed(because('phase-deadline', 'The source and its inputs were not there in time.'));
-  const effect = { kind: 'materialize', plan: state.plan } as const;
-  return attempt(
-    e,
-    effect,
-    { what: 'the exact tree and its pinned inputs', untilMs, impatient: true, failed },
-    ({ fetchMs }) =>
-      enter(
-        { phase: 'sealed', plan: state.plan, subject: null },
-        { entered: [{ phase: 'sealed' }], clock: 'restart', foreignMs: fetchMs },
-      ),
-  );
-}
-
-/** `sealed`: built, digested, installed; the freeze is read before anything about it is published (I8). */
-export function decideSealed(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Decision {
+function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const plan = planOf(e, state.plan);
-  const failed = (why: Refusal): Decision => giveUp(e, { subject: state.subject, launch: null }, why);
-  if (state.subject !== null) {
-    const sealed = { plan, subject: state.subject };
-    return rehearse(tx, e, sealed, (foreignMs) => publishing(tx, e, { ...sealed, foreignMs }));
-  }
   const untilMs = deadlineMs(tx, 'sealed', plan);
-  if (isPast(e, untilMs)) return failed(because('phase-deadline', 'The build was not sealed in time.'));
-  const effect = { kind: 'seal', plan: state.plan } as const;
-  return attempt(
-    e,
-    effect,
-    { what: 'the recipe’s steps and the seal', untilMs, impatient: true, failed },
-    ({ release, stepsMs }) => {
-      const expected = deriveExpected({ plan, planDigest: state.plan, sealed: release });
-      if (!expected.ok) return failed(expected.refusal);
-      const incarnation = incarnationKey(expected.value);
-      const subject = deployableFrom(release, state.plan, incarnation);
-      return persist(
-        { ...state, subject },
-        {
-          foreignMs: stepsMs,
-          extra: [
-            {
-              kind: 'incarnation',
-              id: incarnation,
-              value: {
-                schema: 'idunn.incarnation/v1',
-                incarnation,
-                target: tx.target,
-                plan: state.plan,
-                expected: expected.value,
-                release,
-                transaction: tx.id,
-                sealedAt: e.now,
-              },
-            },
-          ],
-          target: {
-            retained: [release.release, ...e.target.retained.filter((kept) => kept !== release.release)].slice(0, 64),
-          },
-        },
-      );
-    },
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The build was not sealed in time.'));
+  const what = 'the recipe’s steps and the seal';
+  const { release, stepsMs } = yield* attempt(e, { kind: 'seal', plan: state.plan }, { what, untilMs, failFast: true });
+  const expected = deriveExpected({ plan, planDigest: state.plan, sealed: release });
+  if (!expected.ok) return yield fail(expected.refusal);
+  const incarnation = incarnationKey(expected.value);
+  const value: SealedIncarnationRecord = {
+    schema: 'idunn.incarnation/v1',
+    incarnation,
+    target: tx.target,
+    plan: state.plan,
+    expected: expected.value,
+    release,
+    transaction: tx.id,
+    sealedAt: e.now,
+  };
+  const retained = [release.release, ...e.target.retained.filter((kept) => kept !== release.release)].slice(0, 64);
+  return persist(
+    { ...state, subject: deployableOf({ ...release, plan: state.plan, incarnation }) },
+    { foreignMs: stepsMs, extra: [{ kind: 'incarnation', id: incarnation, value }], target: { retained } },
   );
 }
 
-const deployableFrom = (sealed: SealedRelease, plan: Digest, incarnation: Deployable['incarnation']): Deployable => ({
-  incarnation,
-  plan,
-  release: sealed.release,
-  build: sealed.build,
-  revision: sealed.revision,
-});
-
-/** A build needs no observer; everything that changes the graph does. */
-function publishing(
-  tx: TransactionRecord,
-  e: DeployEvidence,
-  at: { plan: Plan; subject: Deployable; foreignMs: number },
-): Decision {
-  if (e.observer.kind !== 'seen') {
-    const [why, remedy] =
-      e.observer.kind === 'unknown'
-        ? [e.observer.because, catalogue['observer-unreachable'].remedy]
-        : ['it is not admitted yet', 'idunn status shows the observer; it is started by itself'];
-    return wait(`the observer: ${why}`, remedy, { wakeAtMs: e.now.monotonicMs + LOOK_AGAIN_MS });
+/**
+ * Tries a gated program on a copy of its state, so that no incumbent is stopped for a build that cannot start (I7).
+ * Returns the milliseconds that it took.
+ */
+function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible<number> {
+  const plan = planOf(e, subject.plan);
+  if (plan.rehearsal === null) return 0;
+  const untilMs = deadlineMs(tx, 'sealed', plan);
+  // A passed rehearsal stays valid, however long the later steps wait.
+  if (e.answers['rehearse']?.outcome.ok !== true && isPast(e, untilMs)) {
+    yield fail(refusal('phase-deadline', 'The rehearsal did not end in time.'));
   }
-  const undisclosed = awaitDisclosure(e);
-  if (undisclosed !== null) return undisclosed;
-  return readFreeze(tx, e, 'sealed', (admitted) =>
-    enter(
-      { phase: 'expected-published', subject: at.subject },
-      { entered: [{ phase: 'expected-published' }], ...admitted, clock: 'restart', foreignMs: at.foreignMs },
-    ),
-  );
+  const seconds = Math.round(plan.rehearsal.timeoutMs / 1_000);
+  const what = `the rehearsal on a copy of the state; the build is refused unless it is well within ${seconds} s`;
+  return (yield* attempt(e, { kind: 'rehearse', subject }, { what, untilMs, failFast: true })).tookMs;
+}
+
+function* awaitObserverUp(e: DeployEvidence): Steps {
+  if (e.observer.kind === 'seen') return;
+  const [why, remedy] =
+    e.observer.kind === 'unknown'
+      ? [e.observer.because, catalogue['observer-unreachable'].remedy]
+      : ['it is not admitted yet', 'idunn status shows the observer; it is started by itself'];
+  yield wait(`the observer: ${why}`, remedy, { wakeAtMs: nextLookMs(e) });
 }

@@ -1,16 +1,13 @@
-import type { Plan } from '@idunn/release';
-import type { Handover, LeasePosition } from '../../records/handover.ts';
+import { refusal } from '@idunn/kernel';
 import type { ObservedLaunch, Replica } from '../../records/replica.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
-import { awaitDisclosure } from '../checks/await-disclosure.ts';
-import { claimFor, isOlderThanClaim } from '../checks/claim.ts';
+import { isOlderThanClaim } from '../checks/claim.ts';
 import { judgeWord } from '../checks/judge-word.ts';
 import {
   heldApart,
   heldBySomebody,
   incumbentsOf,
   keptApart,
-  leaseAtHand,
   runsBeside,
   unprovableEnd,
   untakeable,
@@ -19,197 +16,130 @@ import { memberOf } from '../checks/member.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
 import { endsFirst, speaksLease } from '../checks/strategy.ts';
-import { readFreeze } from '../operator/freeze.ts';
-import { because, giveUp, late } from '../recovery/failing.ts';
-import { deadlineMs, isPast } from '../steps/deadline.ts';
-import { attempt, bestEffort, type Decision, enter, type Strand, together } from '../steps/decision.ts';
-import { type DeployEvidence, planOf, slotOf } from '../steps/evidence.ts';
-import { echo, writeNonce } from './echo.ts';
-import { awaitTarget, isRestarting } from './intent.ts';
-import { exited, meetEarly } from './launch.ts';
-import { lookAgain } from './look-again.ts';
-import { directionOf } from './restarting-direction.ts';
+import { passFreeze } from '../operator/freeze.ts';
+import { late } from '../recovery/failing.ts';
+import { isPast } from '../steps/deadline.ts';
+import type { Decision } from '../steps/decision.ts';
+import { type DeployEvidence, isGone, planOf, slotOf } from '../steps/evidence.ts';
+import { attempt, bestEffort, type Fallible, fail, failOn, type Steps, together } from '../steps/steps.ts';
+import { echo, NONCE_WAIT, nonceWrite } from './echo.ts';
+import {
+  awaitLease,
+  awaitObserver,
+  awaitRestart,
+  blockedBy,
+  type CandidateContext,
+  candidateContext,
+  directionOf,
+  type FreeLease,
+  lookAgain,
+  recordIntent,
+  writeClaim,
+} from './intent.ts';
+import { connectEarly, exited } from './launch.ts';
 
-interface Warming {
-  readonly tx: TransactionRecord;
-  readonly e: DeployEvidence;
-  readonly state: StateOf<'warming'>;
-  readonly launch: ObservedLaunch;
-  readonly plan: Plan;
-  readonly untilMs: number | null;
-  readonly failed: (why: Parameters<typeof giveUp>[2]) => Decision;
-}
+type Warming = CandidateContext & { readonly launch: ObservedLaunch };
 
-/** `warming`: everything is prepared while the incumbent serves; then one durable intent begins the handover. */
-export function decideWarming(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'warming'>): Decision {
-  const { subject, launch } = state;
+/** `warming`: Idunn prepares everything while the incumbent serves. Then one durable intent begins the handover. */
+export function* prepareHandover(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  state: StateOf<'warming'>,
+): Fallible<Decision> {
+  const { launch } = state;
   if (launch.step !== 'current') throw new Error('a candidate warms only once its activation is current');
-  const plan = planOf(e, subject.plan);
-  const untilMs = deadlineMs(tx, 'warming', plan);
-  const failed = (why: Parameters<typeof giveUp>[2]): Decision => giveUp(e, { subject, launch }, why);
-  const at: Warming = { tx, e, state, launch, plan, untilMs, failed };
-  if (isPast(e, untilMs)) return failed(lateness(at));
-  const back = directionOf(tx, e, subject) === 'back';
-  const { process } = slotOf(e, launch.id);
-  if (process.kind === 'absent') return failed(exited(launch.id));
-  if (process.kind === 'unknown') return lookAgain(at, `the candidate cannot be seen: ${process.because}`);
-  const other = otherThanLaunched(e, subject, launch, process.value, back);
-  if (other !== null) return failed(other);
-  const alone = tx.request.kind === 'continuity';
-  const judged = judgeWord(e, plan, launch.id, {
-    granted: null,
-    alone,
-    ...(back ? { brought: launch } : {}),
-  });
-  if (judged.kind === 'wrong') return failed(judged.why);
-  if (judged.kind === 'silent') {
-    // An engine that comes after the one that heard it has no connection to it yet (I6, I9).
-    return (alone ? meetEarly(e, subject, launch, alone) : null) ?? lookAgain(at, 'a fresh word of the candidate');
-  }
-  if (!alone) {
-    const away = observerAway(e, launch.id);
-    if (away !== null) return lookAgain(at, away.reason);
-    const undisclosed = awaitDisclosure(e, untilMs);
-    if (undisclosed !== null) return undisclosed;
-  }
-  if (isRestarting(tx, e, endsFirst(e, plan, incumbentsOf(e))))
-    return awaitTarget(tx, e, (what) => lookAgain(at, what));
-  if (plan.state !== null) return prepareState(at);
-  return stageRoute(at, () => intend(at, null));
+  const at = { ...candidateContext(tx, e, state), launch };
+  if (isPast(e, at.untilMs)) yield fail(lateness(at));
+  yield* checkCandidate(at);
+  if (tx.request.kind !== 'continuity') yield* awaitObserver(at);
+  yield* awaitRestart(at);
+  const lease = yield* awaitLease(at);
+  // An unrecorded launch may keep its lease row in another place and would go on writing (I1).
+  if (lease !== null && isOlderThanClaim(e)) yield* blockedBy(at, runsBeside(e), heldApart(e));
+  const holder = reachableHolder(e, lease);
+  yield* together([stageRoute(at), connectCandidate(at), writeNonce(at, holder), connectHolder(e, holder)]);
+  yield* blockedBy(at, untakeable(tx, e, at.plan));
+  yield* checkEndsProvable(at);
+  const freeze = yield* passFreeze(tx, e, 'warming');
+  const [echoed] = yield* together([collectEchoes(at, holder), writeClaim(at, lease)]);
+  return { ...recordIntent(at, lease, echoed), freeze };
 }
 
-/** What held the handover up, where it has a remedy of its own. */
+/** Explains a missed deadline by what blocked the handover. */
 function lateness({ tx, e, plan, launch: { id } }: Warming) {
   if (e.holder.issued && e.holder.found.kind === 'unknown' && e.holder.found.because !== 'not read') {
-    return because('fence-not-proven', `An earlier launch still holds the lease row: ${e.holder.found.because}.`);
+    return refusal('fence-not-proven', `An earlier launch still holds the lease row: ${e.holder.found.because}.`);
   }
   const apart = isOlderThanClaim(e) ? keptApart(e) : null;
   const held = heldBySomebody(tx, e, plan, id) ?? apart ?? observerAway(e, id);
   if (held !== null) return held;
-  if (e.rows.kind === 'absent') return because('lease-row-unreadable', 'The stores of the state carry no row.');
+  if (e.rows.kind === 'absent') return refusal('lease-row-unreadable', 'The stores of the state carry no row.');
   const nonces = Object.keys(e.answers).filter((key) => key.startsWith('write-nonce '));
   return late(e, [`stage-route ${id}`, `open-channel ${id}`, ...nonces], 'The handover could not be prepared in time.');
 }
 
-/** The proposed route is rendered and validated before either authority moves (F26). */
-function stageRoute(at: Warming, then: () => Decision): Decision {
-  const { e, state, plan, launch } = at;
-  if (plan.route === null) return then();
-  const members = [memberOf(state.subject, launch.document)];
-  const effect = { kind: 'stage-route', plan: state.subject.plan, members } as const;
-  return attempt(e, effect, { what: 'the proxy to validate the proposed route', ...at }, then);
+/** The candidate still runs the sealed release, and its presence claims no lease. */
+function* checkCandidate(at: Warming): Fallible {
+  const { tx, e, subject, launch } = at;
+  const back = directionOf(tx, e, subject) === 'back';
+  const alone = tx.request.kind === 'continuity';
+  const { process } = slotOf(e, launch.id);
+  if (process.kind === 'absent') return yield fail(exited(launch.id));
+  if (process.kind === 'unknown') return yield lookAgain(at, `the candidate cannot be seen: ${process.because}`);
+  yield* failOn(otherThanLaunched(e, subject, launch, process.value, back));
+  const judged = judgeWord(e, at.plan, launch.id, { granted: null, alone, ...(back ? { brought: launch } : {}) });
+  if (judged.kind === 'wrong') yield fail(judged.why);
+  if (judged.kind !== 'silent') return;
+  // A new engine has no connection to a candidate that the last engine heard (I6, I9).
+  if (alone) yield* connectEarly(e, launch, alone);
+  yield lookAgain(at, 'a fresh word of the candidate');
 }
 
-interface Lease {
-  readonly row: LeasePosition;
-  readonly epoch: number;
-  readonly takenOver: boolean;
-  /** The holder that lives and could read the nonce back; `null` when the row names nobody who does. */
-  readonly holder: Replica | null;
+/** The incumbent that the row names, unless it is gone or does not speak the lease protocol. */
+function reachableHolder(e: DeployEvidence, lease: FreeLease | null): Replica | null {
+  const named = incumbentsOf(e).find(({ document }) => document.activation === lease?.row.activation);
+  if (named === undefined || isGone(e, named.document.activation)) return null;
+  return speaksLease(planOf(e, named.plan)) ? named : null;
 }
 
-function prepareState(at: Warming): Decision {
-  const { tx, e, plan, launch, failed } = at;
-  const lease = leaseAtHand(tx, e, plan, launch.id);
-  if (lease.kind === 'refused') return failed(lease.why);
-  if (lease.kind === 'held-up') return lookAgain(at, lease.what, lease);
-  // Whoever of ours keeps its row in another place would write on (I1).
-  const beside = isOlderThanClaim(e) ? runsBeside(e) : null;
-  if (beside !== null) return lookAgain(at, beside, heldApart(e));
-  const { row, epoch, takenOver } = lease;
-  const named = incumbentsOf(e).find(({ document }) => document.activation === row.activation) ?? null;
-  const holder = named === null || slotOf(e, named.document.activation).process.kind === 'absent' ? null : named;
-  const prepared = { row, epoch, takenOver, holder };
-  return prepare(at, prepared, () => intend(at, prepared));
+/** The proxy validates the new route before anything moves, so that an invalid route costs no outage. */
+function* stageRoute({ e, subject, plan, launch, untilMs }: Warming): Fallible {
+  if (plan.route === null) return;
+  const effect = { kind: 'stage-route', plan: subject.plan, members: [memberOf(subject, launch.document)] } as const;
+  yield* attempt(e, effect, { what: 'the proxy to validate the proposed route', untilMs });
 }
 
-/** What can be had before the freeze is read: the staged route, both lease connections, the nonce beside the rows. */
-function prepare(at: Warming, lease: Lease, then: () => Decision): Decision {
-  const { e, launch } = at;
-  const { holder } = lease;
-  const asked = { plan: at.state.subject.plan, readers: whoEchoes(at, lease) };
-  const candidate = { kind: 'open-channel', handle: launch.handle } as const;
-  const strands: Strand[] = [
-    (ended) => stageRoute(at, ended),
-    (ended) => attempt(e, candidate, { what: 'the candidate’s lease connection', ...at }, ended),
-  ];
-  if (speaksLease(at.plan)) {
-    strands.push((ended) =>
-      writeNonce(e, asked, incumbentsOf(e), { what: 'the nonce beside the lease rows', ...at }, ended),
-    );
-  }
-  if (holder !== null && speaksLease(planOf(e, holder.plan))) {
-    const incumbent = { kind: 'open-channel', handle: holder.handle } as const;
-    // Only the candidate's must stand.
-    strands.push((ended) => bestEffort(e, incumbent, { what: 'the incumbent’s lease connection', attempts: 3 }, ended));
-  }
-  return together(strands, then);
+function* connectCandidate({ e, plan, launch: { handle }, untilMs }: Warming): Fallible {
+  if (plan.state === null) return;
+  yield* attempt(e, { kind: 'open-channel', handle }, { what: 'the candidate’s lease connection', untilMs });
 }
 
-/**
- * Both sides read the nonce back through their own connections: the proof that they write to the database we fence. The
- * claim is written meanwhile.
- */
-function echoesAndClaim(at: Warming, lease: Lease, then: (echoed: readonly string[]) => Decision): Decision {
-  const { e, state } = at;
-  const echoed: string[] = [];
-  const readers = whoEchoes(at, lease);
-  const strands = readers.map(
-    (id): Strand =>
-      (ended) =>
-        echo(e, { plan: state.subject.plan, readers }, id, (heard) => {
-          if (heard) echoed.push(id);
-          return ended();
-        }),
-  );
-  const claim = claimFor(e, state.subject, lease.epoch);
-  if (claim !== null) {
-    strands.push((ended) => attempt(e, claim, { what: 'the owner claim beside the state', ...at }, ended));
-  }
-  return together(strands, () => then(echoed));
+function* connectHolder(e: DeployEvidence, holder: Replica | null): Steps {
+  if (holder === null) return;
+  yield* bestEffort(e, { kind: 'open-channel', handle: holder.handle }, 'the incumbent’s lease connection', 3);
 }
 
-/** Nobody whose program keeps no row, and no one that keeps it in another place. */
-function whoEchoes({ e, plan, launch }: Warming, { holder }: Lease): readonly string[] {
-  if (!speaksLease(plan)) return [];
-  return holder !== null && speaksLease(planOf(e, holder.plan)) ? [launch.id, holder.document.activation] : [launch.id];
+const askedToEcho = ({ subject, launch }: Warming, holder: Replica | null) => ({
+  plan: subject.plan,
+  readers: holder === null ? [launch.id] : [launch.id, holder.document.activation],
+});
+
+function* writeNonce(at: Warming, holder: Replica | null): Fallible {
+  const write = speaksLease(at.plan) ? nonceWrite(at.e, askedToEcho(at, holder), incumbentsOf(at.e)) : null;
+  if (write !== null) yield* attempt(at.e, write, { what: NONCE_WAIT, untilMs: at.untilMs });
 }
 
-/** Freeze, claim, take and intent: one compare-and-swap, after which the lease row says where the handover stands. */
-function intend(at: Warming, lease: Lease | null): Decision {
-  const { tx, e, state, plan, launch } = at;
-  const busy = untakeable(tx, e, plan);
-  if (busy !== null) return lookAgain(at, busy);
+/** The activations that read the nonce back, which proves that they write to the database that Idunn fences. */
+function* collectEchoes(at: Warming, holder: Replica | null): Fallible<readonly string[]> {
+  if (!speaksLease(at.plan)) return [];
+  const asked = askedToEcho(at, holder);
+  const heard = yield* together(asked.readers.map((id) => echo(at.e, asked, id)));
+  return asked.readers.filter((_, index) => heard[index]);
+}
+
+/** The candidate counts too, because the way back would have to stop it. */
+function* checkEndsProvable({ e, plan, subject, launch }: Warming): Fallible {
   const incumbents = incumbentsOf(e);
-  if (endsFirst(e, plan, incumbents)) {
-    const unprovable = unprovableEnd(e, [...incumbents, { plan: state.subject.plan, handle: launch.handle }]);
-    if (unprovable !== null) return at.failed(unprovable);
-  }
-  const handover = (echoed: readonly string[]): Handover => ({
-    direction: directionOf(tx, e, state.subject),
-    requestId: e.fresh.request,
-    successor: { subject: state.subject, launch },
-    spent: [],
-    relaunches: 0,
-    predecessors: incumbents,
-    move: lease === null ? null : { from: lease.row, to: { epoch: lease.epoch, activation: launch.id } },
-    origin: lease?.row ?? null,
-    echoed,
-  });
-  return readFreeze(tx, e, 'warming', (read) => {
-    const intent = (echoed: readonly string[]): Decision =>
-      enter(
-        { phase: 'incumbent-fenced', passage: handover(echoed), stuck: null },
-        {
-          entered: [
-            plan.state === null ? { phase: 'incumbent-fenced', note: 'not-applicable' } : { phase: 'incumbent-fenced' },
-          ],
-          ...read,
-          clock: 'restart',
-          target: { takenBy: tx.id, highestEpoch: lease?.epoch ?? e.target.highestEpoch },
-          ...(lease?.takenOver === true ? { extra: [{ kind: 'takeover' as const, id: tx.target, value: null }] } : {}),
-        },
-      );
-    return lease === null ? intent([]) : echoesAndClaim(at, lease, intent);
-  });
+  if (!endsFirst(e, plan, incumbents)) return;
+  yield* failOn(unprovableEnd(e, [...incumbents, { plan: subject.plan, handle: launch.handle }]));
 }

@@ -1,8 +1,9 @@
 import type { Admitted } from '../../records/target.ts';
 import { type DeployEvidence, planOf, slotOf } from '../steps/evidence.ts';
-import { readRows } from './rows.ts';
+import { routeNames } from './member.ts';
+import { agreedPosition } from './rows.ts';
 
-/** Whether what is admitted still stands: its process lives, is ready, and lease and route name it (I3, I4). */
+/** Whether the admitted replica still serves: it runs, is Ready, and both lease and route name it (I3, I4). */
 export function standsAsAdmitted(e: DeployEvidence, admitted: Admitted): 'stands' | 'fallen' | 'unknown' {
   const plan = planOf(e, admitted.plan);
   const id = admitted.document.activation;
@@ -11,14 +12,11 @@ export function standsAsAdmitted(e: DeployEvidence, admitted: Admitted): 'stands
   if (process.kind === 'unknown' || word.kind === 'unknown') return 'unknown';
   if (plan.state !== null) {
     if (e.rows.kind === 'unknown') return 'unknown';
-    const reading = e.rows.kind === 'seen' ? readRows(e.rows.value, null) : null;
-    if (reading?.kind !== 'uniform' || reading.position.activation !== id) return 'fallen';
+    if (agreedPosition(e.rows)?.activation !== id) return 'fallen';
   }
   if (plan.route !== null) {
     if (e.route.kind === 'unknown') return 'unknown';
-    if (e.route.kind === 'absent' || !e.route.value.members.every(({ activation }) => activation === id))
-      return 'fallen';
-    if (e.route.value.members.length === 0) return 'fallen';
+    if (!routeNames(e.route, id)) return 'fallen';
   }
   const ready = word.kind === 'seen' && word.value.ready?.activation === id && word.value.present?.fresh === true;
   return ready && word.value.present?.state === 'active' ? 'stands' : 'fallen';

@@ -11,8 +11,8 @@ export interface CertificateIncident {
 }
 
 /**
- * What a person should look at: files that cannot be served, and an end that is near: a quarter of the certificate's
- * span, at most 21 days. The wall clock counts here, since it is what the clients go by.
+ * Incidents for certificates that cannot be served or expire soon: within a quarter of their lifetime, at most 21 days.
+ * This uses the wall clock, as the clients do.
  */
 export function certificateIncidents(
   certificates: readonly CertificateState[],

@@ -1,10 +1,9 @@
-import type { Refusal } from '@idunn/kernel';
+import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { OwnerClaim } from '../../ports/lease-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { because } from '../recovery/failing.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 
@@ -13,11 +12,12 @@ export type ClaimJudgement =
   | { readonly kind: 'refused'; readonly why: Refusal }
   | { readonly kind: 'unknown'; readonly because: string };
 
-const isOurs = (plan: Plan, claim: OwnerClaim): boolean => claim.fleet === plan.fleet && claim.target === plan.target;
+export const isOwnClaim = (plan: Plan, claim: OwnerClaim): boolean =>
+  claim.fleet === plan.fleet && claim.target === plan.target;
 
 /**
- * Epochs were granted that no record knows of: an intent was cut off after its claim, or the records are older than the
- * world. Then somebody may run that they do not name, and keep its row in another place.
+ * The claim names an epoch that no record knows: an engine died before its intent, or the records were restored from a
+ * backup. An unrecorded launch may then run, with its lease row in another place.
  */
 export const isOlderThanClaim = ({
   claim,
@@ -37,7 +37,7 @@ export function judgeClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan)
       break;
   }
   const claim = e.claim.value;
-  if (isOurs(plan, claim)) {
+  if (isOwnClaim(plan, claim)) {
     // The consent goes with the intent: until then a claim that is ours already was written for it.
     const takenOver = e.consent?.claim.stateId === claim.stateId;
     return { kind: 'ours', highestEpoch: claim.highestEpoch, takenOver };
@@ -47,13 +47,13 @@ export function judgeClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan)
   return {
     kind: 'refused',
     why: {
-      ...because('foreign-claim', `The state of ${tx.target} belongs to ${owner}.`),
+      ...refusal('foreign-claim', `The state of ${tx.target} belongs to ${owner}.`),
       remedy: `If ${owner} is gone, run: idunn takeover ${tx.target} --confirm ${owner}`,
     },
   };
 }
 
-/** The claim that goes with an intent, over the one that the intent was decided on: whoever came meanwhile stays. */
+/** Writes the intent's claim only over the claim that was read, so that a concurrent owner is not overwritten. */
 export function claimFor(e: DeployEvidence, subject: Deployable, highestEpoch: number): EffectOf<'write-claim'> | null {
   const { fleet, target, state } = planOf(e, subject.plan);
   if (state === null) return null;

@@ -15,7 +15,8 @@ import {
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { Decision } from '../steps/decision.ts';
-import { decideDisclosure, VERDICT_LIMIT_MS, type VerdictStatus, verdictOf, verdictUntilMs } from './disclosure.ts';
+import type { VerdictStatus } from '../steps/evidence.ts';
+import { decideDisclosure, VERDICT_LIMIT_MS, verdictOf, verdictUntilMs } from './disclosure.ts';
 
 const disagreement = { code: 'executable-mismatch', detail: 'another' } as const;
 

@@ -1,21 +1,14 @@
 import { type Evidence, seen, unknown } from '@idunn/kernel';
-import type { IncarnationKey } from '@idunn/readiness';
 import type { Correlation } from '../../ports/observer-port.ts';
+import { nextLookMs } from '../steps/deadline.ts';
+import { wait } from '../steps/decision.ts';
+import { type DeployEvidence, isGone, type VerdictStatus } from '../steps/evidence.ts';
+import type { Steps } from '../steps/steps.ts';
 
-/** One admitted incarnation that runs, and what the observer has said of it on the link at hand. */
-export interface VerdictStatus {
-  readonly incarnation: IncarnationKey;
-  readonly activation: string;
-  /** Unknown until it is judged anew, whatever was said on an earlier link (I10). */
-  readonly verdict: Evidence<'agreed' | 'disagreed'>;
-  /** Until when a verdict that is unknown holds anything up, monotonic milliseconds. */
-  readonly untilMs: number;
-}
-
-/** The longest wait for a verdict: a program that lives looks for the observer every five seconds at least. */
+/** The longest wait for a verdict. A running program looks for the observer at least every five seconds. */
 export const VERDICT_LIMIT_MS = 30_000;
 
-/** A presence stands for so long; one that does not come for so long is missing. Frozen in the plan. */
+/** A verdict counts as missing once a presence would have gone stale. */
 export const verdictUntilMs = (linkedAtMs: number, { freshnessMs }: { readonly freshnessMs: number }): number =>
   linkedAtMs + Math.min(freshnessMs, VERDICT_LIMIT_MS);
 
@@ -35,11 +28,22 @@ export interface Disclosure {
   readonly missing: readonly VerdictStatus[];
 }
 
-/** What is still to be shown of what stands, since the observer's link came up. Pure. */
+/** Splits the incarnations without a verdict into those still awaited and those overdue. */
 export function decideDisclosure(nowMs: number, standing: readonly VerdictStatus[]): Disclosure {
   const unjudged = standing.filter(({ verdict }) => verdict.kind !== 'seen');
   return {
     awaited: unjudged.filter(({ untilMs }) => nowMs < untilMs),
     missing: unjudged.filter(({ untilMs }) => nowMs >= untilMs),
   };
+}
+
+/** A deployment waits until a reconnected observer has judged what runs, so that disagreements show first (I4). */
+export function* awaitDisclosure(e: DeployEvidence, untilMs: number | null): Steps {
+  const running = e.standing.filter(({ activation }) => !isGone(e, activation));
+  const { awaited } = decideDisclosure(e.now.monotonicMs, running);
+  if (awaited[0] === undefined) return;
+  const others = awaited.length === 1 ? '' : ` and ${awaited.length - 1} more`;
+  const what = `the observer, which is to judge ${awaited[0].incarnation}${others} anew`;
+  const wakeAtMs = Math.min(nextLookMs(e), ...awaited.map((one) => one.untilMs));
+  yield wait(what, 'it ends by itself; idunn status shows what disagrees', { untilMs, wakeAtMs });
 }

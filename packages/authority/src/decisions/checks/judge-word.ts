@@ -1,11 +1,10 @@
-import type { Refusal } from '@idunn/kernel';
+import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { ObservedLaunch } from '../../records/replica.ts';
-import { because } from '../recovery/failing.ts';
 import { type DeployEvidence, slotOf } from '../steps/evidence.ts';
 import { interpreterChanged } from './sealed.ts';
 
-/** What a process says of itself, as far as it may be believed. */
+/** What a process reports about itself, after Idunn has checked it against the grant. */
 export type JudgedWord =
   | { readonly kind: 'silent' }
   | { readonly kind: 'warming' }
@@ -16,10 +15,10 @@ export type JudgedWord =
 const SILENT: JudgedWord = { kind: 'silent' };
 
 /**
- * Judges the observer's and the channel's newest words about one activation. A word about another activation or epoch
- * is worth nothing (I5); one that claims a lease that was not granted ends the candidate (I1). `granted` is the epoch
- * that the row names this activation under, `null` before. `alone`: a restart, which needs no observer.
- * `brought`: what was admitted is brought back by this launch, which may run under another interpreter of the host.
+ * Judges the newest presence of one activation, from the observer and from the lease connection. A presence of another
+ * activation is ignored (I5). One that claims an ungranted lease fails the candidate (I1). `granted` is the epoch that
+ * the row gives this activation, or `null`. `alone` means that no observer is needed. `brought` is a launch of the
+ * admitted release, which may run under a changed host interpreter.
  */
 export function judgeWord(
   e: DeployEvidence,
@@ -32,7 +31,7 @@ export function judgeWord(
   const changed = lease.brought !== undefined && interpreterChanged(plan, lease.brought) !== null;
   const disagreement = relayed?.disagreements.find(({ code }) => !(changed && code === 'executable-mismatch'));
   if (disagreement !== undefined) {
-    return { kind: 'wrong', why: because(disagreement.code, disagreement.detail) };
+    return { kind: 'wrong', why: refusal(disagreement.code, disagreement.detail) };
   }
   const own =
     presence.kind === 'seen' && presence.value.presence.activation === activation ? presence.value.presence : null;
@@ -41,7 +40,7 @@ export function judgeWord(
     if (claimsTooMuch(plan, said, lease.granted)) {
       return {
         kind: 'wrong',
-        why: because(
+        why: refusal(
           'wrote-before-lease',
           `It says ${said.state} under epoch ${said.epoch ?? 'none'}; granted was ${lease.granted ?? 'none'}.`,
         ),
@@ -52,11 +51,11 @@ export function judgeWord(
   if (wrote !== undefined && (lease.granted === null || wrote.epoch > lease.granted)) {
     return {
       kind: 'wrong',
-      why: because('wrote-before-lease', `It wrote under epoch ${wrote.epoch}, which nobody granted.`),
+      why: refusal('wrote-before-lease', `It wrote under epoch ${wrote.epoch}, which nobody granted.`),
     };
   }
   if (words.some(({ state }) => state === 'failed')) {
-    return { kind: 'wrong', why: because('candidate-failed', own?.detail || 'Its presence says failed.') };
+    return { kind: 'wrong', why: refusal('candidate-failed', own?.detail || 'Its presence says failed.') };
   }
   // For permissions the lease connection counts as soon as it speaks; before the grant only the observer does (I4).
   const relayedOnly = lease.granted === null && plan.state !== null && lease.alone !== true;

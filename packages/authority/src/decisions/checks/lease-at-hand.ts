@@ -1,11 +1,10 @@
-import type { Refusal } from '@idunn/kernel';
+import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import type { LeasePosition } from '../../records/handover.ts';
 import { bareReplica, type Replica } from '../../records/replica.ts';
 import { DRAINING_LIMIT } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { because } from '../recovery/failing.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { judgeClaim } from './claim.ts';
 import { readRows } from './rows.ts';
@@ -26,13 +25,13 @@ export interface HeldUp extends Blocker {
   readonly what: string;
 }
 
-/** What a person looks at while something holds a target up, and the command that ends it, where there is one. */
+/** The incident that a blocked target opens, and the command that unblocks it. */
 export interface Blocker {
   readonly incident: IncidentCode;
   readonly remedy?: string;
 }
 
-/** Claim and rows before an intent: whose the state is, whom the row names, and the epoch that comes next (I1, I5). */
+/** Checks the owner claim and the lease rows before an intent, and picks the next epoch (I1, I5). */
 export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan, candidate: string): LeaseAtHand {
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') return refusedOrHeld(tx, claim.why, 'foreign-claim');
@@ -43,14 +42,14 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
   }
   const rows = readRows(e.rows.value, null);
   if (rows.kind !== 'uniform') {
-    const why = because('lease-row-unexpected', 'The stores name different holders.');
+    const why = refusal('lease-row-unexpected', 'The stores name different holders.');
     return refusedOrHeld(tx, why, 'lease-row-unexpected');
   }
   const row = rows.position;
   if (row.activation === candidate) {
     return {
       kind: 'refused',
-      why: because('wrote-before-lease', `The row names ${candidate}, which nobody granted.`),
+      why: refusal('wrote-before-lease', `The row names ${candidate}, which nobody granted.`),
     };
   }
   const stranger = strangerHolds(e, row, claim.takenOver);
@@ -65,7 +64,7 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
   return { kind: 'free', row, epoch, takenOver: claim.takenOver };
 }
 
-/** A deployment is refused; a restart has nobody to answer to, and goes on once the cause has ended (I9). */
+/** Idunn refuses a deployment. A restart has no caller to refuse, so it waits until the cause ends (I9). */
 const refusedOrHeld = (tx: TransactionRecord, why: Refusal, incident: IncidentCode): LeaseAtHand =>
   tx.request.kind === 'continuity' ? { kind: 'held-up', what: why.reason, incident } : { kind: 'refused', why };
 
@@ -79,7 +78,7 @@ export function heldBySomebody(
   if (plan.state === null || e.rows.kind !== 'seen') return null;
   const lease = leaseAtHand(tx, e, plan, candidate);
   if (lease.kind !== 'held-up' || lease.incident !== 'lease-row-unexpected') return null;
-  const why = because('lease-row-unexpected', `Nothing was granted over ${lease.what}.`);
+  const why = refusal('lease-row-unexpected', `Nothing was granted over ${lease.what}.`);
   return lease.remedy === undefined ? why : { ...why, remedy: lease.remedy };
 }
 
@@ -101,8 +100,8 @@ export function strangerHolds(
 }
 
 /**
- * What keeps the target from being taken just now; `null` when nothing does. What an earlier deployment displaced and
- * what only the end of every process fences may not run side by side either (I1).
+ * Why the transaction cannot take the target now; `null` if it can. A successor that needs its predecessors gone also
+ * waits for replicas that still drain (I1).
  */
 export function untakeable(tx: TransactionRecord, e: DeployEvidence, plan: Plan): string | null {
   const { draining, takenBy } = e.target;
@@ -111,10 +110,7 @@ export function untakeable(tx: TransactionRecord, e: DeployEvidence, plan: Plan)
   return takenBy !== null && takenBy !== tx.id ? `${takenBy}, which owns the target` : null;
 }
 
-/**
- * What may run beside what cannot overlap, though no record that stands says so: our records may be older than what
- * lives. `null` once it was looked, and there is nobody (I10).
- */
+/** Describes an unrecorded launch that may run, as after restoring old records; `null` only if none was seen (I10). */
 export function runsBeside({ others }: Pick<DeployEvidence, 'others'>): string | null {
   if (others.kind !== 'seen') {
     const because = others.kind === 'unknown' ? others.because : 'nobody answers';
@@ -126,7 +122,7 @@ export function runsBeside({ others }: Pick<DeployEvidence, 'others'>): string |
   return `${first.activation}, ${process}, and is none of those that stand in the records`;
 }
 
-/** What an operator looks at, and does, while somebody runs there. */
+/** The incident and the remedy for an unrecorded launch. */
 export function heldApart({ others, target }: Pick<DeployEvidence, 'others' | 'target'>): Required<Blocker> {
   const first = others.kind === 'seen' ? others.value[0] : undefined;
   const remedy = first === undefined ? 'idunn doctor' : setAsideBy(target.target, first.activation);
@@ -138,10 +134,10 @@ export function keptApart(e: DeployEvidence): Refusal | null {
   const what = e.others.kind === 'seen' ? runsBeside(e) : null;
   return what === null
     ? null
-    : { ...because('unrecorded-process', `Nothing was launched beside ${what}.`), remedy: heldApart(e).remedy };
+    : { ...refusal('unrecorded-process', `Nothing was launched beside ${what}.`), remedy: heldApart(e).remedy };
 }
 
-/** Asked before anything is touched: an end that nobody could ever prove would leave the target without either (I7). */
+/** Idunn refuses to stop a replica whose end it could never prove, because then nothing could serve (I7). */
 export function unprovableEnd(
   e: DeployEvidence,
   replicas: readonly Pick<Replica, 'plan' | 'handle'>[],
@@ -149,5 +145,5 @@ export function unprovableEnd(
   const odd = replicas.find((replica) => !endIsProvable(e, replica));
   if (odd === undefined) return null;
   const { activation } = odd.handle;
-  return because('fence-not-proven', `${activation} has no control group, and nothing says that it never forks.`);
+  return refusal('fence-not-proven', `${activation} has no control group, and nothing says that it never forks.`);
 }

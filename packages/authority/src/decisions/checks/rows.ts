@@ -1,4 +1,5 @@
-import type { LeaseRow, LeaseRows } from '../../ports/lease-port.ts';
+import type { Evidence } from '@idunn/kernel';
+import type { LeaseRows } from '../../ports/lease-port.ts';
 import type { LeaseMove, LeasePosition } from '../../records/handover.ts';
 
 /** What the rows of all stores say together. */
@@ -7,9 +8,6 @@ export type RowsReading =
   /** The move was begun in some stores and not ended in all. */
   | { readonly kind: 'moving' }
   | { readonly kind: 'differing'; readonly detail: string };
-
-const same = (row: LeaseRow, position: LeasePosition): boolean =>
-  row.epoch === position.epoch && row.activation === position.activation;
 
 export const samePosition = (a: LeasePosition, b: LeasePosition): boolean =>
   a.epoch === b.epoch && a.activation === b.activation;
@@ -22,13 +20,21 @@ export function readRows(rows: LeaseRows, move: LeaseMove | null): RowsReading {
   const first = list[0];
   if (first === undefined) return { kind: 'differing', detail: 'no store carries a row' };
   const position = { epoch: first.epoch, activation: first.activation };
-  const uniform = list.every((row) => same(row, position));
+  const uniform = list.every((row) => samePosition(row, position));
   const halfway = move !== null && { epoch: move.to.epoch, activation: null };
   // Revoked everywhere on the way to a grant is a move that goes on, not a row that names nobody.
   if (halfway && move.to.activation !== null && uniform && samePosition(position, halfway)) return { kind: 'moving' };
   if (uniform) return { kind: 'uniform', position };
-  const explained = halfway && list.every((row) => same(row, move.from) || same(row, move.to) || same(row, halfway));
+  const explained =
+    halfway &&
+    list.every((row) => samePosition(row, move.from) || samePosition(row, move.to) || samePosition(row, halfway));
   if (explained) return { kind: 'moving' };
   const detail = Object.entries(rows).map(([store, row]) => `${store}: ${row.activation ?? 'nobody'} at ${row.epoch}`);
   return { kind: 'differing', detail: detail.join(', ') };
+}
+
+/** The position that every store's row names; `null` if the rows differ or were not seen. */
+export function agreedPosition(rows: Evidence<LeaseRows>): LeasePosition | null {
+  const reading = rows.kind === 'seen' ? readRows(rows.value, null) : null;
+  return reading?.kind === 'uniform' ? reading.position : null;
 }

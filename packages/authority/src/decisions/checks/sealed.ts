@@ -1,13 +1,12 @@
-import type { Refusal } from '@idunn/kernel';
+import { type Refusal, refusal } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { HostInterpreter, Plan, SealedRelease } from '@idunn/release';
 import type { WorkloadHandle } from '../../ports/workload-port.ts';
 import type { Deployable, ObservedLaunch } from '../../records/replica.ts';
-import { because } from '../recovery/failing.ts';
 import { type DeployEvidence, incarnationOf, planOf } from '../steps/evidence.ts';
 import { isGated } from './strategy.ts';
 
-/** What may be taken of a launch: `back` brings back what was admitted before. */
+/** What a launch is checked against. `back` means that it restarts the admitted release. */
 export interface Taking {
   readonly plan: Plan;
   readonly release: SealedRelease;
@@ -15,24 +14,24 @@ export interface Taking {
 }
 
 /**
- * What runs is what was sealed and as it was launched, also when a program has replaced itself since (I2). What was
- * admitted under the host's own interpreter is brought back under the one that the host has now, with an incident (I9).
+ * Refuses a process that differs from the sealed release or from its launch (I2). A restart of the admitted release may
+ * use a changed host interpreter, and continuity opens an incident for it (I9).
  */
 export function otherBinary(taking: Taking, handle: WorkloadHandle, seen: ObservedRuntime): Refusal | null {
   const { plan, release, back } = taking;
   const other = otherProcess(handle, seen);
   if (other !== null) return other;
   if (seen.executable !== release.executableDigest && !(back && hostInterpreter(plan) !== null)) {
-    return because('executable-mismatch', `Seen to run: ${seen.executable}; sealed: ${release.executableDigest}.`);
+    return refusal('executable-mismatch', `Seen to run: ${seen.executable}; sealed: ${release.executableDigest}.`);
   }
   if ((seen.entry?.digest ?? null) !== (release.entry?.digest ?? null)) {
-    return because(
+    return refusal(
       'executable-mismatch',
       `The packaged entry on the disk is ${seen.entry?.digest ?? 'none'}; sealed: ${release.entry?.digest ?? 'none'}.`,
     );
   }
   if (handle.argv !== undefined && handle.argv !== seen.argv) {
-    return because('executable-mismatch', `It runs with other words than it was launched with: ${seen.argv}.`);
+    return refusal('executable-mismatch', `It runs with other words than it was launched with: ${seen.argv}.`);
   }
   return null;
 }
@@ -42,7 +41,7 @@ function otherProcess({ activation, identity }: WorkloadHandle, seen: ObservedRu
   const { pid, startTime, bootId } = seen.identity;
   if (pid === identity.pid && startTime === identity.startTime && bootId === identity.bootId) return null;
   const reason = `Observed: process ${pid}, begun at ${startTime}; ${activation} was started as ${identity.pid}.`;
-  return because('runtime-identity-mismatch', reason);
+  return refusal('runtime-identity-mismatch', reason);
 }
 
 function hostInterpreter({ launch }: Plan): HostInterpreter | null {
@@ -57,8 +56,8 @@ export function interpreterChanged(plan: Plan, { observed }: Pick<ObservedLaunch
 }
 
 /**
- * What this launch may be seen to run before it is granted anything: the sealed program, or for a gated start its
- * launcher alone. A program that runs though nobody opened its gate may be writing beside the incumbent (I1).
+ * Before its grant, a launch must run the sealed program, or only its launcher if it is gated. A gated program that
+ * runs early may be writing beside the incumbent (I1).
  */
 export function otherThanLaunched(
   e: DeployEvidence,
@@ -72,5 +71,5 @@ export function otherThanLaunched(
   const { release } = incarnationOf(e, subject.incarnation);
   if (!awaitsGrant) return otherBinary({ plan, release, back }, handle, seen);
   if (seen.gate === 'waiting') return otherProcess(handle, seen);
-  return because('ran-before-grant', `${handle.activation} passed its gate; nobody granted it anything.`);
+  return refusal('ran-before-grant', `${handle.activation} passed its gate; nobody granted it anything.`);
 }

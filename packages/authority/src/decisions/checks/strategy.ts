@@ -3,19 +3,16 @@ import type { Handover } from '../../records/handover.ts';
 import type { Replica } from '../../records/replica.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 
-/** Its incumbent and its candidate may never stand side by side, whatever its state. */
+/** The incumbent and the candidate must never run side by side. */
 export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 'stop-then-start';
 
-/** It is started by a launcher that waits for the grant. */
+/** A launcher waits for the grant before it starts the program. */
 export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 
-/** It speaks the lease protocol: it can be asked to relinquish, and to read a nonce back. */
+/** The program speaks the lease protocol: it can relinquish, and it can echo a nonce. */
 export const speaksLease = (plan: Plan): boolean => plan.state?.lease === 'rows';
 
-/**
- * Nothing but the end of every process fences between these two: a store, or a program, compares no row, or the two
- * keep their rows in different places.
- */
+/** The epoch cannot fence here: a store or a program checks no row, or the two keep their rows in different places. */
 function fencedByTree(successor: Plan, predecessor: Plan): boolean {
   if (successor.state === null || predecessor.state === null) return false;
   const strongest = [successor.state.fence, predecessor.state.fence].includes('tree-empty');

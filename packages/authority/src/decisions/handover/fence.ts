@@ -1,153 +1,114 @@
-import type { Refusal } from '@idunn/kernel';
-import type { WorkloadHandle } from '../../ports/workload-port.ts';
-import type { Handover, LeaseMove } from '../../records/handover.ts';
+import type { Plan } from '@idunn/release';
+import type { LeaseMove } from '../../records/handover.ts';
+import type { Deployable, Replica } from '../../records/replica.ts';
 import { exited } from '../candidate/launch.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
 import { handoverEndsFirst, speaksLease } from '../checks/strategy.ts';
-import { bestEffort, type Decision, repeat, retryForever, together } from '../steps/decision.ts';
+import type { Decision } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { planOf, slotOf } from '../steps/evidence.ts';
-import type { HandoverContext } from './passage-frame.ts';
-import { holdRoute, letFinish } from './route-hold.ts';
+import { isGone, planOf } from '../steps/evidence.ts';
+import {
+  bestEffort,
+  type Fallible,
+  fail,
+  failOn,
+  type RetryOptions,
+  repeat,
+  retryForever,
+  type Steps,
+  together,
+} from '../steps/steps.ts';
+import type { HandoverContext } from './progress.ts';
+import { letFinish } from './route-hold.ts';
 
 const REMEDY = 'idunn doctor; after the deadline the handover is given up';
+const waitingFor = ({ untilMs }: HandoverContext, what: string): RetryOptions => ({ what, remedy: REMEDY, untilMs });
 
-/** Hold, relinquish, prove, swap: polite first, and certain in the end. One commit is fence and grant (I1). */
-export function decideFence(f: HandoverContext, died: (why: Refusal) => Decision): Decision {
-  const { passage: handover, plan } = f;
-  if (handover.move === null || plan.state === null) throw new Error('only a target with state is fenced');
-  const { move } = handover;
-  const holder = move.from.activation;
-  const granting = (): Decision => swap(f, move);
-  if (handoverEndsFirst(f.e, handover)) return stopPredecessors(f, () => atItsGate(f, died, granting));
-  if (holder === null) return swap(f, move);
-  return holdRoute(f, () => relinquish(f, move, holder, () => prove(f, move, holder)));
+/** Idunn asks the incumbent to stop writing. Where a raised epoch would not fence it, Idunn stops it (I1). */
+export function* stopIncumbentWrites(h: HandoverContext): Fallible {
+  const holder = h.handover.move?.from.activation ?? null;
+  if (handoverEndsFirst(h.e, h.handover)) {
+    yield* stopPredecessors(h);
+    yield* checkStillAtGate(h);
+  } else if (holder !== null) {
+    yield* relinquish(h, holder);
+    yield* stopUnlessEpochFences(h, holder);
+  }
 }
 
-/** A gated start that did not wait for its grant is granted nothing: seen once more before the row moves (I1). */
-function atItsGate(f: HandoverContext, died: (why: Refusal) => Decision, then: () => Decision): Decision {
-  const { subject, launch } = f.passage.successor;
-  if (launch.step !== 'current' || launch.observed.gate !== 'waiting') return then();
+/** One commit fences the incumbent and names the successor (I1). It is repeated until the rows show it. */
+export function* moveLease(h: HandoverContext): Steps<Decision> {
+  const { move, successor } = h.handover;
+  if (move === null) throw new Error('only a target with state is fenced');
+  const effect = swapOf(successor.subject, h.plan, move);
+  const moving = waitingFor(h, 'the lease row to move');
+  const answer = yield* retryForever(h.e, effect, moving);
+  if (answer.kind !== 'busy') return repeat(h.e, effect, moving);
+  // The incumbent may be what locks the database.
+  if (move.from.activation !== null) yield* stopTree(h, move.from.activation);
+  return repeat(h.e, effect, waitingFor(h, `the database of store ${answer.store}, which somebody holds`));
+}
+
+export function swapOf({ plan, release }: Deployable, { state, deadlines }: Plan, move: LeaseMove): EffectOf<'swap'> {
+  if (state === null) throw new Error('only a target with state has a row to move');
+  return { kind: 'swap', plan, move, release, stateSchema: state.schema, deadlineMs: deadlines.relinquishMs };
+}
+
+/** Stops every process of the predecessors, of the spent launches and of the activation that the row names. */
+export function* stopPredecessors(h: HandoverContext): Fallible {
+  const { predecessors, spent, move, successor } = h.handover;
+  const holder = move?.from.activation ?? null;
+  const writer = predecessor(h, holder);
+  if (writer !== undefined && speaksLease(planOf(h.e, writer.plan))) yield* relinquish(h, writer.document.activation);
+  yield* letFinish(h);
+  const named = new Set([...predecessors.map(({ document }) => document.activation), ...spent, holder]);
+  yield* together([...named].flatMap((id) => (id === null || id === successor.launch.id ? [] : [stopTree(h, id)])));
+}
+
+/** A gated program that ran before its grant gets none, so Idunn looks once more before the row moves (I1). */
+function* checkStillAtGate(h: HandoverContext): Fallible {
+  const { subject, launch } = h.handover.successor;
+  if (launch.step !== 'current' || launch.observed.gate !== 'waiting') return;
   const effect = { kind: 'observe-process', handle: launch.handle, release: subject.release } as const;
-  const what = `${launch.id} to wait at its gate`;
-  return retryForever(f.e, effect, { what, remedy: REMEDY, untilMs: f.untilMs }, (observed) => {
-    if (observed === null) return died(exited(launch.id));
-    // Once the row has moved it is asked for what it runs, and this answer is no longer looked at.
-    const other = otherThanLaunched(f.e, subject, launch, observed, f.passage.direction === 'back');
-    return other === null ? then() : died(other);
-  });
+  const observed = yield* retryForever(h.e, effect, waitingFor(h, `${launch.id} to wait at its gate`));
+  if (observed === null) return yield fail(exited(launch.id));
+  yield* failOn(otherThanLaunched(h.e, subject, launch, observed, h.handover.direction === 'back'));
 }
 
-/**
- * Everything that may still run of this target is seen gone, each with its whole tree: what the handover displaces, what
- * ended inside it, and whoever else the row names. Nothing to wait for where it ends at once (F15, F25).
- */
-export function stopPredecessors(f: HandoverContext, then: () => Decision): Decision {
-  const { e, passage: handover } = f;
-  const { predecessors, spent, move, successor } = handover;
-  const named = [...predecessors.map(({ document }) => document.activation), ...spent, move?.from.activation ?? null];
-  const ids = [...new Set(named)].filter((id) => id !== null && id !== successor.launch.id) as string[];
-  const gone = (): Decision =>
-    together(
-      ids.map((id) => (ended) => treeGone(f, id, ended)),
-      then,
-    );
-  const polite = predecessors.find(
-    ({ document, plan }) => document.activation === move?.from.activation && speaksLease(planOf(e, plan)),
-  );
-  return holdRoute(f, () =>
-    polite === undefined || move === null
-      ? letFinish(f, gone)
-      : relinquish(f, move, polite.document.activation, () => letFinish(f, gone)),
-  );
+/** Asks the holder to finish its writes. The lease moves even if it does not answer in time. */
+function* relinquish(h: HandoverContext, activation: string): Steps {
+  const { move, requestId } = h.handover;
+  if (move === null || isGone(h.e, activation) || predecessor(h, activation) === undefined) return;
+  const termMs = h.plan.deadlines.relinquishMs;
+  const request = { activation, requestId, epoch: move.from.epoch, termMs, withinMs: Math.ceil(termMs / 2) };
+  yield* bestEffort(h.e, { kind: 'relinquish', ...request }, `${activation} to finish its writes`, 1);
 }
 
-/** Without an answer in time the move is made all the same. */
-function relinquish(f: HandoverContext, move: LeaseMove, holder: string, then: () => Decision): Decision {
-  const { e, passage: handover, plan } = f;
-  if (slotOf(e, holder).process.kind === 'absent' || handleOf(handover, holder) === null) return then();
-  const termMs = plan.deadlines.relinquishMs;
-  const { requestId } = handover;
-  const withinMs = Math.ceil(termMs / 2);
-  const effect = {
-    kind: 'relinquish',
-    activation: holder,
-    requestId,
-    epoch: move.from.epoch,
-    termMs,
-    withinMs,
-  } as const;
-  return bestEffort(e, effect, { what: `${holder} to finish its writes`, attempts: 1 }, then);
+/** The epoch fences only if both sides echoed the nonce. For a dead holder, the echo at its own grant counts. */
+function* stopUnlessEpochFences(h: HandoverContext, holder: string): Steps {
+  const { echoed, spent, successor } = h.handover;
+  const replica = predecessor(h, holder);
+  // The operator confirmed in a takeover that this foreign holder is gone.
+  if (replica === undefined && !spent.includes(holder) && !h.e.holder.issued) return;
+  const isDead = spent.includes(holder) || isGone(h.e, holder);
+  const holderEchoed = echoed.includes(holder) || (isDead && replica?.echoed === true);
+  if (!holderEchoed || !echoed.includes(successor.launch.id)) yield* stopTree(h, holder);
+  else if (isDead) yield* bestEffort(h.e, endOf(h, holder), `what is left of ${holder} to be gone`, 1);
 }
 
-/**
- * The epoch alone fences only between two that both read the nonce back through their own connections. One that is
- * gone may have read it when it took the lease; an owner that was taken over is gone by the operator's typed word.
- * Everything else is fenced by its whole tree seen gone.
- */
-function prove(f: HandoverContext, move: LeaseMove, holder: string): Decision {
-  const { e, passage: handover, plan } = f;
-  const replica = handover.predecessors.find(({ document }) => document.activation === holder);
-  const spent = handover.spent.includes(holder);
-  const raise = (): Decision => swap(f, move);
-  if (replica === undefined && !spent && !e.holder.issued) return raise();
-  if (!handover.echoed.includes(handover.successor.launch.id)) return treeGone(f, holder, raise);
-  const gone = spent || slotOf(e, holder).process.kind === 'absent';
-  if (!gone) return handover.echoed.includes(holder) ? raise() : treeGone(f, holder, raise);
-  if (!handover.echoed.includes(holder) && replica?.echoed !== true) return treeGone(f, holder, raise);
-  const handle = replica?.handle ?? null;
-  const what = `what is left of ${holder} to be gone`;
-  const graceMs = plan.deadlines.relinquishMs;
-  return bestEffort(e, { kind: 'end-process', activation: holder, handle, graceMs }, { what, attempts: 1 }, raise);
+/** Stops an activation and waits for proof that all of its processes are gone (I10). */
+function* stopTree(h: HandoverContext, activation: string): Steps {
+  const effect = endOf(h, activation);
+  const what = `every process of ${activation} to be gone`;
+  const { kind } = yield* retryForever(h.e, effect, waitingFor(h, what));
+  if (kind !== 'gone') yield repeat(h.e, effect, waitingFor(h, `${what}: ${kind}`));
 }
 
-/** The whole tree of the holder seen gone. A process without such a proof fences nobody (I10). */
-function treeGone(f: HandoverContext, holder: string, then: () => Decision): Decision {
-  const { e, passage: handover, plan, untilMs } = f;
-  const effect: EffectOf<'end-process'> = {
-    kind: 'end-process',
-    activation: holder,
-    handle: handleOf(handover, holder),
-    graceMs: plan.state === null ? plan.deadlines.stopMs : plan.deadlines.relinquishMs,
-  };
-  const what = `every process of ${holder} to be gone`;
-  return retryForever(e, effect, { what, remedy: REMEDY, untilMs }, (answer) =>
-    answer.kind === 'gone' ? then() : repeat(e, effect, { what: `${what}: ${answer.kind}`, remedy: REMEDY, untilMs }),
-  );
+function endOf(h: HandoverContext, activation: string): EffectOf<'end-process'> {
+  const { state, deadlines } = h.plan;
+  const graceMs = state === null ? deadlines.stopMs : deadlines.relinquishMs;
+  return { kind: 'end-process', activation, handle: predecessor(h, activation)?.handle ?? null, graceMs };
 }
 
-function swap(f: HandoverContext, move: LeaseMove): Decision {
-  const { e, passage: handover, plan, untilMs } = f;
-  if (plan.state === null) throw new Error('only a target with state has a row to move');
-  const { subject } = handover.successor;
-  const effect: EffectOf<'swap'> = {
-    kind: 'swap',
-    plan: subject.plan,
-    move,
-    release: subject.release,
-    stateSchema: plan.state.schema,
-    deadlineMs: plan.deadlines.relinquishMs,
-  };
-  const persistence = { what: 'the lease row to move', remedy: REMEDY, untilMs };
-  return retryForever(e, effect, persistence, (answer) => {
-    switch (answer.kind) {
-      case 'swapped':
-      case 'differs':
-      case 'unknown': // The rows are read again first; where they did not move, the same move is made again.
-        return repeat(e, effect, persistence);
-      case 'busy':
-        return holdingOn(f, move, effect, answer.store);
-    }
-  });
-}
-
-/** A fenced process that holds the database has its tree killed before the move is tried again. */
-function holdingOn(f: HandoverContext, move: LeaseMove, effect: EffectOf<'swap'>, store: string): Decision {
-  const { e, untilMs } = f;
-  const what = `the database of store ${store}, which somebody holds`;
-  const moved = (): Decision => repeat(e, effect, { what, remedy: REMEDY, untilMs });
-  return move.from.activation === null ? moved() : treeGone(f, move.from.activation, moved);
-}
-
-const handleOf = (handover: Handover, activation: string): WorkloadHandle | null =>
-  handover.predecessors.find(({ document }) => document.activation === activation)?.handle ?? null;
+const predecessor = ({ handover }: HandoverContext, activation: string | null): Replica | undefined =>
+  handover.predecessors.find(({ document }) => document.activation === activation);

@@ -1,80 +1,75 @@
 import { handoverEndsFirst } from '../checks/strategy.ts';
-import { act, bestEffort, type Decision } from '../steps/decision.ts';
+import { isPast } from '../steps/deadline.ts';
+import { act, type Decision, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
-import type { HandoverContext } from './passage-frame.ts';
+import { bestEffort, retryAfter, type Steps } from '../steps/steps.ts';
+import type { HandoverContext } from './progress.ts';
 
 const holdOf = ({ plan }: HandoverContext): EffectOf<'hold-route'> | null =>
   plan.route === null ? null : { kind: 'hold-route', route: plan.route.name, termMs: plan.route.holdMs };
 
 /**
- * New requests wait in the router while the lease moves; a router that cannot hold costs 503s, not safety. The holder
- * is asked only then: until the router holds it would reject, one by one, what the router has to send again.
+ * The router holds new requests while the lease moves, because an incumbent that has stopped writing would reject them.
+ * A router that cannot hold costs 503s, not safety.
  */
-export function holdRoute(f: HandoverContext, then: () => Decision): Decision {
-  const effect = holdOf(f);
-  if (effect === null) return then();
-  const held = answerTo(f.e, effect);
-  // A route that was published since holds nobody any more.
-  if (held?.outcome.ok === true && wasLetGo(f.e, held.atMs)) return act(effect);
-  return bestEffort(f.e, effect, { what: 'the router to hold new requests', attempts: 1 }, then);
+export function* holdRoute(h: HandoverContext): Steps {
+  const { e, handover } = h;
+  const effect = holdOf(h);
+  const stopsNobody = handover.move?.from.activation === null && !handoverEndsFirst(e, handover);
+  if (effect === null || stopsNobody) return;
+  const held = answerTo(e, effect);
+  // Publishing a route ends its hold.
+  if (held?.outcome.ok === true && wasLetGo(e, held.atMs)) yield act(effect);
+  yield* bestEffort(e, effect, 'the router to hold new requests', 1);
 }
 
 /**
- * Where the incumbent ends first, the gap lasts as long as the candidate's start: the hold is renewed, so that a
- * request which comes late is held as long as one that came first. A daemon that dies renews nothing: its hold ends.
+ * If the incumbent stops first, the gap lasts as long as the candidate's start. Idunn renews the hold meanwhile, so
+ * that a late request waits as long as an early one. If the daemon dies, the hold expires.
  */
-export function keepHolding(f: HandoverContext, decision: Decision): Decision {
-  const effect = holdOf(f);
-  if (decision.kind !== 'wait' || effect === null || f.untilMs === null) return decision;
-  if (!handoverEndsFirst(f.e, f.passage)) return decision;
-  const held = answerTo(f.e, effect);
-  if (held?.outcome.ok !== true || wasLetGo(f.e, held.atMs)) return decision;
+export function keepHolding(h: HandoverContext, decision: Decision): Decision {
+  const effect = holdOf(h);
+  if (decision.kind !== 'wait' || effect === null || h.untilMs === null) return decision;
+  if (!handoverEndsFirst(h.e, h.handover)) return decision;
+  const held = answerTo(h.e, effect);
+  if (held?.outcome.ok !== true || wasLetGo(h.e, held.atMs)) return decision;
   const dueMs = held.atMs + Math.max(1, Math.floor(effect.termMs / 2));
-  if (f.e.now.monotonicMs < dueMs) return { ...decision, wakeAtMs: Math.min(decision.wakeAtMs ?? dueMs, dueMs) };
+  if (h.e.now.monotonicMs < dueMs) return { ...decision, wakeAtMs: Math.min(decision.wakeAtMs ?? dueMs, dueMs) };
   return decision.reached === undefined ? act(effect) : { ...act(effect), reached: decision.reached };
 }
 
 const wasLetGo = (e: DeployEvidence, sinceMs: number): boolean =>
   Object.values(e.answers).some(({ effect, atMs }) => effect.kind === 'publish-route' && atMs >= sinceMs);
 
-/** How long requests at hand may take before the one that serves them is ended; a longer one is cut. */
+/** How long open requests may take before Idunn stops the replica that serves them. */
 const FINISH_MS = 500;
 const LOOK_MS = 10;
 
-/** New requests are held: those that the predecessors are serving are let finish, for a moment (I12). */
-export function letFinish(f: HandoverContext, then: () => Decision): Decision {
-  const { e, passage: handover } = f;
-  const effect = holdOf(f);
-  const held = effect === null ? undefined : answerTo(e, effect);
-  if (effect === null || held?.outcome.ok !== true) return then();
-  const untilMs = held.atMs + Math.min(FINISH_MS, Math.floor(effect.termMs / 2));
-  const lapsedMs = held.atMs + effect.termMs;
-  const open = handover.predecessors.filter(({ document }) => !isEnded(e, document.activation));
-  for (const { incarnation } of open) {
-    const asked: EffectOf<'in-flight'> = { kind: 'in-flight', route: effect.route, incarnation };
-    const answered = answerTo(e, asked);
-    const isTold = answered !== undefined && answered.atMs >= held.atMs;
-    // Its term may be over before anybody is ended, and new requests are let in: they are held again, but for a proxy
-    // that takes as long over its answer.
-    if (e.now.monotonicMs >= lapsedMs && !(isTold && answered.atMs >= lapsedMs)) return act(effect);
-    if (!isTold) return act(asked);
-    if (answered.outcome.ok && answered.outcome.value === 0) continue;
-    if (e.now.monotonicMs >= untilMs) continue;
-    const dueMs = answered.atMs + LOOK_MS;
-    if (e.now.monotonicMs >= dueMs) return act(asked);
-    return {
-      kind: 'wait',
-      what: `the requests that ${incarnation} is serving`,
-      remedy: 'they are cut at the deadline',
-      untilMs,
-      wakeAtMs: Math.min(dueMs, untilMs),
-    };
+/** While the router holds new requests, the predecessors get a moment to finish their open ones (I12). */
+export function* letFinish(h: HandoverContext): Steps {
+  const { e } = h;
+  const hold = holdOf(h);
+  const held = hold === null ? undefined : answerTo(e, hold);
+  if (hold === null || held?.outcome.ok !== true) return;
+  const untilMs = held.atMs + Math.min(FINISH_MS, Math.floor(hold.termMs / 2));
+  const lapsedMs = held.atMs + hold.termMs;
+  for (const { incarnation, document } of h.handover.predecessors) {
+    if (isEnded(e, document.activation)) continue;
+    const count = { kind: 'in-flight', route: hold.route, incarnation } as const;
+    const answered = answerTo(e, count);
+    const isFresh = answered !== undefined && answered.atMs >= held.atMs;
+    // An expired hold is renewed, unless the proxy is so slow that every count outlasts a hold.
+    if (isPast(e, lapsedMs) && !(isFresh && answered.atMs >= lapsedMs)) yield act(hold);
+    if (!isFresh) return yield act(count);
+    if ((answered.outcome.ok && answered.outcome.value === 0) || isPast(e, untilMs)) continue;
+    const what = `the requests that ${incarnation} is serving`;
+    const wakeAtMs = Math.min(answered.atMs + LOOK_MS, untilMs);
+    yield retryAfter(e, count, wait(what, 'they are cut at the deadline', { untilMs, wakeAtMs }));
   }
-  return then();
 }
 
-/** It was asked to end, or is gone: nobody waits for its requests. */
+/** The activation is gone or was asked to stop. */
 const isEnded = (e: DeployEvidence, activation: string): boolean =>
   [...e.running, ...Object.keys(e.answers)].includes(`end-process ${activation}`) ||
   e.slots[activation]?.process.kind === 'absent';

@@ -2,9 +2,9 @@ import type { RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
-/** An incumbent that wrote so shortly before it gave up has writers, and their next write is a moment away. */
+/** An incumbent that wrote this recently has active clients, so the successor will write soon. */
 const RECENT_MS = 100;
-/** How long after the route was seen the word of that write is waited for. */
+/** How long the admission waits for the report of that write. */
 const PATIENCE_MS = 100;
 
 /** Last write accepted from the incumbent to first from the candidate; `null` when one of them never wrote. */
@@ -15,8 +15,8 @@ export function writeGapMs(e: DeployEvidence, handover: Handover, epoch: number 
 }
 
 /**
- * Until when the word of a first write is worth a wait; `null` when it has come, or nobody is about to write. Only the
- * outcome's sentence waits for it: both permissions have moved, and the candidate serves.
+ * Until when the admission waits for the first write, to report the write gap; `null` if it need not wait. The
+ * successor already serves meanwhile.
  */
 export function firstWriteDueMs(e: DeployEvidence, handover: Handover, epoch: number | null): number | null {
   const last = lastWrite(e, handover);

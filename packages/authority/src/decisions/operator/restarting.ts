@@ -1,31 +1,32 @@
-import type { Refusal } from '@idunn/kernel';
+import { refusal } from '@idunn/kernel';
 import { deployableOf } from '../../records/replica.ts';
+import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { issue } from '../candidate/candidate.ts';
-import { because } from '../recovery/failing.ts';
-import { deadlineMs, isPast, LOOK_AGAIN_MS } from '../steps/deadline.ts';
-import { conclude, type Decision, wait } from '../steps/decision.ts';
+import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { type Decision, wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { readFreeze } from './freeze.ts';
+import { type Fallible, fail } from '../steps/steps.ts';
+import { passFreeze } from './freeze.ts';
 
-/** The operator's restart: what holds the lease, or is admitted, is launched once more and handed over to (I9). */
-export function decideRestart(tx: TransactionRecord, e: DeployEvidence): Decision {
-  const replica = e.target.stranded ?? e.target.admitted;
-  const reject = (why: Refusal): Decision =>
-    conclude(tx.state, 'rejected', { incarnation: null, revision: null, refusal: why });
-  if (replica === null) return reject(because('nothing-to-restart', `Nothing of ${tx.target} is admitted.`));
+/** `idunn restart`: launches the release on duty again, and then hands over to it like a deployment (I9). */
+export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
+  const replica = onDuty(e.target);
+  if (replica === null) return yield fail(refusal('nothing-to-restart', `Nothing of ${tx.target} is admitted.`));
+  yield* awaitOtherRestart(tx, e);
+  const freeze = yield* passFreeze(tx, e, 'planned');
+  return { ...issue(tx, e, deployableOf(replica)), freeze };
+}
+
+/** Continuity's restart may go on for ever. This wait has a deadline, so that it does not block the queue. */
+function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
   const other = e.target.takenBy ?? e.target.restart;
-  if (other !== null) {
-    // Continuity's own goes on for ever, and whoever is queued behind this one is not to wait as long (F2).
-    const untilMs = deadlineMs(tx, 'planned', null);
-    if (isPast(e, untilMs)) {
-      const remedy = 'idunn incidents shows what it waits on; run idunn restart again when that has ended.';
-      return reject({ ...because('phase-deadline', `${other} restarts the target already, and goes on.`), remedy });
-    }
-    return wait(`${other}, which restarts the target already`, 'idunn incidents, for what that one waits on', {
-      untilMs,
-      wakeAtMs: e.now.monotonicMs + LOOK_AGAIN_MS,
-    });
+  if (other === null) return;
+  const untilMs = deadlineMs(tx, 'planned', null);
+  if (isPast(e, untilMs)) {
+    const remedy = 'idunn incidents shows what it waits on; run idunn restart again when that has ended.';
+    yield fail({ ...refusal('phase-deadline', `${other} restarts the target already, and goes on.`), remedy });
   }
-  return readFreeze(tx, e, 'planned', (read) => ({ ...issue(tx, e, deployableOf(replica)), ...read }));
+  const what = `${other}, which restarts the target already`;
+  yield wait(what, 'idunn incidents, for what that one waits on', { untilMs, wakeAtMs: nextLookMs(e) });
 }

@@ -1,12 +1,23 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
 import type { LeasePosition } from '../../records/handover.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
-import { readRows } from '../checks/rows.ts';
-import { because } from '../recovery/failing.ts';
-import { isPast, LOOK_AGAIN_MS } from '../steps/deadline.ts';
-import { act, type Decision, retryDelayMs, wait } from '../steps/decision.ts';
+import { agreedPosition } from '../checks/rows.ts';
+import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { type ExtraWrite, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
-import type { TakeoverFrame } from './takeover-frame.ts';
+import { ask, type Fallible, fail, retryAfter, retryAtMs } from '../steps/steps.ts';
+
+export interface TakeoverContext {
+  readonly tx: TransactionRecord;
+  readonly e: DeployEvidence;
+  readonly plan: Plan;
+  /** What the operator typed. */
+  readonly confirm: string;
+  readonly untilMs: number | null;
+}
 
 /** An activation in the target's way, and the epoch under which the lease row names it. */
 interface Stranger {
@@ -15,81 +26,62 @@ interface Stranger {
 }
 
 /**
- * An activation that no record explains holds the lease, under a claim that is ours, or runs where none of ours is to:
- * whatever runs under it is ended, and once every process is seen gone it counts as a launch of ours that is over. A
- * row is moved by whoever takes it next, under an intent and the next epoch (I1).
+ * Stops an activation that no record explains, and records it as an ended launch of this target. The lease row stays as
+ * it is until the next handover moves it (I1).
  */
-export function decideSetAside(at: TakeoverFrame): Decision {
-  const { tx, e, plan, confirm, done } = at;
-  if (plan.state !== null && e.rows.kind === 'unknown') return unread(at, 'lease-row-unreadable', e.rows.because);
-  const named = plan.state === null ? null : namedIn(e);
-  const holder = named !== null && isStranger(e, named) ? [named] : [];
-  const running = e.others.kind === 'seen' ? e.others.value : [];
-  const strangers: readonly Stranger[] = [...holder, ...running.map(({ activation }) => ({ activation, epoch: null }))];
-  const isChosen = strangers.some(({ activation }) => activation === confirm);
-  // What this takeover has ended runs no more, and is seen as ours where it was minted here.
-  if (!isChosen && endOf(at).answer?.kind !== 'gone') {
-    return e.others.kind === 'unknown' ? unread(at, 'evidence-unknown', e.others.because) : refuse(at, strangers);
+export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
+  const { tx, e, plan, confirm } = at;
+  if (plan.state !== null && e.rows.kind === 'unknown') yield unread(at, 'lease-row-unreadable', e.rows.because);
+  const row = plan.state === null ? null : agreedPosition(e.rows);
+  const strangers = strangersOf(e, row);
+  const effect = { kind: 'end-process', activation: confirm, handle: null, graceMs: plan.deadlines.stopMs } as const;
+  const stopped = answerTo(e, effect)?.outcome;
+  // Only proof that every process is gone completes the takeover (I1, I10).
+  if (stopped?.ok !== true || stopped.value.kind !== 'gone') {
+    if (strangers.some(({ activation }) => activation === confirm)) yield* stopStranger(at, effect);
+    else if (e.others.kind === 'unknown') yield unread(at, 'evidence-unknown', e.others.because);
+    else yield fail(whyNotConfirmed(at, strangers));
   }
   const { actor, tenant, target } = tx;
-  const epoch = named?.activation === confirm ? named.epoch : null;
+  const epoch = row?.activation === confirm ? row.epoch : null;
   const about = { activation: confirm, target, actor, tenant, epoch, transaction: tx.id, at: e.now };
-  return ended(at, () => done({ kind: 'set-aside', id: confirm, value: { schema: 'idunn.set-aside/v1', ...about } }));
+  return { kind: 'set-aside', id: confirm, value: { schema: 'idunn.set-aside/v1', ...about } };
 }
 
-/** Nothing has changed: nobody stands there, or somebody else does (F21). */
-function refuse({ tx, confirm, reject }: TakeoverFrame, [first]: readonly Stranger[]): Decision {
-  const { target } = tx;
+function strangersOf(e: DeployEvidence, row: LeasePosition | null): readonly Stranger[] {
+  const running = e.others.kind === 'seen' ? e.others.value.map(({ activation }) => ({ activation, epoch: null })) : [];
+  if (row === null || row.activation === null || !isStranger(e, row)) return running;
+  return [{ activation: row.activation, epoch: row.epoch }, ...running];
+}
+
+/** A launch of the restart that owns the target is no stranger. */
+const isStranger = (e: DeployEvidence, row: LeasePosition): boolean =>
+  strangerHolds(e, row, false) !== null && !(e.holder.issued && e.target.takenBy !== null);
+
+function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: readonly Stranger[]): Refusal {
   if (first === undefined) {
-    return reject(because('nothing-to-take-over', `Nobody stands in the way of ${target} whom no record knows.`));
+    return refusal('nothing-to-take-over', `Nobody stands in the way of ${target} whom no record knows.`);
   }
   const { activation, epoch } = first;
   const how =
     epoch === null ? `${activation} runs` : `The lease row of ${target} names ${activation} at epoch ${epoch}`;
-  const why = because('takeover-not-confirmed', `${how}; "${confirm}" does not name it.`);
-  return reject({ ...why, remedy: setAsideBy(target, activation) });
+  const why = refusal('takeover-not-confirmed', `${how}; "${confirm}" does not name it.`);
+  return { ...why, remedy: setAsideBy(target, activation) };
 }
 
-/** Whom every row names; `null`: nobody, or not the same one. */
-function namedIn({ rows }: DeployEvidence): (Stranger & LeasePosition) | null {
-  const reading = rows.kind === 'seen' ? readRows(rows.value, null) : null;
-  if (reading?.kind !== 'uniform' || reading.position.activation === null) return null;
-  const { activation, epoch } = reading.position;
-  return { activation, epoch };
-}
-
-/** Nobody who is at work, admitted or seen gone: the row may name what a restart of continuity has just launched. */
-const isStranger = (e: DeployEvidence, row: LeasePosition): boolean =>
-  strangerHolds(e, row, false) !== null && !(e.holder.issued && e.target.takenBy !== null);
-
-function unread(
-  { tx, e, untilMs, reject }: TakeoverFrame,
-  code: 'lease-row-unreadable' | 'evidence-unknown',
-  why: string,
-): Decision {
+function unread({ tx, e, untilMs }: TakeoverContext, code: 'lease-row-unreadable' | 'evidence-unknown', why: string) {
   const what = code === 'evidence-unknown' ? `what runs of ${tx.target}` : 'the lease rows';
-  if (isPast(e, untilMs)) return reject(because(code, `It could not be seen ${what}: ${why}.`));
+  if (isPast(e, untilMs)) return fail(refusal(code, `It could not be seen ${what}: ${why}.`));
   const incident = code === 'evidence-unknown' ? undefined : code;
-  return wait(`${what}: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: e.now.monotonicMs + LOOK_AGAIN_MS, incident });
+  return wait(`${what}: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident });
 }
 
-/** Every process of it seen gone, and nothing less: what cannot be proven is not taken over (I1, I10). */
-function ended(at: TakeoverFrame, then: () => Decision): Decision {
-  const { e, confirm, untilMs, reject } = at;
-  const { effect, answered, answer } = endOf(at);
-  if (answered === undefined) return act(effect);
-  if (answer?.kind === 'gone') return then();
-  const why = answer?.kind === 'unknown' ? `: ${answer.because}` : '';
+function* stopStranger({ e, confirm, untilMs }: TakeoverContext, effect: EffectOf<'end-process'>): Fallible<never> {
+  const answered = yield* ask(e, effect);
+  const { outcome } = answered;
+  const why = outcome.ok && outcome.value.kind === 'unknown' ? `: ${outcome.value.because}` : '';
   const what = `every process of ${confirm} to be seen gone${why}`;
-  if (isPast(e, untilMs)) return reject(because('fence-not-proven', `It was waited for ${what}.`));
-  const dueMs = answered.atMs + retryDelayMs(answered.attempts);
-  if (e.now.monotonicMs >= dueMs) return act(effect);
-  return wait(what, 'idunn doctor', { untilMs, wakeAtMs: dueMs, incident: 'fence-not-proven' });
-}
-
-function endOf({ e, plan, confirm }: TakeoverFrame) {
-  const { stopMs: graceMs } = plan.deadlines;
-  const effect: EffectOf<'end-process'> = { kind: 'end-process', activation: confirm, handle: null, graceMs };
-  const answered = answerTo(e, effect);
-  return { effect, answered, answer: answered?.outcome.ok === true ? answered.outcome.value : null };
+  const incident = 'fence-not-proven';
+  if (isPast(e, untilMs)) yield fail(refusal(incident, `It was waited for ${what}.`));
+  return yield retryAfter(e, effect, wait(what, 'idunn doctor', { untilMs, wakeAtMs: retryAtMs(answered), incident }));
 }

@@ -1,18 +1,19 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { because, giveUp, type Remains } from '../recovery/failing.ts';
+import { abort } from '../recovery/failing.ts';
 import type { Decision } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
+import { decideBy } from '../steps/steps.ts';
 
 type Kind = NonNullable<TransactionRecord['withdrawal']>['kind'];
 
-/** Kinds of request that an operator may take back; what brings a target back to life is not one of them (I9). */
+/** An operator cannot cancel continuity's restart (I9). */
 const CANCELLABLE: ReadonlySet<TransactionRecord['request']['kind']> = new Set(['up', 'takeover', 'restart']);
 
 /**
- * Why a transaction cannot be withdrawn so; `null`: it can. Asked in the same compare-and-swap that records the word,
- * so that nothing passes its fence in between (F21).
+ * Why a transaction cannot be cancelled or expired; `null` if it can. The engine asks this in the compare-and-swap that
+ * records the withdrawal, so the transaction cannot pass its fence in between.
  */
 export function whyNotWithdrawn(tx: TransactionRecord, kind: Kind): Refusal | null {
   return kind === 'cancel' ? whyNotCancelled(tx) : whyNotExpired(tx);
@@ -26,8 +27,7 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   if (!CANCELLABLE.has(tx.request.kind)) {
     return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which is not cancelled.`);
   }
-  const open = phase === 'queued' || (isPhase(phase) && phaseRow(phase).cancellable);
-  return open
+  return isBeforeFence(phase)
     ? null
     : refusal('too-late-to-cancel', `${tx.id} is in ${phase}, past the step that begins its handover.`);
 }
@@ -49,42 +49,19 @@ const wordFor = (tx: TransactionRecord): string =>
       ? `is in ${tx.state.phase}`
       : 'is withdrawn already';
 
-/** Before the fence the word is followed at once: candidate and build are stopped, the incumbent was never touched. */
-export function decideWithdrawn(tx: TransactionRecord, e: DeployEvidence): Decision | null {
-  const { withdrawal, state } = tx;
-  const remains = withdrawal === null ? null : remainsOf(tx);
-  if (withdrawal === null || remains === null) return null;
+/** Before the fence, a withdrawal aborts the transaction at once. */
+export function decideWithdrawn({ withdrawal, state }: TransactionRecord, e: DeployEvidence): Decision | null {
+  if (withdrawal === null || !isBeforeFence(state.phase)) return null;
   const { kind, actor } = withdrawal;
-  const why =
-    kind === 'cancel'
-      ? because('cancelled-by-operator', `${actor} cancelled it in ${state.phase}.`)
-      : expiredBy(actor, state.phase);
-  return giveUp(e, remains, why, kind === 'cancel' ? 'cancelled' : 'expired');
+  if (kind === 'expire') return decideBy(abort(e, state, expiredBy(actor, state.phase), 'expired'));
+  const why = refusal('cancelled-by-operator', `${actor} cancelled it in ${state.phase}.`);
+  return decideBy(abort(e, state, why, 'cancelled'));
 }
+
+const isBeforeFence = (phase: string): boolean => phase === 'queued' || (isPhase(phase) && phaseRow(phase).cancellable);
 
 export const expiredBy = (actor: string, phase: string): Refusal =>
-  because('expired-by-operator', `${actor} ended it in ${phase}.`);
+  refusal('expired-by-operator', `${actor} ended it in ${phase}.`);
 
-/** What exists of a transaction before its fence; `null` past it. */
-function remainsOf({ state }: TransactionRecord): Remains | null {
-  switch (state.phase) {
-    case 'queued':
-    case 'planned':
-    case 'materialized':
-      return { subject: null, launch: null };
-    case 'sealed':
-    case 'expected-published':
-      return { subject: state.subject, launch: null };
-    case 'activation-issued':
-    case 'candidate-started':
-    case 'activation-observed':
-    case 'warming':
-      return { subject: state.subject, launch: state.launch };
-    default:
-      return null;
-  }
-}
-
-/** Past the fence an operator's word is a deadline that has come; `null` without one. */
-export const expiredAtMs = ({ withdrawal }: TransactionRecord, e: DeployEvidence): number | null =>
-  withdrawal?.kind === 'expire' ? e.now.monotonicMs : null;
+/** After the fence, an operator's `expire` counts as a missed deadline. */
+export const isExpired = ({ withdrawal }: TransactionRecord): boolean => withdrawal?.kind === 'expire';

@@ -1,42 +1,82 @@
+import type { Plan } from '@idunn/release';
 import type { WorkloadHandle } from '../../ports/workload-port.ts';
 import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
+import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
-import {
-  act,
-  BEST_EFFORT_ATTEMPTS,
-  bestEffort,
-  conclude,
-  type Decision,
-  enter,
-  persist,
-  retryDelayMs,
-  wait,
-} from '../steps/decision.ts';
-import type { EffectOf } from '../steps/effects.ts';
-import { answerTo, type DeployEvidence, planOf, slotOf } from '../steps/evidence.ts';
+import { isPast } from '../steps/deadline.ts';
+import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { ask, BEST_EFFORT_ATTEMPTS, bestEffort, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 
-/** A stop that ends with an observed exit (F15). `proven`: nothing less than the whole tree seen gone will do. */
-export function endProcess(
+/** `aborting`: Idunn stops the candidate and withdraws its records. The incumbent keeps serving (I7). */
+export function* clearAborted(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'aborting'>): Steps<Decision> {
+  const { subject, launch, why } = state;
+  const incumbent = onDuty(e.target);
+  yield* resumeIncumbent(tx, e, state);
+  if (subject !== null && launch !== null) {
+    if (!state.gone) {
+      // A program that ran without a grant may be writing, so all of its processes must be seen gone (I1).
+      yield* endProcess(e, launch, planOf(e, subject.plan), { wholeTree: why.code === 'ran-before-grant' });
+      return persist({ ...state, gone: true });
+    }
+    yield* unpublish(e, subject, launch);
+  } else if (subject !== null && subject.incarnation !== incumbent?.incarnation) {
+    yield* withdrawExpected(e, subject);
+  }
+  return conclude(state, state.outcome, resultAbout(incumbent, why));
+}
+
+/** Undoes a handover that never moved the lease: the incumbent writes again, and the router releases its hold. */
+function* resumeIncumbent(tx: TransactionRecord, e: DeployEvidence, { withdraw, subject }: StateOf<'aborting'>): Steps {
+  if (withdraw === null) return;
+  const { activation, requestId } = withdraw;
+  if (activation !== null) yield* bestEffort(e, { kind: 'withdraw', activation, requestId }, 'the incumbent to go on');
+  const route = subject === null ? null : planOf(e, subject.plan).route;
+  if (route !== null) yield* bestEffort(e, { kind: 'release-route', route: route.name }, `the router of ${tx.target}`);
+}
+
+/** `draining`: the displaced replicas finish their requests and stop, one by one. The next deployment need not wait. */
+export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'draining'>): Steps<Decision> {
+  const [replica, ...leaving] = state.leaving;
+  if (replica === undefined) return enter({ phase: 'complete' }, { leaves: 'end' });
+  const launch = launchOf(replica);
+  // A successor of the same build shares the incarnation: its requests would be counted, and it needs the Expected.
+  const isShared = replica.incarnation === state.admitted.incarnation;
+  if (!isShared) yield* awaitRequests(tx, e, replica);
+  yield* endProcess(e, launch, planOf(e, replica.plan));
+  yield* demote(e, replica, launch);
+  if (!isShared && replica.incarnation !== e.target.admitted?.incarnation) yield* withdrawExpected(e, replica);
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to be removed');
+  return persist({ ...state, leaving }, { clock: 'restart' });
+}
+
+function* awaitRequests(tx: TransactionRecord, e: DeployEvidence, { plan, incarnation }: Replica): Steps {
+  const { route, drainMs } = planOf(e, plan);
+  const untilMs = tx.clock.startedAt.monotonicMs + drainMs;
+  if (route === null || isPast(e, untilMs)) return;
+  const effect = { kind: 'open-requests', route: route.name, incarnation, withinMs: drainMs } as const;
+  const answered = yield* ask(e, effect);
+  const open = answered.outcome.ok ? answered.outcome.value : null;
+  if (open === 0) return;
+  const what = `${open ?? 'an unknown number of'} requests of ${incarnation} to end`;
+  const wakeAtMs = Math.min(retryAtMs(answered), answered.atMs + 250, untilMs);
+  yield retryAfter(e, effect, wait(what, 'they are ended at the deadline', { untilMs, wakeAtMs }));
+}
+
+/** Stops a launch and waits for its observed exit. With `wholeTree`, every child process must be seen gone too. */
+export function* endProcess(
   e: DeployEvidence,
-  stop: { launch: Launch; graceMs: number; proven: boolean },
-  then: (proof: 'gone' | 'parent-gone') => Decision,
-): Decision {
-  const { launch, graceMs } = stop;
-  const effect: EffectOf<'end-process'> = {
-    kind: 'end-process',
-    activation: launch.id,
-    handle: handleOf(e, launch),
-    graceMs,
-  };
-  const answered = answerTo(e, effect);
-  if (answered === undefined) return act(effect);
-  const answer = answered.outcome.ok ? answered.outcome.value : null;
-  if (answer?.kind === 'gone') return then('gone');
-  if (answer?.kind === 'parent-gone' && !stop.proven) return then('parent-gone');
-  const dueMs = answered.atMs + retryDelayMs(answered.attempts);
-  if (e.now.monotonicMs >= dueMs) return act(effect);
+  launch: Launch,
+  plan: Plan,
+  { wholeTree = false, graceMs = plan.deadlines.stopMs } = {},
+): Steps {
+  const effect = { kind: 'end-process', activation: launch.id, handle: handleOf(e, launch), graceMs } as const;
+  const answered = yield* ask(e, effect);
+  const proof = answered.outcome.ok ? answered.outcome.value.kind : null;
+  if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree)) return;
   const incident = answered.attempts < BEST_EFFORT_ATTEMPTS ? undefined : 'fence-not-proven';
-  return wait(`every process of ${launch.id} to be gone`, 'idunn doctor', { wakeAtMs: dueMs, incident });
+  const what = `every process of ${launch.id} to be gone`;
+  yield retryAfter(e, effect, wait(what, 'idunn doctor', { wakeAtMs: retryAtMs(answered), incident }));
 }
 
 /** The recorded handle, or the one that the start answered before it could be recorded. */
@@ -46,159 +86,27 @@ function handleOf(e: DeployEvidence, launch: Launch): WorkloadHandle | null {
   return started?.ok === true ? (started.value as WorkloadHandle) : null;
 }
 
-/** Ends a launch and takes its activation away: a start of it that is still on its way finds it spent (I1). */
-export const spend = (
-  e: DeployEvidence,
-  stop: { launch: Launch; graceMs: number; proven?: boolean },
-  then: () => Decision,
-): Decision =>
-  endProcess(e, { proven: false, ...stop }, () =>
-    bestEffort(e, { kind: 'retire', activation: stop.launch.id }, { what: 'the spent activation to go' }, then),
-  );
-
-/** Stops a candidate, as its plan allows it to end. */
-export const clearAway = (
-  e: DeployEvidence,
-  { subject, launch }: { subject: Deployable; launch: Launch },
-  then: () => Decision,
-): Decision => endProcess(e, { launch, graceMs: planOf(e, subject.plan).deadlines.stopMs, proven: false }, then);
-
-/** Takes back what was published about a candidate that is gone; what the incumbent published stays (I7). */
-export function takeBack(
-  e: DeployEvidence,
-  gone: { subject: Deployable; launch: Launch; stays: Replica | null },
-  then: () => Decision,
-): Decision {
-  const { subject, launch, stays } = gone;
-  const demote = { kind: 'demote', incarnation: subject.incarnation, activation: launch.id } as const;
-  return bestEffort(e, demote, { what: 'the observer to demote the activation' }, () =>
-    retractExpected(e, subject, stays, () =>
-      bestEffort(e, { kind: 'retire', activation: launch.id }, { what: 'the activation directory to go' }, then),
-    ),
-  );
+/** Stops a launch and retires its activation, so that a start which is still under way fails (I1). */
+export function* spend(...[e, launch, plan, options]: Parameters<typeof endProcess>): Steps {
+  yield* endProcess(e, launch, plan, options);
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the spent activation to go');
 }
 
-/** The same build deployed again shares its key with the incumbent, whose activation becomes current again. */
-function retractExpected(
-  e: DeployEvidence,
-  subject: Deployable,
-  stays: Replica | null,
-  then: () => Decision,
-): Decision {
-  const what = 'the observer to withdraw Expected';
-  if (stays?.incarnation !== subject.incarnation) {
-    return bestEffort(e, { kind: 'withdraw-expected', incarnation: subject.incarnation }, { what }, then);
+/** Withdraws what Idunn published about a candidate that is gone. The incumbent's records stay (I7). */
+export function* unpublish(e: DeployEvidence, subject: Deployable, launch: Launch): Steps {
+  const incumbent = onDuty(e.target);
+  yield* demote(e, subject, launch);
+  if (incumbent?.incarnation !== subject.incarnation) yield* withdrawExpected(e, subject);
+  else if (!isGone(e, incumbent.document.activation)) {
+    // Both share one incarnation, so the incumbent's activation becomes its current one again.
+    const { document, observed } = incumbent;
+    yield* bestEffort(e, { kind: 'publish-activation', document, observed }, 'the observer to restore the activation');
   }
-  const { document, observed } = stays;
-  // Nobody puts back an activation whose process is gone: Expected stands alone until the next launch.
-  if (slotOf(e, document.activation).process.kind === 'absent') return then();
-  return bestEffort(
-    e,
-    { kind: 'publish-activation', document, observed },
-    { what: 'the observer to restore the activation' },
-    then,
-  );
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to go');
 }
 
-/** Before the fence: the candidate goes, its records are withdrawn, the incumbent was never touched (I7). */
-export function decideAborting(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'aborting'>): Decision {
-  const incumbent = e.target.stranded ?? e.target.admitted;
-  const done = (): Decision =>
-    conclude(state, state.outcome, {
-      incarnation: incumbent?.incarnation ?? null,
-      revision: incumbent?.revision ?? null,
-      refusal: state.why,
-    });
-  return withdraw(tx, e, state, () => {
-    const { subject, launch } = state;
-    if (subject === null) return done();
-    if (launch === null) return retractUnlessShared(e, subject, incumbent, done);
-    if (!state.gone) {
-      const graceMs = planOf(e, subject.plan).deadlines.stopMs;
-      // A program that nobody granted anything may be writing: nothing less than its whole end will do (I1).
-      const proven = state.why.code === 'ran-before-grant';
-      return endProcess(e, { launch, graceMs, proven }, () => persist({ ...state, gone: true }));
-    }
-    return takeBack(e, { subject, launch, stays: incumbent }, done);
-  });
-}
+const demote = (e: DeployEvidence, { incarnation }: Deployable, { id }: Launch): Steps<unknown> =>
+  bestEffort(e, { kind: 'demote', incarnation, activation: id }, 'the observer to demote the activation');
 
-const retractUnlessShared = (
-  e: DeployEvidence,
-  subject: Deployable,
-  stays: Replica | null,
-  then: () => Decision,
-): Decision => (stays?.incarnation === subject.incarnation ? then() : retractExpected(e, subject, null, then));
-
-/** A handover that never committed: the incumbent re-reads the row and goes on, and the router lets go. */
-function withdraw(
-  tx: TransactionRecord,
-  e: DeployEvidence,
-  state: StateOf<'aborting'>,
-  then: () => Decision,
-): Decision {
-  if (state.withdraw === null) return then();
-  const { activation, requestId } = state.withdraw;
-  const route = state.subject === null ? null : planOf(e, state.subject.plan).route;
-  const released = (): Decision =>
-    route === null
-      ? then()
-      : bestEffort(e, { kind: 'release-route', route: route.name }, { what: `the router of ${tx.target}` }, then);
-  if (activation === null) return released();
-  return bestEffort(e, { kind: 'withdraw', activation, requestId }, { what: 'the incumbent to go on' }, released);
-}
-
-/** The displaced processes finish what they hold, then end, one by one; nobody waits for them (F3, F10, F25). */
-export function decideDraining(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'draining'>): Decision {
-  const replica = state.leaving[0];
-  if (replica === undefined) return enter({ phase: 'complete' }, { entered: [{ phase: 'complete' }], leaves: 'end' });
-  const plan = planOf(e, replica.plan);
-  const drained = (): Decision => {
-    const graceMs = plan.deadlines.stopMs;
-    return endProcess(e, { launch: launchOf(replica), graceMs, proven: false }, () => clearBody(e, state, replica));
-  };
-  // The successor of the same build shares the key: its own requests would be counted.
-  if (plan.route === null || replica.incarnation === state.admitted.incarnation) return drained();
-  const untilMs = tx.clock.startedAt.monotonicMs + plan.drainMs;
-  if (e.now.monotonicMs >= untilMs) return drained();
-  const effect: EffectOf<'open-requests'> = {
-    kind: 'open-requests',
-    route: plan.route.name,
-    incarnation: replica.incarnation,
-    withinMs: plan.drainMs,
-  };
-  const answered = answerTo(e, effect);
-  if (answered === undefined) return act(effect);
-  if (answered.outcome.ok && answered.outcome.value === 0) return drained();
-  const dueMs = answered.atMs + Math.min(retryDelayMs(answered.attempts), 250);
-  if (e.now.monotonicMs >= dueMs) return act(effect);
-  const open = answered.outcome.ok ? (answered.outcome.value ?? 'an unknown number of') : 'an unknown number of';
-  return wait(`${open} requests of ${replica.incarnation} to end`, 'they are ended at the deadline', {
-    untilMs,
-    wakeAtMs: Math.min(dueMs, untilMs),
-  });
-}
-
-function clearBody(e: DeployEvidence, state: StateOf<'draining'>, replica: Replica): Decision {
-  const activation = replica.document.activation;
-  const { incarnation } = replica;
-  const current = e.target.admitted ?? state.admitted;
-  const left = (): Decision => persist({ ...state, leaving: state.leaving.slice(1) }, { clock: 'restart' });
-  const retire = (): Decision =>
-    bestEffort(e, { kind: 'retire', activation }, { what: 'the activation directory to be removed' }, left);
-  const shared = incarnation === current.incarnation || incarnation === state.admitted.incarnation;
-  return bestEffort(
-    e,
-    { kind: 'demote', incarnation, activation },
-    { what: 'the observer to demote the activation' },
-    () =>
-      shared
-        ? retire()
-        : bestEffort(
-            e,
-            { kind: 'withdraw-expected', incarnation },
-            { what: 'the observer to withdraw Expected' },
-            retire,
-          ),
-  );
-}
+const withdrawExpected = (e: DeployEvidence, { incarnation }: Deployable): Steps<unknown> =>
+  bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to withdraw Expected');

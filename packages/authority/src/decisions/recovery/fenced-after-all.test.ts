@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { seen, unknown } from '@idunn/kernel';
+import { refusal, seen, unknown } from '@idunn/kernel';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { CANDIDATE, evidence, INCUMBENT, NEW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { because } from './failing.ts';
 
-const why = because('wrote-before-lease', 'The row names act-new, which nobody granted.');
+const why = refusal('wrote-before-lease', 'The row names act-new, which nobody granted.');
 const aborting = (gone: boolean, more: Partial<TransactionRecord> = {}): TransactionRecord =>
   transaction(
     { phase: 'aborting', outcome: 'aborted', why, subject: NEW.subject, launch: CANDIDATE, gone, withdraw: null },

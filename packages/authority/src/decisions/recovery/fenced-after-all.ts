@@ -2,24 +2,22 @@ import type { Handover } from '../../records/handover.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isRestarting } from '../candidate/intent.ts';
 import { incumbentsOf, untakeable } from '../checks/lease-at-hand.ts';
-import { readRows } from '../checks/rows.ts';
-import { leaseStaysPut, returning, whyBarred } from '../handover/handover.ts';
-import { LOOK_AGAIN_MS } from '../steps/deadline.ts';
+import { agreedPosition } from '../checks/rows.ts';
+import { nextLookMs } from '../steps/deadline.ts';
 import { type Decision, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { beginReturn, leaseStaysPut, whyBarred } from './abandon.ts';
 
 /**
- * The row names a candidate that no intent of ours was to grant it: it wrote the row itself, or our records are older
- * than what was granted since. Once that is gone the lease goes back as after any fence, for the row says where it
- * stands: an incumbent would be refused by its own stores for ever. `null`: the row does not name it.
+ * The row names an aborted candidate without an intent: the candidate wrote the row itself, or the records were
+ * restored from a backup. The incumbent could never write again, so Idunn takes the way back once the candidate is
+ * gone. `null` if that does not apply.
  */
 export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'aborting'>): Decision | null {
   const { subject, launch, gone } = state;
   if (!gone || subject === null || launch === null || tx.request.kind === 'continuity') return null;
-  if (e.rows.kind !== 'seen') return null;
-  const reading = readRows(e.rows.value, null);
-  if (reading.kind !== 'uniform' || reading.position.activation !== launch.id) return null;
-  const { position } = reading;
+  const position = agreedPosition(e.rows);
+  if (position?.activation !== launch.id) return null;
   const handover: Handover = {
     direction: 'forward',
     requestId: e.fresh.request,
@@ -31,7 +29,7 @@ export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: 
     origin: { epoch: 0, activation: null },
     echoed: [],
   };
-  // In a place that the lease has left since the row names whom it named last: who holds it now is above that (I5, I7).
+  // If the lease has since moved to another place under a higher epoch, this row is only a leftover (I5, I7).
   const isLeft = handover.predecessors.some(
     (replica) => !leaseStaysPut(e, handover, replica) && (replica.epoch ?? 0) > position.epoch,
   );
@@ -39,8 +37,8 @@ export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: 
   const busy = isRestarting(tx, e, true)
     ? `${e.target.restart}, a restart`
     : untakeable(tx, e, planOf(e, subject.plan));
-  // It may wait for a person itself: for whoever lives and stands in no record that was put back.
+  // The other transaction may itself wait for an operator.
   const remedy = `it ends by itself, unless idunn incidents ${tx.target} shows what a person is waited for`;
-  if (busy !== null) return wait(busy, remedy, { wakeAtMs: e.now.monotonicMs + LOOK_AGAIN_MS });
-  return returning(e, handover, state.why, { takenBy: tx.id });
+  if (busy !== null) return wait(busy, remedy, { wakeAtMs: nextLookMs(e) });
+  return beginReturn(e, handover, state.why, { takenBy: tx.id });
 }

@@ -21,8 +21,8 @@ import {
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import { decideContinuity } from '../restart/continuity.ts';
-import { NOT_READ } from '../restart/continuity-evidence.ts';
 import type { Effect } from '../steps/effects.ts';
+import { NOT_READ } from '../steps/evidence.ts';
 
 const GONE = { kind: 'gone', proof: 'tree-empty', forced: true };
 const ended = (activation: string): Effect => ({ kind: 'end-process', activation, handle: null, graceMs: 100 });

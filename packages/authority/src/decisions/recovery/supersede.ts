@@ -1,43 +1,40 @@
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Handover } from '../../records/handover.ts';
+import type { OutcomeName } from '../../model/phase.ts';
 import { launchOf } from '../../records/replica.ts';
-import type { DeployState } from '../../records/transaction.ts';
-import type { HandoverProgress } from '../handover/passage-frame.ts';
-import { holderIn } from '../handover/progress.ts';
-import { conclude, type Decision } from '../steps/decision.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
-import { spend } from './clearing.ts';
+import { type HandoverContext, holderIn, mayBeTorn } from '../handover/progress.ts';
+import { conclude, type Decision, resultAbout } from '../steps/decision.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { decideBy, type Steps } from '../steps/steps.ts';
+import { endProcess, spend } from './clearing.ts';
 
 /**
- * A later command replaces what neither finishes nor returns (F22). A launch that holds the lease stays as the next
- * one's incumbent; one that does not is ended first, so that the row names a process that is proven gone. Whoever the
- * row names is left as stranded, dead or alive: if nobody replaces it, continuity brings it back (I9). Who was stranded
- * before it is in no record then, and is ended first too (F16).
+ * Ends a handover so that a later command can take the target. The launch that the lease row names is recorded as
+ * stranded, dead or alive: it is the next incumbent, and continuity restarts it if nothing replaces it (I9).
  */
-export function supersede(
-  e: DeployEvidence,
-  state: DeployState,
-  handover: Handover,
-  where: HandoverProgress,
-  why: Refusal,
-  graceMs: number,
-  outcome: 'operator-required' | 'aborted' = 'operator-required',
-): Decision {
-  const { subject, launch } = handover.successor;
-  const about = {
-    incarnation: subject.incarnation,
-    revision: subject.revision,
-    refusal: refusal(why.code, why.reason, { remedy: why.remedy }),
-  };
-  const stranded = holderIn(e, handover) ?? e.target.stranded;
-  const ended = (): Decision => conclude(state, outcome, about, { target: { stranded, takenBy: null } });
+export function* supersede(h: HandoverContext, why: Refusal, outcome: OutcomeName): Steps<Decision> {
+  const { e, plan } = h;
+  const { subject, launch } = h.handover.successor;
+  if (h.progress.at !== 'granted' || launch.step !== 'current') yield* spend(e, launch, plan);
   const before = e.target.stranded;
-  const isLeft = before !== null && before.document.activation !== stranded?.document.activation;
-  const over = (): Decision => (isLeft ? spend(e, { launch: launchOf(before), graceMs }, ended) : ended());
-  if (where.at === 'granted' && launch.step === 'current') return over();
-  return spend(e, { launch, graceMs }, over);
+  const stranded = holderIn(e, h.handover) ?? before;
+  // No record would name the replica that was stranded before, so it must not stay behind.
+  if (before !== null && before.document.activation !== stranded?.document.activation) {
+    yield* spend(e, launchOf(before), plan);
+  }
+  const about = resultAbout(subject, refusal(why.code, why.reason, { remedy: why.remedy }));
+  return conclude(h.state, outcome, about, { target: { stranded, takenBy: null } });
 }
 
-/** Somebody waits behind a transaction that is stuck. */
+/** Another command is queued behind a stuck transaction. */
 export const isSuperseded = (e: DeployEvidence, stuck: Refusal | null): stuck is Refusal =>
   stuck !== null && e.target.queue.length > 1;
+
+/** A stuck deployment gives way to the next command, unless the lease may be half moved. */
+export function* giveWayIfStuck(h: HandoverContext): Steps {
+  const { e, state } = h;
+  if (!isSuperseded(e, state.stuck) || mayBeTorn(h)) return;
+  if (state.phase === 'returning') {
+    yield* endProcess(e, state.candidate.launch, planOf(e, state.candidate.subject.plan));
+  }
+  yield decideBy(supersede(h, state.stuck, 'operator-required'));
+}

@@ -1,39 +1,69 @@
 import { catalogue, type Moment, type Refusal } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { CHARGED_LIMIT, type ContinuityRecord, ISSUED_LIMIT } from '../../records/continuity.ts';
-import { deployableOf, type Launch, type Replica } from '../../records/replica.ts';
+import type { Handover } from '../../records/handover.ts';
+import { bareReplica, deployableOf, type Launch, launchOf, type Replica } from '../../records/replica.ts';
 import { newTransaction, type TransactionRecord } from '../../records/transaction.ts';
 import { issuedBy } from '../candidate/launch.ts';
 import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
 import { readRows } from '../checks/rows.ts';
 import { standsAlone } from '../checks/strategy.ts';
 import { stopNote } from '../operator/freeze.ts';
-import { LOOK_AGAIN_MS } from '../steps/deadline.ts';
-import { BEST_EFFORT_ATTEMPTS, retryDelayMs } from '../steps/decision.ts';
-import type { EffectOf } from '../steps/effects.ts';
+import { nextLookMs } from '../steps/deadline.ts';
+import { act } from '../steps/decision.ts';
 import { answerTo } from '../steps/evidence.ts';
-import { type Begin, type Concern, type ContinuityDecision, rest } from './continuity-decision.ts';
-import { type ContinuityEvidence, NOT_READ } from './continuity-evidence.ts';
-import { mintOf, spareBeside, spareFor, spareHolds } from './spare.ts';
+import { ask, BEST_EFFORT_ATTEMPTS, decideBy, retryAfter, retryAtMs } from '../steps/steps.ts';
+import {
+  type Begin,
+  type Concern,
+  type ContinuityDecision,
+  type ContinuityEvidence,
+  lookAt,
+  type RestartSteps,
+  rest,
+  saveRecord,
+} from './restart-steps.ts';
+import { awaitLaunchedSpare, mintOf, spareBeside, spareFor } from './spare.ts';
 
 /** Wait before the second attempt; each further one waits twice as long, up to the cap. */
 export const RESTART_BASE_MS = 5_000;
 export const RESTART_CAP_MS = 300_000;
-/** A run of this length forgives what was charged before it. */
+/** A run of this length resets the back-off. */
 export const LONG_RUN_MS = 600_000;
-/** Charged attempts are counted over this span; `CHARGED_LIMIT` of them page. */
+/** `CHARGED_LIMIT` charged attempts within this span open an incident. */
 export const CHARGED_SPAN_MS = 3_600_000;
 
 export type Cause = Extract<TransactionRecord['request'], { kind: 'continuity' }>['cause'];
 
+/** Replaces a dead or failed replica with a new activation of the same release (I9). */
+export const bringBack = (e: ContinuityEvidence, replica: Replica, cause: Cause, how = 'is gone'): ContinuityDecision =>
+  withTooOften(e, decideBy(restart(e, replica, cause, how)));
+
+function* restart(
+  e: ContinuityEvidence,
+  replica: Replica,
+  cause: Cause,
+  how: string,
+): RestartSteps<ContinuityDecision> {
+  const record = assess(e, replica);
+  const lost = `${replica.document.activation} of ${replica.incarnation} ${how}`;
+  const free = cause === 'rebooted' && record.broughtBack !== admissionOf(e, replica);
+  yield* passHold(e, record, lost);
+  if (!free) yield* awaitBackOff(e, record, lost);
+  if (cause === 'failed') yield* stopFailed(e, replica);
+  yield* awaitLaunchedSpare(e, lost);
+  yield* demoteProjected(e, replica, record, lost);
+  return begin(e, replica, record, cause, free);
+}
+
 export const restartDelayMs = (streak: number): number =>
   streak === 0 ? 0 : Math.min(RESTART_BASE_MS * 2 ** Math.min(streak - 1, 16), RESTART_CAP_MS);
 
-/** A span of another boot is unknown, and unknown is not long (F29). */
+/** `null` across a reboot, because the monotonic times of two boots cannot be compared. */
 const sinceMs = (from: Moment, now: Moment): number | null =>
   from.bootId === now.bootId ? now.monotonicMs - from.monotonicMs : null;
 
-/** Six charged attempts within an hour: somebody is told, and nothing else changes. */
+/** Six charged attempts within an hour open an incident. The restarts go on. */
 export function tooOften({ record, now, target }: ContinuityEvidence): {
   readonly concerns: readonly Concern[];
   readonly wakeAtMs: number | null;
@@ -49,38 +79,11 @@ export function tooOften({ record, now, target }: ContinuityEvidence): {
   };
 }
 
-/** The process is gone, or has failed by its own word: it is replaced by a new activation of the same release (I9). */
-export const bringBack = (e: ContinuityEvidence, replica: Replica, cause: Cause, detail?: string): ContinuityDecision =>
-  withTooOften(e, replace(e, replica, cause, detail));
-
-/** Whatever else is waited for, that it was restarted too often stays told. */
+/** Keeps the incident about frequent restarts open during any other wait. */
 export const withTooOften = (e: ContinuityEvidence, decision: ContinuityDecision): ContinuityDecision =>
   decision.kind === 'rest' ? { ...decision, concerns: [...tooOften(e).concerns, ...decision.concerns] } : decision;
 
-function replace(e: ContinuityEvidence, replica: Replica, cause: Cause, detail?: string): ContinuityDecision {
-  if (e.hold === NOT_READ) return { kind: 'look', at: 'hold' };
-  const record = assess(e, replica);
-  const lost = `${replica.document.activation} of ${replica.incarnation} ${detail ?? 'is gone'}`;
-  if (e.hold.kind !== 'absent') return held(e, record, lost);
-  const free = cause === 'rebooted' && record.broughtBack !== admissionOf(e, replica);
-  const due = free ? null : restartDelayMs(record.streak);
-  if (due !== null && due > 0) {
-    const waitedMs = record.anchor === null ? null : sinceMs(record.anchor, e.now);
-    if (waitedMs === null) return { kind: 'persist', record: { ...record, anchor: e.now }, begin: null };
-    if (waitedMs < due) {
-      if (e.plan.state !== null && e.rows === NOT_READ) return { kind: 'look', at: 'rows' };
-      return backOff(e, record, lost, e.now.monotonicMs + due - waitedMs);
-    }
-  }
-  return ended(
-    e,
-    replica,
-    cause,
-    () => spareHolds(e, lost) ?? demoted(e, replica, record, lost, () => begin(e, replica, record, cause, free)),
-  );
-}
-
-/** A long run forgives, once, when it is found to be over. */
+/** Resets the back-off once, when a long run is found to have ended. */
 function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
   const { activation } = replica.document;
   const { record } = e;
@@ -96,20 +99,27 @@ const admissionOf = (e: ContinuityEvidence, replica: Replica): string =>
     ? e.target.admitted.transaction
     : replica.document.activation;
 
-function held(e: ContinuityEvidence, record: ContinuityRecord, lost: string): ContinuityDecision {
-  // When it was found dead is durable, so that a long hold is never taken for a long run.
-  if (record !== e.record) return { kind: 'persist', record, begin: null };
+/** An engaged or unreadable hold suspends the restart (I8). */
+function* passHold(e: ContinuityEvidence, record: ContinuityRecord, lost: string): RestartSteps {
+  yield* lookAt(e, 'hold');
   const { hold } = e;
-  const what =
-    hold.kind === 'seen'
-      ? stopNote('hold', hold.value)
-      : `a hold that cannot be read: ${hold.kind === 'unknown' ? hold.because : ''}`;
+  if (hold.kind === 'absent') return;
+  // Idunn records the death first, so that a long hold never counts as a long run.
+  if (record !== e.record) yield saveRecord(record);
+  const what = hold.kind === 'seen' ? stopNote('hold', hold.value) : `a hold that cannot be read: ${hold.because}`;
   const remedy = hold.kind === 'seen' ? hold.value.clearedBy : `idunn hold status ${e.target.target}`;
-  return rest({
-    concerns: [{ code: 'continuity-held', detail: `${lost}; restarts wait on ${what}` }],
-    wait: { what, remedy },
-    wakeAtMs: e.now.monotonicMs + LOOK_AGAIN_MS,
-  });
+  const concerns = [{ code: 'continuity-held', detail: `${lost}; restarts wait on ${what}` }] as const;
+  yield rest({ concerns, wait: { what, remedy }, wakeAtMs: nextLookMs(e) });
+}
+
+function* awaitBackOff(e: ContinuityEvidence, record: ContinuityRecord, lost: string): RestartSteps {
+  const delayMs = restartDelayMs(record.streak);
+  if (delayMs === 0) return;
+  const waitedMs = record.anchor === null ? null : sinceMs(record.anchor, e.now);
+  if (waitedMs === null) return yield saveRecord({ ...record, anchor: e.now });
+  if (waitedMs >= delayMs) return;
+  if (e.plan.state !== null) yield* lookAt(e, 'rows');
+  yield backOff(e, record, lost, e.now.monotonicMs + delayMs - waitedMs);
 }
 
 function backOff(e: ContinuityEvidence, record: ContinuityRecord, lost: string, dueMs: number): ContinuityDecision {
@@ -121,12 +131,12 @@ function backOff(e: ContinuityEvidence, record: ContinuityRecord, lost: string, 
       what: `the next restart, after ${record.streak} that did not last${why}`,
       remedy: `idunn restart ${e.target.target} starts it at once; idunn logs ${e.target.target} shows why it ended`,
     },
-    wakeAtMs: held.length === 0 ? dueMs : Math.min(dueMs, e.now.monotonicMs + LOOK_AGAIN_MS),
+    wakeAtMs: held.length === 0 ? dueMs : Math.min(dueMs, nextLookMs(e)),
     attemptAtMs: dueMs,
   });
 }
 
-/** What held the last attempt and will hold the next: it ends when the row does, not between the two (I9). */
+/** A lease row that will block the next attempt keeps its incident open between attempts (I9). */
 function heldMeanwhile(e: ContinuityEvidence): readonly Concern[] {
   if (e.plan.state === null) return [];
   if (e.rows.kind !== 'seen') {
@@ -138,72 +148,51 @@ function heldMeanwhile(e: ContinuityEvidence): readonly Concern[] {
   return held === null ? [] : [{ code: 'lease-row-unexpected', detail: `The next restart will wait on ${held}` }];
 }
 
-/** A process that failed by its own word is ended and seen gone before another one is started (F15). */
-function ended(
-  e: ContinuityEvidence,
-  replica: Replica,
-  cause: Cause,
-  then: () => ContinuityDecision,
-): ContinuityDecision {
-  if (cause !== 'failed') return then();
-  const { activation } = replica.document;
-  const effect: EffectOf<'end-process'> = {
-    kind: 'end-process',
-    activation,
-    handle: replica.handle,
-    graceMs: e.plan.deadlines.stopMs,
-  };
-  const answered = answerTo(e, effect);
-  if (answered === undefined) return { kind: 'act', effect };
-  const answer = answered.outcome.ok ? answered.outcome.value.kind : 'unknown';
-  if (answer !== 'unknown') return then();
-  const dueMs = answered.atMs + retryDelayMs(answered.attempts);
-  if (e.now.monotonicMs >= dueMs) return { kind: 'act', effect };
-  return rest({
-    concerns: [{ code: 'fence-not-proven', detail: `${activation} failed and was not seen to end` }],
-    wait: { what: `every process of ${activation} to be gone`, remedy: 'idunn doctor' },
-    wakeAtMs: dueMs,
-  });
+/** Idunn stops a failed process and sees it gone before it starts another. */
+function* stopFailed(e: ContinuityEvidence, { document: { activation }, handle }: Replica): RestartSteps {
+  const effect = { kind: 'end-process', activation, handle, graceMs: e.plan.deadlines.stopMs } as const;
+  const answered = yield* ask(e, effect);
+  if (answered.outcome.ok && answered.outcome.value.kind !== 'unknown') return;
+  const concerns = [{ code: 'fence-not-proven', detail: `${activation} failed and was not seen to end` }] as const;
+  const wait = { what: `every process of ${activation} to be gone`, remedy: 'idunn doctor' };
+  yield retryAfter(e, effect, rest({ concerns, wait, wakeAtMs: retryAtMs(answered) }));
 }
 
 /**
- * Restarts only from an Expected-only projection: what is projected is demoted by its own name, if we issued it. An
- * observer that cannot be asked is no reason to leave the target dead; one that refuses defers the attempt.
+ * Idunn demotes the activation that the observer shows as current, but only one that Idunn issued. An unreachable
+ * observer does not keep the target down. One that refuses defers the attempt.
  */
-function demoted(
+function* demoteProjected(
   e: ContinuityEvidence,
   replica: Replica,
   record: ContinuityRecord,
   lost: string,
-  then: () => ContinuityDecision,
-): ContinuityDecision {
+): RestartSteps {
   const projected = e.word.kind === 'seen' ? e.word.value.activation : null;
-  if (projected === null) return then();
+  if (projected === null) return;
   const ours = [replica.document.activation, ...record.issued, record.spare?.activation, ...(headOf(e) ?? [])];
-  if (!ours.includes(projected) && e.projected?.activation !== projected) return { kind: 'look', at: 'projected' };
-  if (!ours.includes(projected) && e.projected?.issued !== true) {
-    const why = `${projected}, which none of its transactions issued, is projected`;
-    return rest({
-      concerns: [{ code: 'projection-foreign', detail: `${lost}; ${why}` }],
-      wait: { what: `the projection: ${why}`, remedy: setAsideBy(e.target.target, projected) },
-      wakeAtMs: e.now.monotonicMs + RESTART_BASE_MS,
-    });
-  }
+  if (!ours.includes(projected)) yield* checkIssued(e, projected, lost);
   const effect = { kind: 'demote', incarnation: replica.incarnation, activation: projected } as const;
-  const answered = answerTo(e, effect);
-  const stale = answered !== undefined && record.deferral !== null && isBefore(answered.atMs, record.anchor, e.now);
-  if (answered === undefined || stale) return { kind: 'act', effect };
-  if (answered.outcome.ok || passes(answered.outcome.refusal, answered.attempts)) return then();
+  const answered = yield* ask(e, effect);
+  if (record.deferral !== null && isBefore(answered.atMs, record.anchor, e.now)) yield act(effect);
+  if (answered.outcome.ok || passes(answered.outcome.refusal, answered.attempts)) return;
   const why = answered.outcome.refusal;
-  if (catalogue[why.code].retry !== 'final') {
-    const dueMs = answered.atMs + retryDelayMs(answered.attempts);
-    return e.now.monotonicMs >= dueMs ? { kind: 'act', effect } : rest({ wakeAtMs: dueMs });
-  }
-  const deferred = { ...record, deferral: why, anchor: e.now, streak: Math.max(record.streak, 1) };
-  return { kind: 'persist', record: deferred, begin: null };
+  if (catalogue[why.code].retry !== 'final') yield retryAfter(e, effect, rest({ wakeAtMs: retryAtMs(answered) }));
+  yield saveRecord({ ...record, deferral: why, anchor: e.now, streak: Math.max(record.streak, 1) });
 }
 
-/** A deployment of the same release that does not go on by itself: its candidate stands where ours must. */
+function* checkIssued(e: ContinuityEvidence, projected: string, lost: string): RestartSteps {
+  if (e.projected?.activation !== projected) return yield { kind: 'look', at: 'projected' };
+  if (e.projected.issued) return;
+  const why = `${projected}, which none of its transactions issued, is projected`;
+  yield rest({
+    concerns: [{ code: 'projection-foreign', detail: `${lost}; ${why}` }],
+    wait: { what: `the projection: ${why}`, remedy: setAsideBy(e.target.target, projected) },
+    wakeAtMs: e.now.monotonicMs + RESTART_BASE_MS,
+  });
+}
+
+/** The candidate of a frozen deployment of the same release may be the current activation. */
 function headOf({ head }: ContinuityEvidence): readonly string[] | null {
   return head !== null && 'launch' in head.state && head.state.launch !== null ? [head.state.launch.id] : null;
 }
@@ -211,13 +200,13 @@ function headOf({ head }: ContinuityEvidence): readonly string[] | null {
 const isBefore = (atMs: number, anchor: Moment | null, now: Moment): boolean =>
   anchor !== null && anchor.bootId === now.bootId && atMs <= anchor.monotonicMs;
 
-/** Nobody can be asked, or nothing is published that could be demoted. */
+/** The observer cannot be reached, or has nothing to demote. */
 const passes = ({ code }: Refusal, attempts: number): boolean =>
   code === 'observer-unreachable' ||
   code === 'expected-unknown' ||
   (attempts >= BEST_EFFORT_ATTEMPTS && code !== 'activation-not-current');
 
-/** Record, transaction, activation and the take of the target: durable before anything is started (I6). */
+/** One commit records the restart and takes the target, before anything starts (I6). */
 function begin(
   e: ContinuityEvidence,
   replica: Replica,
@@ -236,7 +225,7 @@ function begin(
     anchor: null,
     deferral: null,
     spare: spareBeside(e, launch.id),
-    // What it takes the place of is ours as well: without the observer nobody could demote it (I9).
+    // The replaced activation counts too, because it stays current if the observer was away (I9).
     issued: [...new Set([...record.issued, replica.document.activation, launch.id])].slice(-ISSUED_LIMIT),
     ...(free
       ? { broughtBack: admissionOf(e, replica) }
@@ -253,8 +242,32 @@ function begin(
   };
 }
 
-/** A transaction of continuity as it begins, in the last of the phases that it enters, and the target that it takes. */
-export function taking(
+/**
+ * Admits a stranded replica without restarting it. Its handover runs again from the grant, under the epoch that it
+ * already holds. The replica that was admitted before then drains.
+ */
+export function leadOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
+  const { admitted } = e.target;
+  const { activation } = replica.document;
+  const position = replica.epoch === null ? null : { epoch: replica.epoch, activation };
+  const handover: Handover = {
+    direction: admitted?.incarnation === replica.incarnation ? 'back' : 'forward',
+    requestId: e.fresh.transaction,
+    successor: { subject: deployableOf(replica), launch: launchOf(replica) },
+    spent: [],
+    relaunches: 0,
+    predecessors: admitted === null ? [] : [bareReplica(admitted)],
+    move: position === null ? null : { from: position, to: position },
+    origin: position,
+    echoed: replica.echoed ? [activation] : [],
+  };
+  const phase = 'incumbent-fenced';
+  const begun = taking(e, 'stranded', { phase, passage: handover, stuck: null }, [phase]);
+  return { kind: 'persist', record: e.record, begin: { ...begun, activation: null } };
+}
+
+/** A new transaction of continuity, in the last of the phases `entered`, and the target that it takes. */
+function taking(
   { now, fresh, target }: ContinuityEvidence,
   cause: Cause,
   state: TransactionRecord['state'],
@@ -278,7 +291,7 @@ export function taking(
   return { transaction, target: { takenBy: id, restart: id } };
 }
 
-/** The spare, as far as it was minted; else a fresh id. */
+/** The spare if there is one, else a fresh id. */
 function nextLaunch(e: ContinuityEvidence, replica: Replica): Launch {
   const spare = spareFor(e, replica);
   if (spare === null) return { step: 'issued', id: e.fresh.activation };

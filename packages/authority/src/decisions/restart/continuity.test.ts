@@ -17,11 +17,12 @@ import {
   transaction,
   word,
 } from '../../testing/samples.ts';
-import { retryDelayMs } from '../steps/decision.ts';
 import { type Effect, effectKey } from '../steps/effects.ts';
+import { NOT_READ } from '../steps/evidence.ts';
+import { retryDelayMs } from '../steps/steps.ts';
 import { restartDelayMs } from './bring-back.ts';
 import { decideContinuity } from './continuity.ts';
-import { type ContinuityEvidence, NOT_READ } from './continuity-evidence.ts';
+import type { ContinuityEvidence } from './restart-steps.ts';
 import { mintOf } from './spare.ts';
 
 const process = alive(launchOf(OLD, 'act-old', 11)).process;

@@ -1,28 +1,36 @@
-import { catalogue, type Refusal } from '@idunn/kernel';
+import { catalogue, type Moment } from '@idunn/kernel';
+import type { ContinuityRecord } from '../../records/continuity.ts';
 import type { Replica } from '../../records/replica.ts';
+import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { routeNames } from '../checks/member.ts';
-import { readRows } from '../checks/rows.ts';
+import { agreedPosition, readRows } from '../checks/rows.ts';
 import { interpreterChanged } from '../checks/sealed.ts';
-import { earliest, retryDelayMs } from '../steps/decision.ts';
-import type { EffectOf } from '../steps/effects.ts';
-import { answerTo } from '../steps/evidence.ts';
-import { bringBack, type Cause, tooOften, withTooOften } from './bring-back.ts';
-import { recordOfAdmission } from './continuity-admission.ts';
-import { type Concern, type ContinuityDecision, type Rest, rest } from './continuity-decision.ts';
-import { type ContinuityEvidence, NOT_READ, onDuty } from './continuity-evidence.ts';
-import { leadOn } from './continuity-leading.ts';
+import { earliest } from '../steps/decision.ts';
+import type { Effect } from '../steps/effects.ts';
+import { NOT_READ } from '../steps/evidence.ts';
+import { ask, decideBy, retryAfter, retryDelayMs } from '../steps/steps.ts';
+import { bringBack, type Cause, leadOn, tooOften, withTooOften } from './bring-back.ts';
 import { healthOf } from './health.ts';
+import {
+  type Concern,
+  type ContinuityDecision,
+  type ContinuityEvidence,
+  lookAt,
+  type Rest,
+  type RestartSteps,
+  rest,
+} from './restart-steps.ts';
 import { keepSpare } from './spare.ts';
 
-/** How often a process that cannot be judged is looked at again. */
+/** The polling interval for a process that cannot be observed. */
 const LOOK_AGAIN_MS = 1_000;
-/** The same for rows that could not be read: once more before anybody is told. */
+/** Unreadable rows are read once more before an incident opens. */
 const READ_AGAIN_MS = LOOK_AGAIN_MS / 2;
 
 /**
- * What continuity does next for one target: the admitted incarnation, or whoever holds the lease, is brought back for
- * ever (I9). Pure. It rests while a transaction owns the target, and never touches what lives and is well.
+ * What continuity does next for one target. Pure. It restarts the replica on duty for ever (I9), rests while a
+ * transaction owns the target, and never touches a healthy process.
  */
 export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   const e = { ...all, record: recordOfAdmission(all.record, all.target, all.now) };
@@ -46,7 +54,22 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   }
 }
 
-/** The head of the queue launches the same release already, and nothing holds it: that is the next launch. */
+/** A newly admitted release starts without the back-off of the release before it. A restart is no admission. */
+export function recordOfAdmission(record: ContinuityRecord, target: TargetRecord, now: Moment): ContinuityRecord {
+  const { admitted, stranded } = target;
+  const last = record.anchor ?? record.charged.at(-1);
+  if (admitted === null || stranded !== null || last === undefined) return record;
+  if (!isBefore(last, admitted.admittedAt, now)) return record;
+  return { ...record, streak: 0, charged: [], anchor: null, deferral: null };
+}
+
+/** The monotonic clock orders moments of one boot. Of two boots, only the present one is known to be later. */
+function isBefore(a: Moment, b: Moment, now: Moment): boolean {
+  if (a.bootId === b.bootId) return a.monotonicMs < b.monotonicMs;
+  return b.bootId === now.bootId;
+}
+
+/** The head of the queue is already launching the same release. */
 const isRelaunching = (head: TransactionRecord | null, { incarnation }: Replica): boolean =>
   head !== null &&
   isGoingOn(head) &&
@@ -66,9 +89,8 @@ function causeOf(e: ContinuityEvidence, { document, handle }: Replica): Cause {
 }
 
 /**
- * It was left between its grant and its admission, by a restart that gave way or a deployment that was replaced, and
- * who came after it is over and took nothing. Where it lives and nobody reaches it, a new launch of it is led to the
- * end (I9); what is reached is led there itself.
+ * A stranded replica holds the lease but was never admitted. Continuity admits it if the route leads to it, and
+ * replaces it with a new launch otherwise (I9).
  */
 function unadmitted(e: ContinuityEvidence, replica: Replica): ContinuityDecision | null {
   if (e.target.stranded === null || isGoingOn(e.head)) return null;
@@ -81,7 +103,7 @@ function unadmitted(e: ContinuityEvidence, replica: Replica): ContinuityDecision
   return { ...decision, wakeAtMs: earliest([decision.wakeAtMs, e.now.monotonicMs + LOOK_AGAIN_MS]) };
 }
 
-/** Whatever it lacks comes first; what is well, and named by its lease, needs no other launch to be admitted (F16). */
+/** Continuity admits a stranded replica only while it is healthy and no transaction is at work. */
 function ledOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const decision = alive(e, replica);
   const isBusy = e.head !== null || e.target.draining.length > 0;
@@ -89,14 +111,14 @@ function ledOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   return isWell && !isBusy && isVouched(e, replica) ? leadOn(e, replica) : decision;
 }
 
-/** The observer hears it as active, and nothing of it disagrees: the way to its admission is not the end of it. */
+/** The observer hears the replica as active and finds no disagreement, so its handover will not fail it. */
 const isVouched = ({ word }: ContinuityEvidence, { document }: Replica): boolean =>
   word.kind === 'seen' &&
   word.value.activation === document.activation &&
   word.value.present?.state === 'active' &&
   word.value.disagreements.length === 0;
 
-/** What says that a process which lives is not what serves. */
+/** Concerns which mean that a running process may not be serving. */
 const AMISS: ReadonlySet<Concern['code']> = new Set([
   'presence-lapsed',
   'lease-row-unexpected',
@@ -107,38 +129,42 @@ function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const health = healthOf(e, replica);
   if (health.kind === 'failed') return bringBack(e, replica, 'failed', health.detail);
   const often = tooOften(e);
-  const concerns = [
-    ...often.concerns,
-    ...otherInterpreter(e, replica),
-    ...(health.kind === 'lapsed' ? [{ code: 'presence-lapsed' as const, detail: health.detail }] : []),
-  ];
-  const wakeAtMs = earliest([health.wakeAtMs, often.wakeAtMs]);
-  const resting = rest({ concerns, wakeAtMs });
-  if (e.target.draining.length > 0 || hasPublished(e)) return resting;
-  if (!isGoingOn(e.head) && e.plan.state !== null && e.rows === NOT_READ) return { kind: 'look', at: 'rows' };
+  const lapsed = health.kind === 'lapsed' ? [{ code: 'presence-lapsed', detail: health.detail } as const] : [];
+  const concerns = [...often.concerns, ...otherInterpreter(e, replica), ...lapsed];
+  const resting = rest({ concerns, wakeAtMs: earliest([health.wakeAtMs, often.wakeAtMs]) });
+  return e.target.draining.length > 0 || hasPublished(e) ? resting : decideBy(maintain(e, replica, resting));
+}
+
+/** For a running replica, continuity checks its lease, keeps the observer informed and keeps a spare. */
+function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): RestartSteps<ContinuityDecision> {
+  if (!isGoingOn(e.head) && e.plan.state !== null) yield* lookAt(e, 'rows');
   const heir = goneHolder(e, replica);
   if (heir !== null) return bringBack(e, replica, 'failed', `lives, and its lease went to ${heir}, which is gone`);
   const amiss = leaseAmiss(e, replica);
-  if (amiss === null) return or(shown(e, replica) ?? (e.head === null ? keepSpare(e, replica) : null), resting);
-  const { afterMs, ...concern } = amiss;
-  const told = rest({
-    concerns: [...concerns, concern],
-    wakeAtMs: earliest([wakeAtMs, e.now.monotonicMs + afterMs]),
-  });
-  return concern.code === 'lease-row-unreadable' ? or(shown(e, replica), told) : told;
+  if (amiss !== null) {
+    const { afterMs, ...concern } = amiss;
+    const wakeAtMs = earliest([resting.wakeAtMs, e.now.monotonicMs + afterMs]);
+    const concerned = rest({ concerns: [...resting.concerns, concern], wakeAtMs });
+    if (concern.code === 'lease-row-unreadable') yield* whileResting(concerned, informObserver(e, replica));
+    return concerned;
+  }
+  yield* whileResting(resting, informObserver(e, replica));
+  if (e.head === null) yield* whileResting(resting, keepSpare(e, replica));
+  return resting;
 }
 
-/** What waits for its turn again hides nothing that is amiss. */
-function or(next: ContinuityDecision | null, resting: Rest): ContinuityDecision {
-  if (next?.kind !== 'rest') return next ?? resting;
-  return { ...resting, wakeAtMs: earliest([next.wakeAtMs, resting.wakeAtMs]) };
+/** A step that waits for a retry must not hide the concerns of `resting`. */
+function* whileResting(resting: Rest, steps: RestartSteps): RestartSteps {
+  const { done, value: next } = steps.next();
+  if (done === true) return;
+  yield next.kind === 'rest' ? { ...resting, wakeAtMs: earliest([next.wakeAtMs, resting.wakeAtMs]) } : next;
 }
 
-/** A deployment that changes the graph tells the observer itself; while it is built or waits, what stands is told. */
+/** From `expected-published` on, the deployment informs the observer itself. */
 const hasPublished = ({ head }: ContinuityEvidence): boolean =>
   head !== null && !['queued', 'planned', 'materialized', 'sealed'].includes(head.state.phase);
 
-/** It was brought back all the same; what it runs under is not what was sealed (I2). */
+/** The replica was restarted under a host interpreter that differs from the sealed one (I2). */
 function otherInterpreter({ plan }: ContinuityEvidence, replica: Replica): readonly Concern[] {
   const sealed = interpreterChanged(plan, replica);
   if (sealed === null) return [];
@@ -147,21 +173,13 @@ function otherInterpreter({ plan }: ContinuityEvidence, replica: Replica): reado
   return [{ code: 'interpreter-changed', detail }];
 }
 
-/**
- * The lease went to another launch of ours, such as a restart that was given up after its grant, and that is seen gone:
- * its own stores refuse what lives for ever, so that a new launch takes its place (I9). `null`: it is not so.
- */
+/** A dead launch of ours that holds the lease. The running replica can never write again and must be replaced (I9). */
 function goneHolder({ rows, holder }: ContinuityEvidence, { document }: Replica): string | null {
-  const reading = rows.kind === 'seen' ? readRows(rows.value, null) : null;
-  const named = reading?.kind === 'uniform' ? reading.position.activation : null;
-  if (named === null || named === document.activation) return null;
-  return holder.issued && holder.found.kind === 'absent' ? named : null;
+  const named = agreedPosition(rows)?.activation ?? null;
+  return named !== document.activation && holder.issued && holder.found.kind === 'absent' ? named : null;
 }
 
-/**
- * What is on duty lives, and its lease names somebody else: our records are older than the world, or somebody wrote
- * past us. Nothing is done about it but to tell (I1, I3). Rows that cannot be read show no end of it (I10).
- */
+/** The replica runs, but its lease row is unreadable or names another. Continuity only reports it (I1, I3, I10). */
 function leaseAmiss(e: ContinuityEvidence, { document, incarnation }: Replica): (Concern & { afterMs: number }) | null {
   if (e.plan.state === null || e.rows === NOT_READ) return null;
   if (e.rows.kind === 'unknown') {
@@ -175,28 +193,16 @@ function leaseAmiss(e: ContinuityEvidence, { document, incarnation }: Replica): 
   return { code: 'lease-row-unexpected', detail, afterMs: LOOK_AGAIN_MS };
 }
 
-/**
- * What a restart without the observer could not publish, or what the observer lost, is published once it can be:
- * Expected under its key, then exactly this activation (I4).
- */
-function shown(e: ContinuityEvidence, replica: Replica): ContinuityDecision | null {
-  if (e.word.kind === 'unknown') return null;
+/** Publishes what the observer missed or lost: Expected, then the activation (I4). The status shows a final refusal. */
+function* informObserver(e: ContinuityEvidence, replica: Replica): RestartSteps {
+  const { word } = e;
   const { document, observed } = replica;
-  if (e.word.kind === 'absent') return once(e, { kind: 'publish-expected', subject: replica });
-  if (e.word.value.activation === document.activation) return null;
-  return once(e, { kind: 'publish-activation', document, observed });
-}
-
-/** Does it, and after a passing refusal again; a final one is left to be seen in the status. */
-function once(
-  e: ContinuityEvidence,
-  effect: EffectOf<'publish-expected'> | EffectOf<'publish-activation'>,
-): ContinuityDecision | null {
-  const answered = answerTo(e, effect);
-  if (answered === undefined) return { kind: 'act', effect };
-  if (answered.outcome.ok) return null;
-  const { refusal }: { refusal: Refusal } = answered.outcome;
-  if (catalogue[refusal.code].retry === 'final') return null;
-  const dueMs = answered.atMs + 10 * retryDelayMs(answered.attempts);
-  return e.now.monotonicMs >= dueMs ? { kind: 'act', effect } : rest({ wakeAtMs: dueMs });
+  if (word.kind === 'unknown' || (word.kind === 'seen' && word.value.activation === document.activation)) return;
+  const effect: Effect =
+    word.kind === 'absent'
+      ? { kind: 'publish-expected', subject: replica }
+      : { kind: 'publish-activation', document, observed };
+  const { outcome, atMs, attempts } = yield* ask(e, effect);
+  if (outcome.ok || catalogue[outcome.refusal.code].retry === 'final') return;
+  yield retryAfter(e, effect, rest({ wakeAtMs: atMs + 10 * retryDelayMs(attempts) }));
 }

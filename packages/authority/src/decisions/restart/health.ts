@@ -1,19 +1,18 @@
 import type { Replica } from '../../records/replica.ts';
-import type { ContinuityEvidence } from './continuity-evidence.ts';
+import type { ContinuityEvidence } from './restart-steps.ts';
 
-/** How a process that lives does by its own word. `degraded` is a way to live; silence is none to die of, at first. */
+/** The health that a running process reports. `degraded` counts as well. */
 export type ReplicaHealth =
   | { readonly kind: 'well'; readonly wakeAtMs: number | null }
   | { readonly kind: 'lapsed'; readonly detail: string; readonly wakeAtMs: number | null }
   | { readonly kind: 'failed'; readonly detail: string };
 
-/** How often it is looked for whether whoever speaks for a program is heard again. */
+/** The polling interval while Idunn cannot hear a program's attendant. */
 const LISTEN_AGAIN_MS = 1_000;
 
 /**
- * Judges by the newest word on either way, its lease connection or the observer's; a word about another activation is
- * worth nothing (I5). A presence that lapsed is failed only once the binding's own patience is over as well, and
- * what nobody listened to is no silence of the process (I10).
+ * Judges by the activation's newest presence, from its lease connection or from the observer (I5). A lapsed presence
+ * counts as failed only after the binding's limit. Time in which Idunn did not listen is not silence (I10).
  */
 export function healthOf(e: ContinuityEvidence, replica: Replica): ReplicaHealth {
   const { activation } = replica.document;

@@ -1,33 +1,28 @@
 import type { ContinuityRecord } from '../../records/continuity.ts';
 import { deployableOf, type Replica } from '../../records/replica.ts';
 import { strangerHolds } from '../checks/lease-at-hand.ts';
-import { readRows } from '../checks/rows.ts';
-import { LOOK_AGAIN_MS } from '../steps/deadline.ts';
-import { retryDelayMs } from '../steps/decision.ts';
+import { agreedPosition } from '../checks/rows.ts';
+import { nextLookMs } from '../steps/deadline.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { answerTo } from '../steps/evidence.ts';
-import { type ContinuityDecision, rest } from './continuity-decision.ts';
-import { type ContinuityEvidence, NOT_READ } from './continuity-evidence.ts';
+import { ask, retryAfter, retryDelayMs } from '../steps/steps.ts';
+import { type ContinuityEvidence, lookAt, type RestartSteps, rest, saveRecord } from './restart-steps.ts';
 
-/** Wait before a credential that could not be minted is tried again, at least. */
+/** The shortest wait before a refused mint or retirement is tried again. */
 const PATIENCE_MS = 5_000;
 
 /**
- * Keeps one activation minted ahead, so that a restart needs no more than its record and its spawn. Its id is durable
- * before anything is minted; one of another release or boot is cleared away, and that it goes is durable before: the
- * same release may be admitted again meanwhile (I6). `null`: there is nothing to do.
+ * Keeps one activation minted ahead, so that a restart needs only a record and a spawn. Idunn records the id before it
+ * mints. It also records that a spare leaves before it retires it, because its release may be admitted again (I6).
  */
-export function keepSpare(e: ContinuityEvidence, replica: Replica): ContinuityDecision | null {
+export function* keepSpare(e: ContinuityEvidence, replica: Replica): RestartSteps {
   const { spare } = e.record;
-  const keep = (next: NonNullable<ContinuityRecord['spare']>): ContinuityDecision => ({
-    kind: 'persist',
-    record: { ...e.record, spare: next },
-    begin: null,
-  });
+  if (spare !== null) {
+    if (fits(e, replica)) return yield* retrySlowly(e, mintOf(replica, spare.activation));
+    if (spare.leaving !== true) yield saveRecord({ ...e.record, spare: { ...spare, leaving: true } });
+    yield* retrySlowly(e, { kind: 'retire', activation: spare.activation });
+  }
   const fresh = { activation: e.fresh.activation, incarnation: replica.incarnation, bootId: e.now.bootId };
-  if (spare === null) return keep(fresh);
-  if (spare.leaving === true) return trying(e, { kind: 'retire', activation: spare.activation }) ?? keep(fresh);
-  return fits(e, replica) ? trying(e, mintOf(replica, spare.activation)) : keep({ ...spare, leaving: true });
+  yield saveRecord({ ...e.record, spare: fresh });
 }
 
 /** The spare that the next restart may launch; `null` while there is none. */
@@ -39,38 +34,30 @@ export function spareFor(e: ContinuityEvidence, replica: Replica): string | null
 const fits = ({ record: { spare }, now }: ContinuityEvidence, { incarnation }: Replica): boolean =>
   spare !== null && spare.leaving !== true && spare.incarnation === incarnation && spare.bootId === now.bootId;
 
-/**
- * The rows show that nobody launched it: they name who was on duty, nobody, or another launch of ours that is over.
- * Rows that cannot be read, or that name a stranger, show nothing (I1, I10).
- */
+/** The rows show that nobody launched the spare. Unreadable rows, or rows that name a stranger, do not (I1, I10). */
 function isUntouched(e: ContinuityEvidence): boolean {
-  if (e.plan.state === null) return true;
-  const reading = e.rows.kind === 'seen' ? readRows(e.rows.value, null) : null;
-  return reading?.kind === 'uniform' && !namesSpare(e) && strangerHolds(e, reading.position, false) === null;
+  const row = agreedPosition(e.rows);
+  return e.plan.state === null || (row !== null && !namesSpare(e) && strangerHolds(e, row, false) === null);
 }
 
-/** The spare as it is kept beside a restart: what the rows name was launched, and is nothing ahead any more. */
+/** The spare that remains after a restart. One that the rows name was launched already, and must leave. */
 export function spareBeside(e: ContinuityEvidence, launched: string): ContinuityRecord['spare'] {
   const { spare } = e.record;
   if (spare === null || spare.activation === launched) return null;
   return namesSpare(e) ? { ...spare, leaving: true } : spare;
 }
 
-/**
- * Our records may be older than the world: what they keep as a spare was launched since and holds the lease. While
- * anything of it may live, nothing is started beside it and it is not taken for a candidate (I1, I7); once it is seen
- * gone it is a launch of ours that has ended. `null`: no row names it.
- */
-export function spareHolds(e: ContinuityEvidence, lost: string): ContinuityDecision | null {
+/** Restored records may call the lease holder a spare. Nothing starts until that holder is seen gone (I1, I7). */
+export function* awaitLaunchedSpare(e: ContinuityEvidence, lost: string): RestartSteps {
   const { spare } = e.record;
-  if (spare === null || e.plan.state === null) return null;
-  if (e.rows === NOT_READ) return { kind: 'look', at: 'rows' };
-  if (!namesSpare(e) || e.holder.found.kind === 'absent') return null;
+  if (spare === null || e.plan.state === null) return;
+  yield* lookAt(e, 'rows');
+  if (!namesSpare(e) || e.holder.found.kind === 'absent') return;
   const why = `the lease row names ${spare.activation}, which was only kept for the next restart`;
-  return rest({
+  yield rest({
     concerns: [{ code: 'lease-row-unexpected', detail: `${lost}; ${why}` }],
     wait: { what: `the lease: ${why}`, remedy: 'idunn inspect' },
-    wakeAtMs: e.now.monotonicMs + LOOK_AGAIN_MS,
+    wakeAtMs: nextLookMs(e),
   });
 }
 
@@ -83,11 +70,7 @@ export const mintOf = (replica: Replica, activation: string): EffectOf<'mint'> =
   activation,
 });
 
-/** `null` once it was done. Nothing waits for it: after a refusal it is tried again with patience. */
-function trying(e: ContinuityEvidence, effect: EffectOf<'mint'> | EffectOf<'retire'>): ContinuityDecision | null {
-  const answered = answerTo(e, effect);
-  if (answered === undefined) return { kind: 'act', effect };
-  if (answered.outcome.ok) return null;
-  const dueMs = answered.atMs + PATIENCE_MS + retryDelayMs(answered.attempts);
-  return e.now.monotonicMs >= dueMs ? { kind: 'act', effect } : rest({ wakeAtMs: dueMs });
+function* retrySlowly(e: ContinuityEvidence, effect: EffectOf<'mint'> | EffectOf<'retire'>): RestartSteps {
+  const { outcome, atMs, attempts } = yield* ask(e, effect);
+  if (!outcome.ok) yield retryAfter(e, effect, rest({ wakeAtMs: atMs + PATIENCE_MS + retryDelayMs(attempts) }));
 }

@@ -3,27 +3,26 @@ import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { DeployEvidence } from './evidence.ts';
+import type { CommonEvidence, DeployEvidence } from './evidence.ts';
 
 /** The deadline of resolving and compiling a plan, which no plan can set. */
 export const PLAN_DEADLINE_MS = 120_000;
-/** How often a condition that no event announces is looked at again. */
+/** The polling interval for a condition that no event announces. */
 export const LOOK_AGAIN_MS = 500;
+
+export const nextLookMs = (e: CommonEvidence): number => e.now.monotonicMs + LOOK_AGAIN_MS;
 
 const total = (deadlines: PhaseDeadlines, names: readonly (keyof PhaseDeadlines)[]): number =>
   names.reduce((sum, name) => sum + deadlines[name], 0);
 
-/**
- * When the phase's deadline falls, in monotonic milliseconds; `null` without one or while a freeze stops the clock
- * (I8).
- */
+/** The phase's deadline in monotonic milliseconds; `null` if it has none or a freeze stops the clock (I8). */
 export function deadlineMs(tx: TransactionRecord, phase: Phase, plan: Plan | null): number | null {
   // A restart goes on for ever: its candidate is the only running copy of what was admitted (I9).
   if (tx.clock.frozenSince !== null || tx.request.kind === 'continuity') return null;
   return spanEndMs(tx, phase, plan);
 }
 
-/** When the phase's span is over, whether or not anything follows from it. */
+/** When the phase's time is used up, even for a restart, which has no deadline. */
 export function spanEndMs(tx: TransactionRecord, phase: Phase, plan: Plan | null): number | null {
   const { deadline } = phaseRow(phase);
   const spanMs = phase === 'planned' ? PLAN_DEADLINE_MS : plan === null ? 0 : total(plan.deadlines, deadline);
@@ -32,8 +31,8 @@ export function spanEndMs(tx: TransactionRecord, phase: Phase, plan: Plan | null
 }
 
 /**
- * When a launch inside a handover that has not said its first word has failed: the wait for it is as long as before the
- * fence, and each launch has its own. What was launched in another boot has ended with it (F29).
+ * The deadline for the first presence of a launch inside a handover. Each launch gets the full warming time. A launch
+ * of an earlier boot has none, because its process is gone.
  */
 export function firstWordUntilMs(
   { clock }: TransactionRecord,
@@ -45,6 +44,6 @@ export function firstWordUntilMs(
   return launchedAt.monotonicMs + plan.deadlines.warmingMs;
 }
 
-/** Only spans of one boot are compared; the dispatcher restarts the clock after a reboot (F29). */
+/** Both times belong to one boot, because `decide` restarts the phase's clock after a reboot. */
 export const isPast = (e: DeployEvidence, untilMs: number | null): boolean =>
   untilMs !== null && e.now.monotonicMs >= untilMs;

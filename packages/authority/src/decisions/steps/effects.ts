@@ -9,7 +9,7 @@ import type { Exit, StopAnswer, WorkloadHandle } from '../../ports/workload-port
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable } from '../../records/replica.ts';
 
-/** The last words of a process, gathered before it is cleared away (F5, F7). */
+/** What Idunn collects about a failed process before it removes it, so that the refusal can show why. */
 export interface Autopsy {
   /** `null` where it is not known, or the process lives. */
   readonly exit: Exit | null;
@@ -25,7 +25,7 @@ export interface SwitchCounts {
   readonly longestHoldMs: number;
 }
 
-/** What the re-reading before `fence-cleared` saw; `null` where there is no such authority. */
+/** What Idunn read just before `fence-cleared`; `null` for a target without state or without a route. */
 export interface Confirmation {
   readonly rows: LeaseRows | null;
   readonly route: RouteState | null;
@@ -34,14 +34,14 @@ export interface Confirmation {
 
 /** Every effect that a decision may ask for, and what it answers. Each is safe to repeat. */
 export interface EffectShapes {
-  /** `running`: what is admitted; `otherSecrets`: it was given others than it would be given now. */
+  /** `running` is the admitted activation. `otherSecrets` says that its secrets have changed since its start. */
   plan: {
     asks: { ref: string | null; running?: string };
     answers: { plan: Plan; fetchMs: number; otherSecrets?: true };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };
-  /** `tookMs`: the copy, the program's own start and its probe; no time of ours. */
+  /** `tookMs` covers the copy, the start and the probe. It counts as the program's time. */
   rehearse: { asks: { subject: Deployable }; answers: { tookMs: number } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };
@@ -94,9 +94,7 @@ export type EffectOf<K extends EffectKind> = { readonly kind: K } & EffectShapes
 export type Effect = { [K in EffectKind]: EffectOf<K> }[EffectKind];
 export type EffectResult<K extends EffectKind> = EffectShapes[K]['answers'];
 
-/**
- * The newest answer to one exact effect. Memory of this engine process only: a crash forgets it, the world does not.
- */
+/** The newest answer to one exact effect. A crash loses it. */
 export interface EffectAnswer {
   readonly effect: Effect;
   readonly outcome: Outcome<unknown>;
@@ -107,7 +105,7 @@ export interface EffectAnswer {
 
 const OVERTAKEN: ReadonlySet<EffectKind> = new Set(['plan', 'materialize', 'seal', 'rehearse', 'open-channel']);
 
-/** Decisions go on while it runs: work of minutes, or a program that does not listen yet. Each leaves no trace. */
+/** Decisions do not wait for these effects, which can take minutes and can be aborted safely. */
 export const isLong = (kind: EffectKind): boolean => OVERTAKEN.has(kind);
 
 /** Names the exact effect, so that the answer to another activation or epoch is never taken for this one's (I5). */

@@ -1,5 +1,5 @@
 import { type Digest, type Evidence, type Moment, type Outcome, unknown } from '@idunn/kernel';
-import type { Expected, ObservedRuntime, Presence } from '@idunn/readiness';
+import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { LeaseRows, OwnerClaim } from '../../ports/lease-port.ts';
@@ -8,7 +8,6 @@ import type { RouteState } from '../../ports/route-port.ts';
 import type { RunningLaunch, WorkloadHandle } from '../../ports/workload-port.ts';
 import type { TakeoverRecord } from '../../records/operation.ts';
 import type { TargetRecord } from '../../records/target.ts';
-import type { VerdictStatus } from '../checks/disclosure.ts';
 import {
   type Effect,
   type EffectAnswer,
@@ -38,54 +37,73 @@ export interface Marks {
   readonly receipts: Readonly<Record<string, NonNullable<Correlation['ready']>>>;
 }
 
-/** Everything that a decision may know. Serializable, so that the same step can be explored and replayed. */
-export interface DeployEvidence {
+/** The observer's verdict on one admitted incarnation, since the observer's link came up. */
+export interface VerdictStatus {
+  readonly incarnation: IncarnationKey;
+  readonly activation: string;
+  /** Unknown until it is judged anew, whatever was said on an earlier link (I10). */
+  readonly verdict: Evidence<'agreed' | 'disagreed'>;
+  /** Until when a verdict that is unknown holds anything up, monotonic milliseconds. */
+  readonly untilMs: number;
+}
+
+/** What both a transaction and the restart controller know. Serializable, so that the simulator can replay a step. */
+export interface CommonEvidence {
   readonly now: Moment;
-  /** Identifiers that nobody has used; a decision that persists one makes it real. */
-  readonly fresh: { readonly activation: string; readonly nonce: string; readonly request: string };
   readonly target: TargetRecord;
-  readonly plans: Readonly<Record<Digest, Plan>>;
-  readonly incarnations: Readonly<Record<string, { readonly expected: Expected; readonly release: SealedRelease }>>;
   readonly answers: Readonly<Record<string, EffectAnswer>>;
-  readonly marks: Marks;
   /** Keys of the effects that still run. */
   readonly running: readonly string[];
+  /** The stop that suspends restarts; read only for a restart. */
+  readonly hold: Evidence<Freeze>;
+  readonly rows: Evidence<LeaseRows>;
+  /** The process behind a row that names neither incumbent nor candidate. `issued`: this target once minted it. */
+  readonly holder: { readonly issued: boolean; readonly found: Evidence<WorkloadHandle> };
+  readonly route: Evidence<RouteState>;
+}
+
+/** Everything that the decision of a transaction knows. */
+export interface DeployEvidence extends CommonEvidence {
+  /** Identifiers that nobody has used; a decision that persists one makes it real. */
+  readonly fresh: { readonly activation: string; readonly nonce: string; readonly request: string };
+  readonly plans: Readonly<Record<Digest, Plan>>;
+  readonly incarnations: Readonly<Record<string, { readonly expected: Expected; readonly release: SealedRelease }>>;
+  readonly marks: Marks;
   readonly slots: Readonly<Record<string, ActivationEvidence>>;
   readonly freeze: Evidence<Freeze>;
-  /** What suspends restarts; read for those only. */
-  readonly hold: Evidence<Freeze>;
   /** The observer's target admitted and its link not known to be down. */
   readonly observer: Evidence<'up'>;
-  /** What stands in the fleet and the observer has not judged since its link came up. */
+  /** The fleet's admitted incarnations that the observer has not judged since its link came up. */
   readonly standing: readonly VerdictStatus[];
   readonly claim: Evidence<OwnerClaim>;
   readonly consent: TakeoverRecord | null;
-  readonly rows: Evidence<LeaseRows>;
-  /** The process behind a row that names neither incumbent nor candidate; `issued`: we minted it once. */
-  readonly holder: { readonly issued: boolean; readonly found: Evidence<WorkloadHandle> };
-  readonly route: Evidence<RouteState>;
-  /** What may run of the target beside the processes at hand; read before a launch of what cannot overlap. */
+  /** The target's other launches that may run; read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
 }
 
-const notRead = unknown('not read');
-export const UNREAD_SLOT: ActivationEvidence = { found: notRead, process: notRead, presence: notRead, word: notRead };
+export const NOT_READ = unknown('not read');
+export const UNREAD_SLOT: ActivationEvidence = {
+  found: NOT_READ,
+  process: NOT_READ,
+  presence: NOT_READ,
+  word: NOT_READ,
+};
 
 export const slotOf = (e: DeployEvidence, activation: string): ActivationEvidence => e.slots[activation] ?? UNREAD_SLOT;
 
-type AnswerOf<K extends EffectKind> = Omit<EffectAnswer, 'outcome'> & { readonly outcome: Outcome<EffectResult<K>> };
+/** The activation's process was seen to be gone. */
+export const isGone = (e: DeployEvidence, id: string): boolean => slotOf(e, id).process.kind === 'absent';
+
+export const isRunning = (e: CommonEvidence, effect: Effect): boolean =>
+  e.running.length > 0 && e.running.includes(effectKey(effect));
+
+export type AnswerOf<K extends EffectKind> = Omit<EffectAnswer, 'outcome'> & {
+  readonly outcome: Outcome<EffectResult<K>>;
+};
 
 /** The answer to exactly this effect, if this engine process has one. */
-export const answerTo = <K extends EffectKind>(
-  e: Pick<DeployEvidence, 'answers'>,
-  effect: EffectOf<K>,
-): AnswerOf<K> | undefined => answerUnder<K>(e, effectKey(effect as Effect));
-
-/** The same by the effect's key. */
-export const answerUnder = <K extends EffectKind>(
-  e: Pick<DeployEvidence, 'answers'>,
-  key: string,
-): AnswerOf<K> | undefined => e.answers[key] as AnswerOf<K> | undefined;
+export const answerTo = <K extends EffectKind>(e: CommonEvidence, effect: EffectOf<K>): AnswerOf<K> | undefined =>
+  e.answers[effectKey(effect as Effect)] as AnswerOf<K> | undefined;
 
 export function planOf(e: DeployEvidence, digest: Digest): Plan {
   const plan = e.plans[digest];

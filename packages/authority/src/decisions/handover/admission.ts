@@ -1,0 +1,121 @@
+import { seen } from '@idunn/kernel';
+import type { Phase } from '../../model/phase.ts';
+import type { Handover } from '../../records/handover.ts';
+import type { ReadyProofRecord } from '../../records/proof.ts';
+import { type Replica, replicaOf } from '../../records/replica.ts';
+import type { Admitted } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { routeNames } from '../checks/member.ts';
+import { receiptAtHand } from '../checks/receipt.ts';
+import { agreedPosition } from '../checks/rows.ts';
+import { isRestart } from '../operator/freeze.ts';
+import { type Decision, type Entered, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import type { Confirmation } from '../steps/effects.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { repeat, retryForever, type Steps } from '../steps/steps.ts';
+import { currentLaunch, type HandoverContext } from './progress.ts';
+import { firstWriteDueMs, writeGapMs } from './write-gap.ts';
+
+/** The steps since the fence logged nothing, to keep the write gap short. One commit logs their phases now. */
+export function* recordPhases({ kind, e, state, handover, plan }: HandoverContext, epoch: number | null): Steps {
+  if (handover.direction === 'back' || state.phase === 'returning' || state.phase === 'route-observed') return;
+  if (kind === 'restart') yield persist({ ...state, phase: 'route-observed' });
+  const line = (phase: Phase, applies: boolean): Entered => {
+    const atMs = e.marks.reached[phase];
+    return { phase, ...(applies ? {} : { note: 'not-applicable' }), ...(atMs === undefined ? {} : { atMs }) };
+  };
+  const entered = [
+    line('write-lease-granted', epoch !== null),
+    line('ready-observed', true),
+    line('route-published', plan.route !== null),
+    line('route-observed', plan.route !== null),
+  ];
+  // With the receipt recorded, the next engine can finish even if the observer is away.
+  const proven = { ...handover, receipt: receiptAtHand(e, handover) };
+  yield persist({ ...state, passage: proven, phase: 'route-observed' }, { entered, foreignMs: ownActivationMs(e) });
+}
+
+/** The time from the grant to `active` counts as the program's, not Idunn's. */
+const ownActivationMs = (e: DeployEvidence): number => {
+  const from = e.marks.reached['write-lease-granted'];
+  const to = e.marks.reached['ready-observed'];
+  return from === undefined || to === undefined ? 0 : Math.max(0, to - from);
+};
+
+/** Idunn syncs the lease row, then reads the row and the route again. Each must name the successor (I3). */
+export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): Steps<Confirmation> {
+  const { e, plan, untilMs } = h;
+  const { subject, launch } = h.handover.successor;
+  const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id } as const;
+  const what = 'lease and route, each read again';
+  const read = yield* retryForever(e, effect, { what, untilMs });
+  const row = read.rows === null ? null : agreedPosition(seen(read.rows));
+  const leased = plan.state === null || (row?.activation === launch.id && row.epoch === epoch);
+  const routed = plan.route === null || (read.route !== null && routeNames(seen(read.route), launch.id));
+  if (leased && routed) return read;
+  const other = `${what}: ${leased ? 'the route' : 'the lease'} names another`;
+  return yield repeat(e, effect, { what: other, remedy: 'idunn inspect', untilMs });
+}
+
+/** One commit clears the fence and admits the successor (I3). */
+export function admit(h: HandoverContext, epoch: number | null, { report }: Confirmation): Decision {
+  const { tx, e, state, handover } = h;
+  const launch = currentLaunch(h);
+  const replica = replicaOf(handover.successor.subject, launch, epoch, handover.echoed.includes(launch.id));
+  // The proxy counts requests only from a hold on.
+  const counted = report !== null && e.answers['hold-route']?.outcome.ok === true ? { requests: report } : {};
+  const admitted = { ...replica, ...admissionOf(h), runningSince: e.now };
+  if (state.phase === 'returning') {
+    const restored = e.target.stranded === null ? { admitted } : { stranded: replica };
+    return persist({ ...state, settled: true, stuck: null, ...counted }, { target: { ...restored, takenBy: null } });
+  }
+  const wakeAtMs = firstWriteDueMs(e, handover, epoch);
+  if (wakeAtMs !== null) return wait(`the first write of ${launch.id}`, 'it ends by itself', { wakeAtMs });
+  const leaving = handover.predecessors;
+  const note = leaving.length === 0 ? { note: 'nothing leaves' } : {};
+  const outcome = h.kind === 'restart' ? 'restored' : 'admitted';
+  return enter(
+    { phase: 'draining', admitted: replica, leaving },
+    {
+      entered: [{ phase: 'fence-cleared' }, { phase: 'draining', ...note }],
+      target: { admitted, stranded: null, takenBy: null },
+      extra: proofOf(tx, e, handover, replica),
+      leaves: 'detach',
+      result: { outcome, ...resultAbout(replica, null), writeGapMs: writeGapMs(e, handover, epoch), ...counted },
+    },
+  );
+}
+
+/** A return, or a restart of the admitted release, keeps the original admission. */
+function admissionOf({ kind, tx, e, handover }: HandoverContext): Pick<Admitted, 'transaction' | 'admittedAt'> {
+  const { admitted } = e.target;
+  const isSame = admitted?.incarnation === handover.successor.subject.incarnation;
+  return admitted !== null && (kind === 'return' || (isRestart(tx) && isSame))
+    ? { transaction: admitted.transaction, admittedAt: admitted.admittedAt }
+    : { transaction: tx.id, admittedAt: e.now };
+}
+
+/** The Ready receipt becomes durable with the admission. */
+function proofOf(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  handover: Handover,
+  replica: Replica,
+): readonly ExtraWrite[] {
+  const { activation } = replica.document;
+  const ready = receiptAtHand(e, handover);
+  if (ready === null || ready.epoch !== replica.epoch) return [];
+  const value: ReadyProofRecord = {
+    schema: 'idunn.ready-proof/v1',
+    activation,
+    target: tx.target,
+    incarnation: replica.incarnation,
+    epoch: ready.epoch,
+    presenceSequence: ready.sequence,
+    receipt: ready.receipt,
+    envelope: ready.envelope ?? null,
+    transaction: tx.id,
+    at: e.now,
+  };
+  return [{ kind: 'ready-proof', id: activation, value }];
+}

@@ -1,0 +1,91 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import { phaseRow } from '../../model/phase-table.ts';
+import type { Handover, LeasePosition } from '../../records/handover.ts';
+import { keptApart } from '../checks/lease-at-hand.ts';
+import { observerAway } from '../checks/receipt.ts';
+import { readRows } from '../checks/rows.ts';
+import { handoverStandsAlone } from '../checks/strategy.ts';
+import { abandon } from '../recovery/abandon.ts';
+import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { wait } from '../steps/decision.ts';
+import { slotOf } from '../steps/evidence.ts';
+import { decideBy, type Steps } from '../steps/steps.ts';
+import { amend, type HandoverContext, type HandoverProgress, mayAbort } from './progress.ts';
+import { besideNobody } from './successor.ts';
+
+/** Nothing moves while the lease row is unreadable or names an activation that the intent does not know (I1, I10). */
+export function* checkLeaseRow(h: HandoverContext): Steps {
+  const { e, progress, untilMs } = h;
+  if (progress.at !== 'unreadable') return;
+  const { move } = h.handover;
+  const left = leftBehind(h);
+  if (left?.gone === true && move !== null) yield amend(h, { move: { ...move, from: left.position } });
+  const incident = e.rows.kind === 'seen' ? 'lease-row-unexpected' : 'lease-row-unreadable';
+  const how = left === null ? '' : ', which goes on once its process was ended and is seen gone';
+  const why = refusal(incident, `${h.plan.state?.root ?? 'the state root'}: ${progress.detail}${how}.`);
+  if (isPast(e, untilMs)) yield decideBy(abandon(h, why, true));
+  yield wait(`the lease row in ${why.reason}`, why.remedy, { untilMs, wakeAtMs: nextLookMs(e), incident });
+}
+
+/**
+ * On the way back the row may name another launch of ours: a later one, or an earlier one from a restored copy of the
+ * state. Idunn moves the lease only once that launch is seen gone, because it may hold the replaced files open.
+ */
+function leftBehind(h: HandoverContext): { readonly position: LeasePosition; readonly gone: boolean } | null {
+  const { e, handover } = h;
+  const { direction, move } = handover;
+  if (direction !== 'back' || move === null || e.rows.kind !== 'seen') return null;
+  const reading = readRows(e.rows.value, move);
+  if (reading.kind !== 'uniform' || reading.position.epoch >= move.to.epoch) return null;
+  const { position } = reading;
+  if (position.activation === null || !e.holder.issued) return null;
+  const gone = slotOf(e, position.activation).process.kind === 'absent' || e.holder.found.kind === 'absent';
+  return { position, gone };
+}
+
+export function* checkDeadline(h: HandoverContext): Steps {
+  if (isPast(h.e, h.untilMs)) yield decideBy(abandon(h, lateness(h, h.progress), !mayAbort(h)));
+}
+
+/** Explains a missed deadline by how far the handover came. */
+function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
+  const { relaunches, spent } = h.handover;
+  const apart = besideNobody(h) === null ? null : keptApart(h.e);
+  if (apart !== null) return apart;
+  if (relaunches > 0 && where.at !== 'granted') {
+    // On the way back a launch is ended for whatever is wrong with it: it need not have exited (I10).
+    if (h.persistent) return neverLasting(h.handover);
+    return refusal('candidate-exited', `It ended ${relaunches} times after its grant, last ${spent.at(-1) ?? 'once'}.`);
+  }
+  const away = h.handover.direction === 'forward' ? observerAway(h.e, h.handover.successor.launch.id) : null;
+  const moved = where.at === 'granted' || where.at === 'relaunched';
+  if (away !== null && moved && h.e.marks.reached['route-published'] === undefined) return away;
+  const { word } = slotOf(h.e, h.handover.successor.launch.id);
+  const speaks = word.kind === 'seen' && word.value.present !== null;
+  if (handoverStandsAlone(h.e, h.handover) && h.handover.successor.launch.step === 'current' && !speaks) {
+    return refusal('candidate-never-warming', 'It was launched in the place of the other, and never spoke.');
+  }
+  if (where.at !== 'granted') return refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.');
+  const { reached } = h.e.marks;
+  if (reached['ready-observed'] === undefined) {
+    if (h.plan.state !== null) {
+      return refusal('candidate-never-active', `It held epoch ${where.epoch ?? 'none'} and was never active under it.`);
+    }
+    if (word.kind === 'seen' && word.value.present?.state === 'warming') {
+      return refusal('candidate-never-active', 'It keeps no state, was let in, and never said that it is active.');
+    }
+  }
+  if (reached['route-published'] === undefined) {
+    return refusal('candidate-never-ready', 'No Ready receipt for this activation and epoch arrived.');
+  }
+  const order = phaseRow('route-observed').order;
+  return refusal('route-not-observed', `The route was not observed by the deadline of phase ${order}.`);
+}
+
+const neverLasting = ({ relaunches, successor }: Handover): Refusal => ({
+  ...refusal(
+    'phase-deadline',
+    `${successor.subject.incarnation} was launched ${relaunches + 1} times and never lasted.`,
+  ),
+  remedy: 'idunn logs shows why; it is launched again and again, and idunn up replaces it.',
+});

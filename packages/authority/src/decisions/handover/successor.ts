@@ -1,0 +1,108 @@
+import type { Refusal } from '@idunn/kernel';
+import type { LeasePosition } from '../../records/handover.ts';
+import { echoOf } from '../candidate/echo.ts';
+import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
+import { heldApart, runsBeside } from '../checks/lease-at-hand.ts';
+import { handoverEndsFirst, handoverStandsAlone, speaksLease, standsAlone } from '../checks/strategy.ts';
+import { abandon } from '../recovery/abandon.ts';
+import { endProcess } from '../recovery/clearing.ts';
+import { firstWordUntilMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { type Decision, persist, wait } from '../steps/decision.ts';
+import { type DeployEvidence, isGone } from '../steps/evidence.ts';
+import { bestEffort, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { stopPredecessors } from './fence.ts';
+import { amend, type HandoverContext, holderIn, mayAbort } from './progress.ts';
+import { holdRoute } from './route-hold.ts';
+
+/** The successor must be running. It is launched here if it cannot overlap, or if its last launch ended. */
+export function* runSuccessor(h: HandoverContext): Fallible {
+  const { e, progress } = h;
+  const { id } = h.handover.successor.launch;
+  if (progress.at === 'relaunched') yield decideBy(launchSuccessor(h, progress.row));
+  // Half a move is finished even for a dead successor.
+  if (progress.at !== 'moving' && isGone(e, id)) yield fail(exited(id));
+}
+
+function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallible<Decision> {
+  const { tx, e, handover, plan, untilMs } = h;
+  const { subject, launch } = handover.successor;
+  if (handoverStandsAlone(e, handover)) {
+    yield* holdRoute(h);
+    yield* stopPredecessors(h);
+    const blocked = besideNobody(h);
+    if (blocked !== null) return blocked;
+  }
+  // The binding sets the limit for a restart's silence.
+  const muteAtMs = h.kind === 'restart' ? null : firstWordUntilMs(tx, handover, e, plan);
+  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs, alone: handover.direction === 'back' }, launch);
+  if (next.kind === 'spent') return relaunch(h);
+  if (next.kind === 'advanced') {
+    const since = next.launch.step === 'current' ? { launchedAt: e.now } : {};
+    return amend(h, { ...since, successor: { subject, launch: next.launch } });
+  }
+  const time = h.kind === 'return' ? {} : { foreignMs: ownStartMs(e, launch.id) };
+  if (row === null) return persist(h.state, time);
+  const heard = speaksLease(plan) && (yield* echoOf(e, subject.plan, next.launch, handover.predecessors, untilMs));
+  const echoed = heard ? [...handover.echoed, launch.id].slice(-64) : handover.echoed;
+  const epoch = Math.max(row.epoch, e.target.highestEpoch) + 1;
+  const move = { from: row, to: { epoch, activation: launch.id } };
+  return { ...amend(h, { move, echoed }), ...time, target: { highestEpoch: epoch } };
+}
+
+/** Restored records may not name a process that runs. A successor that cannot overlap waits for it (I10). */
+export function besideNobody({ e, plan, handover, untilMs }: HandoverContext): Decision | null {
+  const { step } = handover.successor.launch;
+  if (!standsAlone(plan) || (step !== 'issued' && step !== 'minted')) return null;
+  const beside = runsBeside(e);
+  if (beside === null) return null;
+  const wakeAtMs = nextLookMs(e);
+  const { remedy, incident } = heldApart(e);
+  return wait(beside, remedy, { untilMs, wakeAtMs, incident });
+}
+
+/** The time from start to `warming` counts as the program's, not Idunn's. */
+function ownStartMs(e: DeployEvidence, id: string): number {
+  const startedMs = e.answers[`start ${id}`]?.atMs;
+  return startedMs === undefined ? 0 : Math.max(0, e.now.monotonicMs - startedMs);
+}
+
+/** Nothing serves once the incumbent was stopped. One exit may be bad luck; at the second, Idunn goes back. */
+const EXITS_BEFORE_RETURN = 2;
+
+/** The successor died or misbehaved. Idunn aborts if nothing has moved, else relaunches it or goes back (I6). */
+export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
+  const { e, handover } = h;
+  if (mayAbort(h)) return yield* abandon(h, why, false);
+  const endsFirst = handoverEndsFirst(e, handover);
+  const isHopeless = why.code !== 'candidate-exited' || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
+  // The restart controller begins a new transaction for each launch.
+  if (h.kind === 'restart' || (isHopeless && !h.persistent)) return yield* abandon(h, why, true);
+  const { launch } = handover.successor;
+  yield* endProcess(e, launch, h.plan, { wholeTree: endsFirst });
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the spent activation to go', 1);
+  return relaunch(h);
+}
+
+/** Waits between relaunches: none before the first, then doubling to a cap. */
+const relaunchDelayMs = (relaunches: number): number =>
+  relaunches === 0 ? 0 : Math.min(100 * 2 ** Math.min(relaunches - 1, 10), 5_000);
+
+function relaunch(h: HandoverContext): Decision {
+  const { tx, e, handover, untilMs } = h;
+  const { subject, launch } = handover.successor;
+  const startedMs = e.answers[`start ${launch.id}`]?.atMs;
+  const wakeAtMs = startedMs === undefined ? null : startedMs + relaunchDelayMs(handover.relaunches);
+  if (wakeAtMs !== null && !isPast(e, wakeAtMs)) {
+    const remedy = 'idunn logs shows why the last one ended';
+    return wait('the next launch of what holds the lease', remedy, { untilMs, wakeAtMs });
+  }
+  const id = e.fresh.activation;
+  const held = holderIn(e, handover);
+  const next = amend(h, {
+    ...(held === null ? {} : { held }),
+    successor: { subject, launch: { step: 'issued', id } },
+    spent: [...handover.spent, launch.id].slice(-64),
+    relaunches: handover.relaunches + 1,
+  });
+  return { ...next, extra: [{ kind: 'activation', id, value: issuedBy(tx, e.now, subject, id) }] };
+}

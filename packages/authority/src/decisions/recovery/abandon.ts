@@ -1,0 +1,111 @@
+import type { Refusal } from '@idunn/kernel';
+import type { Handover, LeasePosition } from '../../records/handover.ts';
+import {
+  type Deployable,
+  deployableOf,
+  launchOf,
+  type ObservedLaunch,
+  type Replica,
+  replicaOf,
+} from '../../records/replica.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import { type HandoverContext, mayBeTorn, mayHaveMoved, planFor, progressOf } from '../handover/progress.ts';
+import { isExpired } from '../operator/withdrawing.ts';
+import { type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import type { Steps } from '../steps/steps.ts';
+import { abort, withAutopsy } from './failing.ts';
+
+/** Gives a handover up. `fenced` is false only while nothing has moved and the incumbent can simply go on. */
+export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): Steps<Decision> {
+  const { tx, e, state, handover } = h;
+  const { subject, launch } = handover.successor;
+  if (h.kind === 'restart') return yield* abortHandover(e, handover.successor, cause);
+  if (h.kind === 'return') {
+    if (state.stuck?.code !== cause.code) return callOperator(state, subject, cause);
+    return wait(`the incumbent to come back: ${cause.reason}`, cause.remedy, { wakeAtMs: e.now.monotonicMs + 1_000 });
+  }
+  if (!fenced) {
+    const withdraw = { activation: handover.origin?.activation ?? null, requestId: handover.requestId };
+    return yield* abortHandover(e, { subject, launch, withdraw }, cause, isExpired(tx) ? 'expired' : 'aborted');
+  }
+  const why = yield* withAutopsy(e, launch, cause);
+  if (mayBeTorn(h)) return callOperator(state, subject, why);
+  const remedy = whyBarred(e, handover);
+  return remedy === null ? beginReturn(e, handover, why) : callOperator(state, subject, { ...why, remedy });
+}
+
+/** Aborts a transaction that has taken the target, and frees the target in the same commit. */
+export function* abortHandover(...what: Parameters<typeof abort>): Steps<Decision> {
+  return { ...(yield* abort(...what)), target: { takenBy: null } };
+}
+
+/** The transaction can neither finish nor go back. Idunn tells the operator once and keeps trying. */
+export const callOperator = (state: HandoverContext['state'], build: Deployable | null, why: Refusal): Decision =>
+  persist({ ...state, stuck: why }, { result: { outcome: 'operator-required', ...resultAbout(build, why) } });
+
+/**
+ * The way back is barred if the candidate may have written a schema that the incumbent does not accept. A candidate
+ * that the lease row never named wrote nothing (I1, I9).
+ */
+export function whyBarred(e: DeployEvidence, handover: Handover): string | null {
+  const incumbent = handover.predecessors[0];
+  const written = planFor(e, handover).state;
+  if (incumbent === undefined || written === null || !mayHaveMoved(progressOf(e, handover), handover.origin))
+    return null;
+  const accepts = planOf(e, incumbent.plan).state?.accepts ?? [];
+  if (accepts.includes(written.schema)) return null;
+  const until = 'until then the candidate is started again and again';
+  return `The incumbent does not accept state schema ${written.schema}: deploy a build that does; ${until}.`;
+}
+
+/** Records the intent to give the lease and the route back. */
+export function beginReturn(
+  e: DeployEvidence,
+  handover: Handover,
+  why: Refusal,
+  taking: Pick<Partial<TargetRecord>, 'takenBy'> = {},
+): Decision {
+  const incumbent = handover.predecessors[0];
+  const candidate = { ...handover.successor, spent: handover.spent };
+  const back = incumbent === undefined ? null : backwards(e, handover, incumbent);
+  const highestEpoch = Math.max(back?.move?.to.epoch ?? 0, e.target.highestEpoch);
+  return enter(
+    { phase: 'returning', why, candidate, passage: back, settled: false, gone: false, stuck: null },
+    { note: why.code, target: { ...taking, highestEpoch } },
+  );
+}
+
+/** The same handover with the two sides swapped, under the next epoch. */
+function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): Handover {
+  const { subject, launch } = handover.successor;
+  const running: ObservedLaunch | null = launch.step === 'observed' || launch.step === 'current' ? launch : null;
+  const where = progressOf(e, handover);
+  const row =
+    where.at === 'granted' || handover.move === null ? (handover.move?.to ?? null) : 'row' in where ? where.row : null;
+  const from = leaseStaysPut(e, handover, incumbent) ? (row ?? handover.move?.to ?? null) : ownRow(incumbent);
+  // The epoch exceeds the candidate's too, even if that row is in another place or was never granted (I5).
+  const highest = Math.max(handover.move?.to.epoch ?? 0, e.target.highestEpoch);
+  const epoch = from === null ? null : Math.max(from.epoch, highest) + 1;
+  return {
+    direction: 'back',
+    requestId: e.fresh.request,
+    successor: { subject: deployableOf(incumbent), launch: launchOf(incumbent) },
+    spent: [],
+    relaunches: 0,
+    predecessors:
+      running === null ? [] : [replicaOf(subject, running, from?.epoch ?? null, handover.echoed.includes(running.id))],
+    move: from === null || epoch === null ? null : { from, to: { epoch, activation: incumbent.document.activation } },
+    origin: null,
+    echoed: handover.echoed,
+  };
+}
+
+/** Both sides keep their lease rows in the same place. If they do not, the incumbent's row never moved. */
+export function leaseStaysPut(e: DeployEvidence, { successor }: Handover, incumbent: Replica): boolean {
+  const [here, there] = [successor.subject.plan, incumbent.plan].map((digest) => planOf(e, digest).state?.lease);
+  return here === there;
+}
+
+const ownRow = ({ epoch, document }: Replica): LeasePosition | null =>
+  epoch === null ? null : { epoch, activation: document.activation };

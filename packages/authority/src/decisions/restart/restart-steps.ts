@@ -1,0 +1,84 @@
+import type { Evidence } from '@idunn/kernel';
+import type { ObservedRuntime } from '@idunn/readiness';
+import type { Plan } from '@idunn/release';
+import type { IncidentCode } from '../../model/incident-code.ts';
+import type { ContinuityRecord } from '../../records/continuity.ts';
+import type { ActivationRecord } from '../../records/operation.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { Decision, Wait } from '../steps/decision.ts';
+import { type ActivationEvidence, type CommonEvidence, NOT_READ } from '../steps/evidence.ts';
+import type { Steps } from '../steps/steps.ts';
+
+/** Everything that continuity knows about one target when it decides. */
+export interface ContinuityEvidence extends CommonEvidence {
+  /** Identifiers that nobody has used. */
+  readonly fresh: { readonly activation: string; readonly transaction: string };
+  readonly record: ContinuityRecord;
+  /** The plan of the replica on duty. */
+  readonly plan: Plan;
+  /** The deployment at the head of the queue. */
+  readonly head: TransactionRecord | null;
+  readonly process: Evidence<ObservedRuntime>;
+  readonly presence: ActivationEvidence['presence'];
+  readonly word: ActivationEvidence['word'];
+  /** Whether what is projected is a launch of this target; read only when it is none that the record names. */
+  readonly projected: { readonly activation: string; readonly issued: boolean } | null;
+  /** The monotonic span in which Idunn listened to the process. Silence outside it proves nothing. */
+  readonly listened: { readonly sinceMs: number; readonly untilMs: number };
+}
+
+/** A problem that an operator should look at. Its incident closes when the cause ends. */
+export interface Concern {
+  readonly code: IncidentCode;
+  readonly detail: string;
+}
+
+/** The records that begin a restart: its transaction, its activation and the change to the target. */
+export interface Begin {
+  readonly transaction: TransactionRecord;
+  /** `null` if the restart admits a stranded replica and launches nothing. */
+  readonly activation: ActivationRecord | null;
+  readonly target: Partial<TargetRecord>;
+}
+
+/** One compare-and-swap writes continuity's record and the restart that begins with it. */
+interface RestartWrite {
+  readonly kind: 'persist';
+  readonly record: ContinuityRecord;
+  readonly begin: Begin | null;
+}
+
+/** Continuity decides after every event, so the engine reads costly evidence only on request. */
+interface Look {
+  readonly kind: 'look';
+  readonly at: 'process' | 'hold' | 'rows' | 'projected' | 'route';
+}
+
+export interface Rest extends Pick<Wait, 'wakeAtMs'> {
+  readonly kind: 'rest';
+  readonly concerns: readonly Concern[];
+  /** What the next attempt waits for; `null` while nothing is wrong. */
+  readonly wait: Pick<Wait, 'what' | 'remedy'> | null;
+  /** When the next attempt is due, in monotonic milliseconds. */
+  readonly attemptAtMs: number | null;
+}
+
+export type ContinuityDecision = Decision<RestartWrite, Look | Rest>;
+export type RestartSteps<T = void> = Steps<T, ContinuityDecision>;
+
+export const rest = (more: Partial<Omit<Rest, 'kind'>> = {}): Rest => ({
+  kind: 'rest',
+  concerns: [],
+  wait: null,
+  wakeAtMs: null,
+  attemptAtMs: null,
+  ...more,
+});
+
+export const saveRecord = (record: ContinuityRecord): ContinuityDecision => ({ kind: 'persist', record, begin: null });
+
+/** Asks the engine for evidence that it has not read yet. A failed reading is not asked for again. */
+export function* lookAt(e: ContinuityEvidence, at: 'hold' | 'rows' | 'route'): RestartSteps {
+  if (e[at] === NOT_READ) yield { kind: 'look', at };
+}

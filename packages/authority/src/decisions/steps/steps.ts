@@ -1,0 +1,139 @@
+import { catalogue, type Outcome, type Refusal } from '@idunn/kernel';
+import type { Phase } from '../../model/phase.ts';
+import { type Act, act, type Decision, earliest, type Wait, wait } from './decision.ts';
+import type { Effect, EffectAnswer, EffectKind, EffectOf, EffectResult } from './effects.ts';
+import { type AnswerOf, answerTo, type CommonEvidence, isRunning } from './evidence.ts';
+
+/**
+ * A step returns when the evidence shows that it is done. Otherwise it yields the next thing to persist, do or wait
+ * for. Nothing resumes after a `yield`: the engine follows the decision, then runs all steps again from the top.
+ */
+export type Steps<T = void, D = Decision> = Generator<D, T, never>;
+
+/** A step cannot succeed. The phase that runs the step chooses the way back. */
+export interface StepFailure {
+  readonly kind: 'failure';
+  readonly why: Refusal;
+}
+
+export type Fallible<T = void> = Steps<T, Decision | StepFailure>;
+
+export const fail = (why: Refusal): StepFailure => ({ kind: 'failure', why });
+
+/** The decision of the first step that is not done, or the result if all are. */
+export const decideBy = <T, D>(steps: Steps<T, D>): T | D => steps.next().value;
+
+/** Fails if a check found a reason to. */
+export function* failOn(why: Refusal | null): Fallible {
+  if (why !== null) yield fail(why);
+}
+
+/** Wait before the same effect is tried again: doubling from 20 ms, at most 2 s. */
+export const retryDelayMs = (attempts: number): number => Math.min(20 * 2 ** Math.min(attempts - 1, 10), 2_000);
+
+/** When an effect may be tried again, in monotonic milliseconds. */
+export const retryAtMs = ({ atMs, attempts }: EffectAnswer): number => atMs + retryDelayMs(attempts);
+
+/** The answer to an effect, which is carried out first if it has none. */
+export function* ask<K extends EffectKind>(e: CommonEvidence, effect: EffectOf<K>): Steps<AnswerOf<K>, Act> {
+  return answerTo<K>(e, effect) ?? (yield act(effect as Effect));
+}
+
+/** Pauses until `wakeAtMs`, then carries the effect out again. */
+export const retryAfter = <P extends Pick<Wait, 'wakeAtMs'>>(e: CommonEvidence, effect: Effect, pause: P): Act | P =>
+  pause.wakeAtMs !== null && e.now.monotonicMs >= pause.wakeAtMs ? act(effect) : pause;
+
+/** How a wait for an effect is shown to the operator. */
+export interface RetryOptions {
+  readonly what: string;
+  readonly untilMs: number | null;
+  /** `idunn doctor` by default. */
+  readonly remedy?: string;
+  /** For work that takes minutes: only a driver fault is retried. */
+  readonly failFast?: boolean;
+}
+
+/** Carries an effect out again after its back-off. */
+export function repeat<K extends EffectKind>(e: CommonEvidence, effect: EffectOf<K>, options: RetryOptions): Decision {
+  const { what, remedy = 'idunn doctor', untilMs } = options;
+  const last = answerTo(e, effect);
+  const wakeAtMs = last === undefined ? e.now.monotonicMs : retryAtMs(last);
+  return retryAfter(e, effect as Effect, wait(what, remedy, { untilMs, wakeAtMs }));
+}
+
+const afterRefusal = ({ what, untilMs }: RetryOptions, { reason, remedy }: Refusal): RetryOptions => ({
+  what: `${what}: ${reason}`,
+  remedy,
+  untilMs,
+});
+
+/** Retries an effect until it succeeds or meets a final refusal. */
+export function* outcomeOf<K extends EffectKind>(
+  e: CommonEvidence,
+  effect: EffectOf<K>,
+  options: RetryOptions,
+): Steps<Outcome<EffectResult<K>>> {
+  const { what, untilMs, failFast = false } = options;
+  if (isRunning(e, effect as Effect)) yield wait(what, 'it ends by itself', { untilMs });
+  const { outcome } = yield* ask<K>(e, effect);
+  if (outcome.ok) return outcome;
+  const { code } = outcome.refusal;
+  const isFinal = catalogue[code].retry === 'final' || (failFast && code !== 'driver-fault');
+  return isFinal ? outcome : yield repeat(e, effect, afterRefusal(options, outcome.refusal));
+}
+
+/** A final refusal fails the step. */
+export function* attempt<K extends EffectKind>(
+  e: CommonEvidence,
+  effect: EffectOf<K>,
+  options: RetryOptions,
+): Fallible<EffectResult<K>> {
+  const outcome = yield* outcomeOf<K>(e, effect, options);
+  return outcome.ok ? outcome.value : yield fail(outcome.refusal);
+}
+
+/** For a step without an alternative: even a final refusal is retried. */
+export function* retryForever<K extends EffectKind>(
+  e: CommonEvidence,
+  effect: EffectOf<K>,
+  options: RetryOptions,
+): Steps<EffectResult<K>> {
+  const outcome = yield* outcomeOf<K>(e, effect, options);
+  return outcome.ok ? outcome.value : yield repeat(e, effect, afterRefusal(options, outcome.refusal));
+}
+
+export const BEST_EFFORT_ATTEMPTS = 5;
+
+/** For a step that must not block the transaction: returns `null` after a few refusals or a final one. */
+export function* bestEffort<K extends EffectKind>(
+  e: CommonEvidence,
+  effect: EffectOf<K>,
+  what: string,
+  attempts = BEST_EFFORT_ATTEMPTS,
+): Steps<EffectResult<K> | null> {
+  const answered = answerTo(e, effect);
+  if (answered?.outcome.ok === false && answered.attempts >= attempts) return null;
+  const outcome = yield* outcomeOf<K>(e, effect, { what, untilMs: null });
+  return outcome.ok ? outcome.value : null;
+}
+
+/** Runs independent steps side by side and returns their results. A failure or a write goes before any effect. */
+export function* together<const T extends readonly unknown[]>(
+  all: { readonly [I in keyof T]: Fallible<T[I]> },
+): Fallible<T> {
+  const results = all.map((steps) => steps.next());
+  const open = results.flatMap((result) => (result.done === true ? [] : [result.value]));
+  const urgent = open.find(({ kind }) => kind === 'failure' || kind === 'persist');
+  if (urgent !== undefined) yield urgent;
+  const [effect, ...beside] = open.flatMap((one) => (one.kind === 'act' ? [one.effect, ...(one.beside ?? [])] : []));
+  if (effect !== undefined) yield beside.length === 0 ? act(effect) : { kind: 'act', effect, beside };
+  const waits = open.filter((one) => one.kind === 'wait');
+  if (waits[0] !== undefined) yield { ...waits[0], wakeAtMs: earliest(waits.map(({ wakeAtMs }) => wakeAtMs)) };
+  return results.map(({ value }) => value) as unknown as T;
+}
+
+/** Marks the decision of these steps with the phase that the handover has reached. */
+export function* inPhase<T>(reached: Phase, steps: Steps<T>): Steps<T> {
+  const next = steps.next();
+  return next.done === true ? next.value : yield { reached, ...next.value };
+}
