@@ -1,13 +1,12 @@
 import type { decide } from '../decisions/decide.ts';
 import type { decideContinuity } from '../decisions/restart/continuity.ts';
 import type { EffectKind } from '../decisions/steps/effects.ts';
-import type { DeployEvidence } from '../decisions/steps/evidence.ts';
-import type { EnginePorts } from '../ports/engine-ports.ts';
+import type { DeployEvidence, VerdictStatus } from '../decisions/steps/evidence.ts';
+import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
 import type { EngineEvent } from './api.ts';
 import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
-import type { ReaderContext } from './read-evidence.ts';
 
 /** What every actor shares. */
 export interface EngineCore {
@@ -28,4 +27,14 @@ export interface EngineCore {
   building<T>(kind: EffectKind, work: () => Promise<T>): Promise<T>;
   /** A transaction of the target left its queue. */
   concluded(target: string): void;
+}
+
+/** What reading evidence needs. */
+export interface ReaderContext {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly journal: Journal;
+  readonly linkDown: () => boolean;
+  /** What the observer has not judged since its link came up. */
+  readonly standing: () => Promise<readonly VerdictStatus[]>;
 }

@@ -6,21 +6,16 @@ import { incumbentsOf } from '../decisions/checks/lease-at-hand.ts';
 import { standsAlone } from '../decisions/checks/strategy.ts';
 import { isRestart } from '../decisions/operator/freeze.ts';
 import type { ContinuityEvidence } from '../decisions/restart/restart-steps.ts';
-import {
-  type ActivationEvidence,
-  type DeployEvidence,
-  NOT_READ,
-  UNREAD_SLOT,
-  type VerdictStatus,
-} from '../decisions/steps/evidence.ts';
+import { type ActivationEvidence, type DeployEvidence, NOT_READ, UNREAD_SLOT } from '../decisions/steps/evidence.ts';
 import { type EvidenceSource, phaseRow } from '../model/phase-table.ts';
-import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
+import type { EnginePorts } from '../ports/engine-ports.ts';
+import type { WorkloadHandle } from '../ports/handle.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
-import type { RunningLaunch, WorkloadHandle } from '../ports/workload-port.ts';
+import type { RunningLaunch } from '../ports/workload-port.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
-import type { Journal } from './journal.ts';
+import type { ReaderContext } from './core.ts';
 import type { RunReadings, TransactionRun } from './transaction-run.ts';
 
 /** One activation whose evidence may be wanted. */
@@ -32,15 +27,6 @@ interface NamedActivation {
   /** Nothing can run yet under an id that was only issued. */
   readonly mayRun: boolean;
   readonly role: 'successor' | 'predecessor';
-}
-
-export interface ReaderContext {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
-  readonly journal: Journal;
-  readonly linkDown: () => boolean;
-  /** What the observer has not judged since its link came up. */
-  readonly standing: () => Promise<readonly VerdictStatus[]>;
 }
 
 export const NOTHING_READ: RunReadings = {

@@ -1,17 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, refusal, refused, seen, unknown } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
-import type { DeployState } from '../../records/transaction.ts';
 import {
   alive,
   answered,
   buildOf,
   CANDIDATE,
   CLAIM,
-  evidence,
   HANDOVER,
-  INCUMBENT,
   laterBy,
   launchOf,
   NEW,
@@ -22,23 +18,13 @@ import {
   transaction,
   word,
 } from '../../testing/samples.ts';
-import { decide } from '../decide.ts';
 import { type Effect, effectKey } from '../steps/effects.ts';
-import { type ActivationEvidence, type DeployEvidence, UNREAD_SLOT } from '../steps/evidence.ts';
+import { type ActivationEvidence, UNREAD_SLOT } from '../steps/evidence.ts';
+import { asked, atGate, GATED, type Given, gated, gone, hold, look, plansWith, step } from '../testing/stopping.ts';
 
 const reason = 'it owns the camera';
-const plansWith = (change: Partial<Plan>, ofOld: Partial<Plan> = change): DeployEvidence['plans'] => ({
-  [OLD.subject.plan]: { ...OLD.plan, ...ofOld },
-  [NEW.subject.plan]: { ...NEW.plan, ...change },
-});
 const stopping = { rollout: { strategy: 'stop-then-start', reason } } as const;
 const ALONE = plansWith(stopping);
-
-const issued = transaction({
-  phase: 'activation-issued',
-  subject: NEW.subject,
-  launch: { step: 'issued', id: 'act-new' },
-});
 const prepared: Effect = { kind: 'prepare-lease', plan: NEW.subject.plan };
 const { fleet, target } = NEW.plan;
 const written: Effect = {
@@ -47,12 +33,7 @@ const written: Effect = {
   claim: { ...CLAIM, fleet, target },
   over: null,
 };
-type Given = readonly (readonly [Effect, unknown])[];
-const ended: Effect = { kind: 'end-process', activation: 'act-old', handle: INCUMBENT.handle, graceMs: 100 };
-const gone = [ended, { kind: 'gone', proof: 'tree-empty', forced: false }] as const;
-const hold: Effect = { kind: 'hold-route', route: 'app', termMs: 500 };
 const ready = { plans: ALONE, answers: answered([prepared, rows(4, 'act-old')], [written, 'written']) };
-const step = (e: Partial<DeployEvidence>, tx = issued) => decide(tx, evidence(e));
 
 test('what cannot overlap is taken on leaving activation-issued, before anything of it is launched', () => {
   const decision = step(ready);
@@ -235,64 +216,6 @@ test('I1: on the way back a start of the candidate that is still on its way find
   assert.deepEqual(ends.kind === 'act' && ends.effect, nobody);
   assert.deepEqual(spends.kind === 'act' && spends.effect, retired);
   assert.ok(goesOn.kind === 'persist' && goesOn.state.phase === 'returning' && goesOn.state.gone);
-});
-
-const GATED = plansWith({
-  health: {
-    kind: 'attended',
-    path: '/version',
-    freshnessMs: 300_000,
-    probe: { kind: 'tcp' },
-    intervalMs: 1_000,
-    timeoutMs: 1_000,
-    successes: 1,
-    failures: 3,
-  },
-  state: NEW.plan.state === null ? null : { ...NEW.plan.state, lease: 'file', fence: 'tree-empty' },
-});
-const atGate = { ...CANDIDATE, observed: { ...CANDIDATE.observed, gate: 'waiting' as const } };
-const gated = transaction({
-  ...HANDOVER,
-  passage: { ...HANDOVER.passage, echoed: [], successor: { subject: NEW.subject, launch: atGate } },
-});
-const inFlight: Effect = { kind: 'in-flight', route: 'app', incarnation: OLD.subject.incarnation };
-const look: Effect = { kind: 'observe-process', handle: CANDIDATE.handle, release: NEW.subject.release };
-const asked = (...given: Given): string => {
-  const decision = step({ plans: GATED, answers: answered(...given) }, gated);
-  return decision.kind === 'act' ? decision.effect.kind : `${decision.kind} ${'what' in decision ? decision.what : ''}`;
-};
-
-test('F25, I1: behind a gate nobody is asked to relinquish: hold, let finish, end, look, move the row', () => {
-  assert.equal(asked(), 'hold-route');
-  assert.equal(asked([hold, 'held']), 'in-flight');
-  assert.match(asked([hold, 'held'], [inFlight, 2]), /wait the requests that/);
-  assert.equal(asked([hold, 'held'], [inFlight, 0]), 'end-process');
-  assert.equal(asked([hold, 'held'], gone), 'observe-process');
-  assert.equal(asked([hold, 'held'], gone, [look, atGate.observed]), 'swap');
-});
-
-test('F25, I12: whoever is served yet is let finish behind a hold that lasts, not one whose term is over', () => {
-  const stuck = refusal('lease-row-unreadable', 'It was stuck until now, and nobody renewed its hold.');
-  const told = (inFlightAtMs: number, more: Partial<DeployEvidence> = {}): string => {
-    const answers = answered([hold, 'held'], [inFlight, 0]);
-    const known = answers[effectKey(inFlight)];
-    assert.ok(known);
-    const decision = step(
-      {
-        plans: GATED,
-        now: laterBy(500),
-        answers: { ...answers, [effectKey(inFlight)]: { ...known, atMs: inFlightAtMs } },
-        ...more,
-      },
-      { ...gated, state: { ...gated.state, stuck } as DeployState },
-    );
-    return decision.kind === 'act' ? decision.effect.kind : decision.kind;
-  };
-  assert.equal(told(laterBy(10).monotonicMs), 'hold-route');
-  assert.equal(told(laterBy(-10).monotonicMs), 'hold-route', 'nobody was asked behind it');
-  assert.equal(told(laterBy(500).monotonicMs), 'end-process', 'a proxy that is slow over its answer');
-  const ending = { running: ['end-process act-old'] };
-  assert.equal(told(laterBy(10).monotonicMs, ending), 'wait', 'it was asked to end');
 });
 
 test('I1: a launcher that became the program before its grant is granted nothing', () => {

@@ -1,7 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { HostInterpreter, Plan, SealedRelease } from '@idunn/release';
-import type { WorkloadHandle } from '../../ports/workload-port.ts';
+import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { Deployable, ObservedLaunch } from '../../records/replica.ts';
 import { type DeployEvidence, incarnationOf, planOf } from '../steps/evidence.ts';
 import { isGated } from './strategy.ts';

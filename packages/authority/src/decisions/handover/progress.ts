@@ -3,7 +3,7 @@ import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
 import { type ObservedLaunch, type Replica, replicaOf } from '../../records/replica.ts';
-import { HANDOVER_PHASES, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
+import type { HANDOVER_PHASES, StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { agreedPosition, readRows, samePosition } from '../checks/rows.ts';
 import { handoverEndsFirst, handoverStandsAlone } from '../checks/strategy.ts';
 import { isExpired } from '../operator/withdrawing.ts';

@@ -1,5 +1,5 @@
 import type { Plan } from '@idunn/release';
-import type { WorkloadHandle } from '../../ports/workload-port.ts';
+import type { WorkloadHandle } from '../../ports/handle.ts';
 import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';

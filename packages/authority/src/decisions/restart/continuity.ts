@@ -165,11 +165,11 @@ const hasPublished = ({ head }: ContinuityEvidence): boolean =>
   head !== null && !['queued', 'planned', 'materialized', 'sealed'].includes(head.state.phase);
 
 /** The replica was restarted under a host interpreter that differs from the sealed one (I2). */
-function otherInterpreter({ plan }: ContinuityEvidence, replica: Replica): readonly Concern[] {
-  const sealed = interpreterChanged(plan, replica);
+function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation }: Replica): readonly Concern[] {
+  const sealed = interpreterChanged(plan, { observed });
   if (sealed === null) return [];
   const { path, digest } = sealed;
-  const detail = `${path} of the host is ${replica.observed.executable}; ${replica.incarnation} was sealed with ${digest}`;
+  const detail = `${path} of the host is ${observed.executable}; ${incarnation} was sealed with ${digest}`;
   return [{ code: 'interpreter-changed', detail }];
 }
 

@@ -2,10 +2,11 @@ import type { Digest, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
+import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { RouteMember, RouteState, Staged } from '../../ports/route-port.ts';
-import type { Exit, StopAnswer, WorkloadHandle } from '../../ports/workload-port.ts';
+import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable } from '../../records/replica.ts';
 

@@ -2,10 +2,11 @@ import { type Digest, type Evidence, type Moment, type Outcome, unknown } from '
 import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Freeze } from '../../ports/freeze-port.ts';
+import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { RouteState } from '../../ports/route-port.ts';
-import type { RunningLaunch, WorkloadHandle } from '../../ports/workload-port.ts';
+import type { RunningLaunch } from '../../ports/workload-port.ts';
 import type { TakeoverRecord } from '../../records/operation.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import {
