@@ -53,7 +53,8 @@ export async function writeStop(about: StopFile, change: StopChange): Promise<Ou
   }
 }
 
-const AS_ITS_OWNER = 'Run the command as that user: what another writes is not taken for their word, and holds.';
+const AS_ITS_OWNER =
+  'Run the command as that user: a record from any other user counts as unreadable, and so as engaged.';
 
 /** Makes the directory of a fleet's own stops. What lies in its place stays, and holds everything. */
 export async function makeStopDirectory(directory: string): Promise<Outcome<'there'>> {

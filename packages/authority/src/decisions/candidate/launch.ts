@@ -151,7 +151,7 @@ export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string)
   const { word, presence } = slotOf(e, id);
   const spoke = presence.kind === 'seen' || (word.kind === 'seen' && word.value.present !== null);
   if (!spoke && planOf(e, plan).health.kind === 'attended') {
-    return refusal('candidate-never-healthy', 'Its probe never read well in time.');
+    return refusal('candidate-never-healthy', 'Its health probe did not pass in time.');
   }
   return spoke
     ? refusal('candidate-never-warming', 'It spoke, but the observer relayed no `warming` that agrees with Expected.')
@@ -162,7 +162,7 @@ export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string)
 const firstWord = ({ health }: Plan): [what: string, remedy: string] =>
   health.kind === 'attended'
     ? ['the first good reading of its probe', 'idunn status shows its last reading, idunn logs what it writes']
-    : ['the first signed word of the candidate, relayed by the observer', 'idunn logs shows what it does'];
+    : ['the first signed presence of the candidate, relayed by the observer', 'idunn logs shows what it does'];
 
 /** Opens the lease connection while the program starts. A launch without the observer depends on it and retries. */
 export function* connectEarly(e: DeployEvidence, { handle }: ObservedLaunch, alone: boolean): Steps {

@@ -133,7 +133,7 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
     yield fail(refusal('phase-deadline', 'The rehearsal did not end in time.'));
   }
   const seconds = Math.round(plan.rehearsal.timeoutMs / 1_000);
-  const what = `the rehearsal on a copy of the state; the build is refused unless it is well within ${seconds} s`;
+  const what = `the rehearsal on a copy of the state; the build is refused unless it is healthy within ${seconds} s`;
   return (yield* attempt(e, { kind: 'rehearse', subject }, { what, untilMs, failFast: true })).tookMs;
 }
 
@@ -142,6 +142,6 @@ function* awaitObserverUp(e: DeployEvidence): Steps {
   const [why, remedy] =
     e.observer.kind === 'unknown'
       ? [e.observer.because, catalogue['observer-unreachable'].remedy]
-      : ['it is not admitted yet', 'idunn status shows the observer; it is started by itself'];
+      : ['it is not admitted yet', 'idunn status shows the observer; Idunn starts it'];
   yield wait(`the observer: ${why}`, remedy, { wakeAtMs: nextLookMs(e) });
 }

@@ -103,7 +103,7 @@ test('I1, I7: nothing is stopped or launched beside a process that no record sta
     const decision = step({ ...ready, ...rowless, target, others: seen([beside]) });
     assert.ok(decision.kind === 'wait', decision.kind);
     assert.equal(decision.incident, 'unrecorded-process');
-    assert.match(decision.what, /^act-newer, which runs as process 77, and is none/);
+    assert.match(decision.what, /^act-newer, which runs as process 77, and is not in the records/);
     const unseen = step({ ...ready, ...rowless, target, others: unknown('permission denied') });
     assert.match(unseen.kind === 'wait' ? unseen.what : unseen.kind, /cannot be seen: permission denied$/);
   }
@@ -275,7 +275,7 @@ test('F2: who waits for a program that knows nothing of Idunn is told what is as
   const sealed = transaction({ phase: 'sealed', plan: NEW.subject.plan, subject: NEW.subject });
   const plans = plansWith({ rehearsal: { timeoutMs: 30_000, copyLimitBytes: 1 } });
   const rehearsed = step({ plans, running: ['rehearse'] }, sealed);
-  assert.match(rehearsed.kind === 'wait' ? rehearsed.what : rehearsed.kind, /unless it is well within 30 s$/);
+  assert.match(rehearsed.kind === 'wait' ? rehearsed.what : rehearsed.kind, /unless it is healthy within 30 s$/);
 });
 
 test('I9: one that the row never named wrote nothing: what served comes back, whatever schema that accepts', () => {

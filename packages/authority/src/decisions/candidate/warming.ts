@@ -92,7 +92,7 @@ function* checkCandidate(at: Warming): Fallible {
   if (judged.kind !== 'silent') return;
   // A new engine has no connection to a candidate that the last engine heard (I6, I9).
   if (alone) yield* connectEarly(e, launch, alone);
-  yield lookAgain(at, 'a fresh word of the candidate');
+  yield lookAgain(at, 'a fresh presence of the candidate');
 }
 
 /** The incumbent that the row names, unless it is gone or does not speak the lease protocol. */

@@ -51,7 +51,7 @@ export function judgeWord(
   if (wrote !== undefined && (lease.granted === null || wrote.epoch > lease.granted)) {
     return {
       kind: 'wrong',
-      why: refusal('wrote-before-lease', `It wrote under epoch ${wrote.epoch}, which nobody granted.`),
+      why: refusal('wrote-before-lease', `It wrote under epoch ${wrote.epoch}, which was never granted.`),
     };
   }
   if (words.some(({ state }) => state === 'failed')) {

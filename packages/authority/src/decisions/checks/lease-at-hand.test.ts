@@ -6,7 +6,10 @@ import { givenUp, plan, step, warming } from '../testing/before-fence.ts';
 
 test('I1: a row that names an activation nobody here issued is held', () => {
   const decision = step({ rows: seen(rows(7, 'act-stranger')), holder: { issued: false, found: unknown('not read') } });
-  assert.match(decision.kind === 'wait' ? decision.what : '', /act-stranger, an activation that nobody here issued/);
+  assert.match(
+    decision.kind === 'wait' ? decision.what : '',
+    /act-stranger, an activation that this fleet did not issue/,
+  );
   assert.equal(decision.kind === 'wait' ? decision.incident : null, 'lease-row-unexpected');
   const mine = answered(
     [{ kind: 'write-nonce', plan, nonce: 'n', readers: ['act-new'] }, 'written'],

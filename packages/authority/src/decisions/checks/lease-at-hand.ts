@@ -49,7 +49,7 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
   if (row.activation === candidate) {
     return {
       kind: 'refused',
-      why: refusal('wrote-before-lease', `The row names ${candidate}, which nobody granted.`),
+      why: refusal('wrote-before-lease', `The row names ${candidate}, which never got a grant.`),
     };
   }
   const stranger = strangerHolds(e, row, claim.takenOver);
@@ -95,7 +95,9 @@ export function strangerHolds(
   if (row.activation === null || takenOver) return null;
   if (incumbentsOf(e).some(({ document }) => document.activation === row.activation)) return null;
   if (e.holder.issued && e.holder.found.kind === 'absent') return null;
-  const who = e.holder.issued ? 'an earlier launch that is not seen gone' : 'an activation that nobody here issued';
+  const who = e.holder.issued
+    ? 'an earlier launch that is not seen gone'
+    : 'an activation that this fleet did not issue';
   return `the lease row, which names ${row.activation}, ${who}`;
 }
 
@@ -119,7 +121,7 @@ export function runsBeside({ others }: Pick<DeployEvidence, 'others'>): string |
   const [first] = others.value;
   if (first === undefined) return null;
   const process = first.pid === null ? 'which may still run' : `which runs as process ${first.pid}`;
-  return `${first.activation}, ${process}, and is none of those that stand in the records`;
+  return `${first.activation}, ${process}, and is not in the records`;
 }
 
 /** The incident and the remedy for an unrecorded launch. */

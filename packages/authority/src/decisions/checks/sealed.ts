@@ -31,7 +31,7 @@ export function otherBinary(taking: Taking, handle: WorkloadHandle, seen: Observ
     );
   }
   if (handle.argv !== undefined && handle.argv !== seen.argv) {
-    return refusal('executable-mismatch', `It runs with other words than it was launched with: ${seen.argv}.`);
+    return refusal('executable-mismatch', `It runs with other arguments than it was launched with: ${seen.argv}.`);
   }
   return null;
 }
@@ -71,5 +71,5 @@ export function otherThanLaunched(
   const { release } = incarnationOf(e, subject.incarnation);
   if (!awaitsGrant) return otherBinary({ plan, release, back }, handle, seen);
   if (seen.gate === 'waiting') return otherProcess(handle, seen);
-  return refusal('ran-before-grant', `${handle.activation} passed its gate; nobody granted it anything.`);
+  return refusal('ran-before-grant', `${handle.activation} passed its gate without a grant.`);
 }

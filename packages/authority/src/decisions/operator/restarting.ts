@@ -25,7 +25,7 @@ function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible 
   const untilMs = deadlineMs(tx, 'planned', null);
   if (isPast(e, untilMs)) {
     const remedy = 'idunn incidents shows what it waits on; run idunn restart again when that has ended.';
-    yield fail({ ...refusal('phase-deadline', `${other} restarts the target already, and goes on.`), remedy });
+    yield fail({ ...refusal('phase-deadline', `${other} is already restarting the target.`), remedy });
   }
   const what = `${other}, which restarts the target already`;
   yield wait(what, 'idunn incidents, for what that one waits on', { untilMs, wakeAtMs: nextLookMs(e) });

@@ -60,7 +60,7 @@ const isStranger = (e: DeployEvidence, row: LeasePosition): boolean =>
 
 function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: readonly Stranger[]): Refusal {
   if (first === undefined) {
-    return refusal('nothing-to-take-over', `Nobody stands in the way of ${target} whom no record knows.`);
+    return refusal('nothing-to-take-over', `No unrecorded activation blocks ${target}.`);
   }
   const { activation, epoch } = first;
   const how =
@@ -70,7 +70,7 @@ function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: 
 }
 
 function unread({ tx, e, untilMs }: TakeoverContext, code: 'lease-row-unreadable' | 'evidence-unknown', why: string) {
-  const what = code === 'evidence-unknown' ? `what runs of ${tx.target}` : 'the lease rows';
+  const what = code === 'evidence-unknown' ? `the processes of ${tx.target}` : 'the lease rows';
   if (isPast(e, untilMs)) return fail(refusal(code, `It could not be seen ${what}: ${why}.`));
   const incident = code === 'evidence-unknown' ? undefined : code;
   return wait(`${what}: ${why}`, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident });

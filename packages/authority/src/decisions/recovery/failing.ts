@@ -45,7 +45,7 @@ export function* abort(
 export function* withAutopsy(e: DeployEvidence, launch: Launch, why: Refusal): Steps<Refusal> {
   const { word } = slotOf(e, launch.id);
   const effect = { kind: 'autopsy', activation: launch.id, word: word.kind === 'seen' ? word.value : null } as const;
-  const autopsy = yield* bestEffort(e, effect, 'the last words of the candidate');
+  const autopsy = yield* bestEffort(e, effect, 'the last output of the candidate');
   if (autopsy === null) return tell(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });
   const { exit, log, presence, reading } = autopsy;
   return tell(why, { ...(exit === null ? {} : { exit }), log, presence, probe: lastProbe(e) ?? reading });

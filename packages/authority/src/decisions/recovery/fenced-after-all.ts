@@ -38,7 +38,7 @@ export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: 
     ? `${e.target.restart}, a restart`
     : untakeable(tx, e, planOf(e, subject.plan));
   // The other transaction may itself wait for an operator.
-  const remedy = `it ends by itself, unless idunn incidents ${tx.target} shows what a person is waited for`;
+  const remedy = `it ends by itself, unless idunn incidents ${tx.target} shows that it needs an operator`;
   if (busy !== null) return wait(busy, remedy, { wakeAtMs: nextLookMs(e) });
   return beginReturn(e, handover, state.why, { takenBy: tx.id });
 }
