@@ -70,21 +70,25 @@ function roleOf(path: string): Role {
   return path.startsWith('packages/') ? 'product' : 'script';
 }
 
-/** Reads the repository at `root` from the disk. */
-export function readRepository(root: string = ROOT): Repository {
+let repository: Repository | undefined;
+
+/** Reads the repository from the disk, once for all tests of a process. */
+export function readRepository(): Repository {
+  if (repository !== undefined) return repository;
   const texts = new Map<string, string>();
-  const read = (path: string): void => void texts.set(path, readFileSync(join(root, path), 'utf8'));
+  const read = (path: string): void => void texts.set(path, readFileSync(join(ROOT, path), 'utf8'));
   const walk = (folder: string): void => {
-    for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
+    for (const entry of readdirSync(join(ROOT, folder), { withFileTypes: true })) {
       const path = posix.join(folder, entry.name);
       if (entry.isDirectory() && !['node_modules', 'dist', '.git'].includes(entry.name)) walk(path);
       else if (entry.isFile() && (SOURCE.test(entry.name) || entry.name === 'package.json')) read(path);
     }
   };
-  const present = new Set(readdirSync(root));
+  const present = new Set(readdirSync(ROOT));
   for (const folder of FOLDERS.filter((name) => present.has(name))) walk(folder);
   read('package.json');
-  return repositoryOf(texts);
+  repository = repositoryOf(texts);
+  return repository;
 }
 
 /** The file that a relative specifier names, whether it is there or not. */
