@@ -2,7 +2,7 @@ import { type Facts, sources } from '../facts.ts';
 import type { ProposedLaunch, ProposedService, Variable } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { javaSteps } from './java-steps.ts';
-import { type LadderSteps, npmSteps } from './npm-steps.ts';
+import { type GuessedSteps, npmSteps } from './npm-steps.ts';
 import { pipSteps } from './pip-steps.ts';
 import { isShellName, type Started } from './started.ts';
 import { wordFrom } from './words.ts';
@@ -28,7 +28,7 @@ export function launched(facts: Facts, started: Started, because: string): Omit<
   };
 }
 
-function stepsOf(facts: Facts, { language, service }: Started): LadderSteps | ReturnType<typeof pipSteps> {
+function stepsOf(facts: Facts, { language, service }: Started): GuessedSteps | ReturnType<typeof pipSteps> {
   switch (language) {
     case 'node':
       return npmSteps(facts);

@@ -6,14 +6,14 @@ import { plainWords } from './plain-words.ts';
 
 const BUILD_MS = 600_000;
 
-export interface LadderSteps {
+export interface GuessedSteps {
   readonly steps: readonly BuildStep[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
 }
 
 /** Dependencies are installed from the lockfile, then built, tested, and stripped of what only the build needs. */
-export function npmSteps(facts: Facts): LadderSteps {
+export function npmSteps(facts: Facts): GuessedSteps {
   const manifest = manifestOf(facts);
   if (manifest === null) return { steps: [], guesses: [], doubts: [] };
   const steps: BuildStep[] = [];

@@ -1,12 +1,12 @@
 import { evidence, type Facts, type SourceText, textOf } from '../facts.ts';
 import type { BuildStep, Doubt, Guess, Variable } from '../model.ts';
-import type { LadderSteps } from './npm-steps.ts';
+import type { GuessedSteps } from './npm-steps.ts';
 import { needed } from './requirements.ts';
 
 const INSTALL_MS = 600_000;
 
 /** pip brings the packages beside the program, and the program is told where they are. */
-export function pipSteps(facts: Facts): LadderSteps & { readonly variables: readonly Variable[] } {
+export function pipSteps(facts: Facts): GuessedSteps & { readonly variables: readonly Variable[] } {
   const needs = needed(facts);
   const steps: BuildStep[] = [];
   const guesses: Guess[] = [];
