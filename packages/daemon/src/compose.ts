@@ -4,6 +4,7 @@ import {
   createStops,
   type EngineApi,
   type FreezePort,
+  type MachinePorts,
   makeStopDirectory,
   standingStops,
 } from '@idunn/authority';
@@ -155,19 +156,24 @@ async function engineOver(
   drivers.channel.subscribe((event) => {
     if (event.kind === 'presence') bootstrap.hear(event.presence);
   });
+  const local: MachinePorts = {
+    release: drivers.release,
+    workload: drivers.workload,
+    channel: openingFirst(
+      channelsOf(drivers.channel, drivers.attendant, (activation) => drivers.workload.isAttended(activation)),
+      (activation) => drivers.workload.openState(activation),
+    ),
+    lease: drivers.lease,
+  };
   return createEngine(
     {
       clock,
       timers,
       ids,
       store,
-      release: drivers.release,
-      workload: drivers.workload,
-      channel: openingFirst(
-        channelsOf(drivers.channel, drivers.attendant, (activation) => drivers.workload.isAttended(activation)),
-        (activation) => drivers.workload.openState(activation),
-      ),
-      lease: drivers.lease,
+      on: () => local,
+      // Planning refuses a binding that names another machine.
+      machineOf: () => machine.name,
       route: drivers.router,
       freeze: await stops(ground),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),

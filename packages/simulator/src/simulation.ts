@@ -5,6 +5,7 @@ import {
   type EngineApi,
   type EngineEvent,
   type EnginePorts,
+  type FleetPorts,
   QUEUE_LIMIT,
   RECORD_KINDS,
   type TransactionResult,
@@ -66,7 +67,7 @@ export interface Broken {
   readonly decide?: typeof decide;
   readonly decideContinuity?: typeof decideContinuity;
   /** Around what one engine is given. */
-  readonly ports?: (ports: EnginePorts) => EnginePorts;
+  readonly ports?: (ports: EnginePorts) => EnginePorts | FleetPorts;
 }
 
 /** One world, and the lives of the engines that follow one another in it. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, seen, unknown } from '@idunn/kernel';
+import { DEFAULT_CAPABILITIES } from '../ports/capabilities.ts';
 import { noContinuity } from '../records/continuity.ts';
 import { replicaOf } from '../records/replica.ts';
 import type { DeployState, TransactionRecord } from '../records/transaction.ts';
@@ -198,6 +199,8 @@ test('I9: from fence-cleared on, the machine reboots: what is admitted comes bac
   const target = { ...TARGET, admitted, queue: [] };
   const now = { ...laterBy(1_000), bootId: 'boot-2' };
   assert.equal(cause({ target, plan: NEW.plan, now }), 'rebooted');
+  const capabilities = { ...DEFAULT_CAPABILITIES, survivesReboot: true };
+  assert.equal(cause({ target, plan: NEW.plan, now, capabilities }), 'died');
   const decision = decideContinuity(restarts({ target, plan: NEW.plan, now }));
   assert.equal(decision.kind === 'persist' ? decision.record.streak : null, 0);
 });

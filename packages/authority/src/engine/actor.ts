@@ -2,6 +2,9 @@ import { type Mutation, moment, ok, StoreFault } from '@idunn/kernel';
 import type { Concern } from '../decisions/restart/restart-steps.ts';
 import type { Act, Persist, Wait } from '../decisions/steps/decision.ts';
 import { hiddenBy, type IncidentCode } from '../model/incident-code.ts';
+import { capabilitiesFor } from '../ports/capabilities.ts';
+import { machineFor } from '../ports/engine-ports.ts';
+import { startedInBoot } from '../ports/handle.ts';
 import { keyOf } from '../records/kinds.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
@@ -59,7 +62,9 @@ export class TargetActor {
   get standing(): TargetRecord['admitted'] {
     const { admitted = null, stranded = null, takenBy = null, restart = null } = this.record?.value ?? {};
     if (stranded !== null || takenBy !== null || restart !== null || this.restarts.isGone) return null;
-    return admitted?.handle.identity.bootId === this.#core.ports.clock.bootId ? admitted : null;
+    const { ports } = this.#core;
+    if (admitted === null || startedInBoot(admitted.handle, ports.clock.bootId)) return admitted;
+    return capabilitiesFor(ports, this.target).survivesReboot ? admitted : null;
   }
 
   /** A deployment is about to change the graph. */
@@ -132,9 +137,10 @@ export class TargetActor {
 
   /** Death is to arrive as an event for every process that a transaction launched before this engine began. */
   watchLaunches(): void {
+    const { workload } = machineFor(this.#core.ports, this.target);
     for (const { tx } of this.runs.values()) {
       const launch = launchIn(tx);
-      if (launch?.step === 'observed' || launch?.step === 'current') this.#core.ports.workload.watch(launch.handle);
+      if (launch?.step === 'observed' || launch?.step === 'current') workload.watch(launch.handle);
     }
   }
 

@@ -1,3 +1,4 @@
+import { machineFor } from '../ports/engine-ports.ts';
 import type { ContinuityRecord } from '../records/continuity.ts';
 import type { Replica } from '../records/replica.ts';
 import { onDuty, type TargetRecord } from '../records/target.ts';
@@ -56,8 +57,9 @@ async function adoptOne({ ports }: EngineCore, actor: TargetActor, replica: Repl
   const target = actor.record?.value;
   const isOnDuty = target !== undefined && replica === onDuty(target);
   const process = isOnDuty ? await actor.restarts.look(replica) : await observeReplica(ports, replica);
+  const { channel } = machineFor(ports, actor.target);
   // One that cannot be had now is opened by the deployment that needs it.
-  if (process.kind === 'seen' && replica.epoch !== null) void ports.channel.open(replica.handle).catch(() => undefined);
+  if (process.kind === 'seen' && replica.epoch !== null) void channel.open(replica.handle).catch(() => undefined);
 }
 
 function bodiesOf({ record }: TargetActor): readonly Replica[] {

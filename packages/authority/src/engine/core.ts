@@ -2,7 +2,7 @@ import type { decide } from '../decisions/decide.ts';
 import type { decideContinuity } from '../decisions/restart/continuity.ts';
 import type { EffectKind } from '../decisions/steps/effects.ts';
 import type { DeployEvidence, VerdictStatus } from '../decisions/steps/evidence.ts';
-import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
+import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { EngineEvent } from './api.ts';
 import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
@@ -10,7 +10,7 @@ import type { Library } from './library.ts';
 
 /** What every actor shares. */
 export interface EngineCore {
-  readonly ports: EnginePorts;
+  readonly ports: FleetPorts;
   readonly journal: Journal;
   readonly library: Library;
   readonly reader: ReaderContext;
@@ -31,7 +31,7 @@ export interface EngineCore {
 
 /** What reading evidence needs. */
 export interface ReaderContext {
-  readonly ports: EnginePorts;
+  readonly ports: FleetPorts;
   readonly options: EngineOptions;
   readonly journal: Journal;
   readonly linkDown: () => boolean;

@@ -1,7 +1,14 @@
 import { moment, type Outcome, ok } from '@idunn/kernel';
 import { decide as decideStep } from '../decisions/decide.ts';
 import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
-import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
+import {
+  type EngineOptions,
+  type EnginePorts,
+  type FleetPorts,
+  fleetPortsOf,
+  type MachinePorts,
+  machineFor,
+} from '../ports/engine-ports.ts';
 import type { ObserverPort } from '../ports/observer-port.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 import { TargetActor } from './actor.ts';
@@ -33,16 +40,18 @@ import { withdraw } from './withdraw.ts';
  * `decide` is replaceable for the simulator's broken variants only.
  */
 export function createEngine(
-  ports: EnginePorts,
+  given: FleetPorts | EnginePorts,
   options: EngineOptions,
   decide: typeof decideStep = decideStep,
   decideContinuity: typeof decideContinuityStep = decideContinuityStep,
 ): EngineApi {
+  const ports = fleetPortsOf(given, options.machine);
   const journal = new Journal(ports.store);
   const library = new Library(journal);
   const actors = new Map<string, TargetActor>();
   const listeners = new Set<(event: EngineEvent) => void>();
   const observers = new Set<ObserverPort>();
+  const machines = new Set<MachinePorts>();
   const gate = new BuildGate();
   let stopped = false;
   let linkDown = false;
@@ -83,7 +92,10 @@ export function createEngine(
       if (stopped) return;
       gate.collectWhenIdle(
         () => ![...actors.values()].some(builds),
-        async () => ports.release.collect(await releasesToKeep(core)),
+        async () => {
+          const keep = await releasesToKeep(core);
+          for (const { release } of machines) await release.collect(keep);
+        },
         (fault) => core.fault(fault, target),
       );
     },
@@ -105,6 +117,7 @@ export function createEngine(
     const actor = new TargetActor(core, target);
     actors.set(target, actor);
     listenTo(ports.observerFor(target));
+    listenToMachine(machineFor(ports, target));
     return actor;
   }
 
@@ -130,20 +143,26 @@ export function createEngine(
     });
   }
 
-  ports.workload.subscribe((event) => {
-    if (stopped) return;
-    actors.get(event.target)?.dropReadings();
-  });
-  ports.channel.subscribe((event) => {
-    if (stopped) return;
-    const actor = actors.get(event.target);
-    if (actor === undefined) return;
-    if (event.kind === 'first-write') {
-      actor.wrote(event.activation, { epoch: event.epoch, atMs: event.atMs });
-    }
-    if (event.kind === 'closed') actor.closed(event.activation);
-    actor.wake();
-  });
+  function listenToMachine(machine: MachinePorts): void {
+    if (machines.has(machine)) return;
+    machines.add(machine);
+    machine.workload.subscribe((event) => {
+      if (stopped) return;
+      actors.get(event.target)?.dropReadings();
+    });
+    machine.channel.subscribe((event) => {
+      if (stopped) return;
+      const actor = actors.get(event.target);
+      if (actor === undefined) return;
+      if (event.kind === 'first-write') {
+        actor.wrote(event.activation, { epoch: event.epoch, atMs: event.atMs });
+      }
+      if (event.kind === 'closed') actor.closed(event.activation);
+      actor.wake();
+    });
+  }
+
+  listenToMachine(ports.on(options.machine));
   ports.route.subscribe?.((event) => {
     if (stopped) return;
     const { kind } = event;

@@ -1,4 +1,5 @@
 import { type Effect, type EffectAnswer, effectKey, isLong } from '../decisions/steps/effects.ts';
+import { machineFor } from '../ports/engine-ports.ts';
 import type { EngineCore } from './core.ts';
 import { type Performing, perform } from './perform.ts';
 
@@ -64,7 +65,8 @@ export class EffectRunner {
     const { ports, library, takenPorts } = core;
     const { target, progress, onAnswer } = owner;
     const attempts = (this.answers[key]?.attempts ?? 0) + 1;
-    const context = { ports, library, target, signal: abort.signal, progress, takenPorts };
+    const machine = machineFor(ports, target);
+    const context = { ports, machine, library, target, signal: abort.signal, progress, takenPorts };
     const outcome = await core.building(effect.kind, () => perform(context, effect));
     if (core.stopped || this.#running.get(key) !== begun) return;
     this.#running.delete(key);

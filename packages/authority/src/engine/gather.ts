@@ -1,6 +1,7 @@
 import { moment } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { DeployEvidence, Marks } from '../decisions/steps/evidence.ts';
+import { capabilitiesFor } from '../ports/capabilities.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { EngineCore } from './core.ts';
 import { NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
@@ -29,6 +30,7 @@ export async function gather(
     ...readings,
     ...stop,
     now: moment(core.ports.clock),
+    capabilities: capabilitiesFor(core.ports, target.target),
     fresh: core.fresh(),
     target,
     plans,

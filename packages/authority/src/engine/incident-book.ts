@@ -1,6 +1,6 @@
 import { catalogue, type HistoryDraft, type Moment, type Mutation, moment, StoreFault } from '@idunn/kernel';
 import type { IncidentCode } from '../model/incident-code.ts';
-import type { EnginePorts } from '../ports/engine-ports.ts';
+import type { FleetPorts } from '../ports/engine-ports.ts';
 import { type IncidentRecord, incidentKey } from '../records/incident.ts';
 import type { EngineEvent, Incident, IncidentEvent } from './api.ts';
 import { type Journal, put } from './journal.ts';
@@ -43,7 +43,7 @@ interface Kept {
  * progress, which never waits for it.
  */
 export class IncidentBook {
-  readonly #ports: EnginePorts;
+  readonly #ports: FleetPorts;
   readonly #journal: Journal;
   readonly #emit: (event: EngineEvent) => void;
   readonly #onFault: (fault: unknown) => void;
@@ -63,7 +63,7 @@ export class IncidentBook {
   #stopped = false;
 
   constructor(
-    ports: EnginePorts,
+    ports: FleetPorts,
     journal: Journal,
     emit: (event: EngineEvent) => void,
     onFault: (fault: unknown) => void,

@@ -1,5 +1,5 @@
 import { canonicalJson, type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
+import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { OperationRecord } from '../records/operation.ts';
 import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../records/receipts.ts';
 import { QUEUE_LIMIT, type TargetRecord } from '../records/target.ts';
@@ -13,7 +13,7 @@ export const INTAKE_ATTEMPTS = 32;
 const INSTANCE = 'local';
 
 export interface IntakeContext {
-  readonly ports: EnginePorts;
+  readonly ports: FleetPorts;
   readonly options: EngineOptions;
   readonly journal: Journal;
 }

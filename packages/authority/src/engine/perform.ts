@@ -3,7 +3,7 @@ import { type Plan, type StateContract, startKindOf } from '@idunn/release';
 import { standsAlone } from '../decisions/checks/strategy.ts';
 import type { Effect, EffectKind, EffectOf, EffectResult } from '../decisions/steps/effects.ts';
 import type { ChannelPort } from '../ports/channel-port.ts';
-import type { EnginePorts } from '../ports/engine-ports.ts';
+import { type FleetPorts, type MachinePorts } from '../ports/engine-ports.ts';
 import type { LeasePort, LeaseRows } from '../ports/lease-port.ts';
 import type { Library } from './library.ts';
 
@@ -13,7 +13,9 @@ export const LAST_LINES = 20;
 export const ECHO_MS = 1_000;
 
 export interface Performing {
-  readonly ports: EnginePorts;
+  readonly ports: FleetPorts;
+  /** The ports of the target's machine. */
+  readonly machine: MachinePorts;
   readonly library: Library;
   readonly target: string;
   readonly signal: AbortSignal;
@@ -34,20 +36,23 @@ export async function perform(context: Performing, effect: Effect): Promise<Outc
 }
 
 async function carryOut(context: Performing, effect: Effect): Promise<Outcome<unknown>> {
-  const { ports, target, signal, progress } = context;
+  const { ports, machine, target, signal, progress } = context;
   switch (effect.kind) {
     case 'plan': {
-      const planned = await ports.release.plan({ target, ...(effect.ref === null ? {} : { ref: effect.ref }) }, signal);
+      const planned = await machine.release.plan(
+        { target, ...(effect.ref === null ? {} : { ref: effect.ref }) },
+        signal,
+      );
       if (!planned.ok || effect.running === undefined) return planned;
-      const changed = await ports.workload.secretsChanged?.(effect.running, planned.value.plan.launch);
+      const changed = await machine.workload.secretsChanged?.(effect.running, planned.value.plan.launch);
       return changed === true ? ok({ ...planned.value, otherSecrets: true }) : planned;
     }
     case 'materialize': {
-      const staged = await ports.release.materialize(await planOf(context, effect), signal, progress);
+      const staged = await machine.release.materialize(await planOf(context, effect), signal, progress);
       return staged.ok ? ok({ stage: staged.value.stage, fetchMs: staged.value.fetchMs }) : staged;
     }
     case 'seal': {
-      const sealed = await ports.release.seal(await planOf(context, effect), signal, progress);
+      const sealed = await machine.release.seal(await planOf(context, effect), signal, progress);
       if (!sealed.ok) return sealed;
       const { stepsMs, ...release } = sealed.value;
       return ok({ release, stepsMs });
@@ -143,8 +148,8 @@ async function handle(
     | EffectOf<'end-process'>
     | EffectOf<'retire'>,
 ): Promise<Outcome<unknown>> {
-  const { ports, library, target } = context;
-  const { workload } = ports;
+  const { machine, library, target } = context;
+  const { workload } = machine;
   switch (effect.kind) {
     case 'mint': {
       const { subject, activation } = effect;
@@ -191,7 +196,7 @@ async function handle(
       return ok(await workload.stop(known, effect.graceMs));
     }
     case 'retire':
-      await ports.channel.close(effect.activation);
+      await machine.channel.close(effect.activation);
       await workload.retire(target, effect.activation);
       return ok('retired');
   }
@@ -199,14 +204,14 @@ async function handle(
 
 /** A private run on a copy of the state; all of its time is the program's. */
 async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
-  const { ports, target, signal } = context;
+  const { ports, machine, target, signal } = context;
   const { subject } = effect;
   const { launch, state, health, rehearsal } = await planOf(context, subject);
   if (state === null || rehearsal === null) return unfit(effect);
   const begunMs = ports.clock.monotonicMs();
   const { release } = subject;
   const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
-  const passed = await ports.workload.rehearse(request, signal);
+  const passed = await machine.workload.rehearse(request, signal);
   return passed.ok ? ok({ tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
 }
 
@@ -220,7 +225,7 @@ async function speak(
     | EffectOf<'withdraw'>
     | EffectOf<'grant'>,
 ): Promise<Outcome<unknown>> {
-  const { channel } = context.ports;
+  const { channel } = context.machine;
   switch (effect.kind) {
     case 'open-channel':
       return channel.open(effect.handle);
@@ -249,7 +254,7 @@ async function lease(
 ): Promise<Outcome<unknown>> {
   const { state } = await planOf(context, effect);
   if (state === null) return unfit(effect);
-  const port = context.ports.lease;
+  const port = context.machine.lease;
   switch (effect.kind) {
     case 'prepare-lease':
       return port.prepare(state);
@@ -268,9 +273,9 @@ async function lease(
 /** The row is made durable and then read; the route is read by itself meanwhile (I3). */
 async function confirm(context: Performing, effect: EffectOf<'confirm'>): Promise<Outcome<EffectResult<'confirm'>>> {
   const { state, route } = await planOf(context, effect);
-  const { lease: port, route: router } = context.ports;
+  const router = context.ports.route;
   const [rows, served, report] = await Promise.all([
-    state === null ? ok(null) : durableRows(port, state),
+    state === null ? ok(null) : durableRows(context.machine.lease, state),
     route === null ? null : router.read(route.name),
     route === null ? null : router.switchReport(route.name),
   ]);
@@ -287,14 +292,14 @@ async function durableRows(port: LeasePort, state: StateContract): Promise<Outco
 }
 
 async function autopsy(
-  { ports, target }: Performing,
+  { machine, target }: Performing,
   { activation, word }: EffectOf<'autopsy'>,
 ): Promise<EffectResult<'autopsy'>> {
   return {
-    exit: await ports.workload.lastExit(activation),
-    log: await ports.workload.logTail(target, activation, LAST_LINES),
-    presence: lastPresence(ports.channel, activation) ?? relayed(word),
-    reading: (await ports.channel.lastReading?.(activation)) ?? null,
+    exit: await machine.workload.lastExit(activation),
+    log: await machine.workload.logTail(target, activation, LAST_LINES),
+    presence: lastPresence(machine.channel, activation) ?? relayed(word),
+    reading: (await machine.channel.lastReading?.(activation)) ?? null,
   };
 }
 

@@ -8,7 +8,7 @@ import { isRestart } from '../decisions/operator/freeze.ts';
 import type { ContinuityEvidence } from '../decisions/restart/restart-steps.ts';
 import { type ActivationEvidence, type DeployEvidence, NOT_READ, UNREAD_SLOT } from '../decisions/steps/evidence.ts';
 import { type EvidenceSource, phaseRow } from '../model/phase-table.ts';
-import type { EnginePorts } from '../ports/engine-ports.ts';
+import { type FleetPorts, machineFor } from '../ports/engine-ports.ts';
 import type { WorkloadHandle } from '../ports/handle.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RunningLaunch } from '../ports/workload-port.ts';
@@ -76,6 +76,7 @@ export async function read(
   reads: readonly EvidenceSource[],
 ): Promise<RunReadings> {
   const { ports, journal } = context;
+  const { lease, workload } = machineFor(ports, target.target);
   const wants = (source: EvidenceSource): boolean => reads.includes(source);
   const state = plan?.state ?? null;
   const route = plan?.route ?? null;
@@ -85,11 +86,11 @@ export async function read(
       ? incumbentsOf({ target }).map(predecessor)
       : namedActivations(run.tx, target).filter(({ role }) => wants(role) || (admitted && role === 'predecessor'));
   const [rows, claim, served, consent, running, ...processes] = await Promise.all([
-    state !== null && (wants('rows') || admitted) ? ports.lease.read(state) : NOT_READ,
-    state !== null && wants('claim') ? ports.lease.readClaim(state) : NOT_READ,
+    state !== null && (wants('rows') || admitted) ? lease.read(state) : NOT_READ,
+    state !== null && wants('claim') ? lease.readClaim(state) : NOT_READ,
     route !== null && (wants('route') || admitted) ? ports.route.read(route.name) : NOT_READ,
     state !== null && wants('claim') ? journal.read('takeover', target.target) : null,
-    wants('others') ? ports.workload.running(target.target) : NOT_READ,
+    wants('others') ? workload.running(target.target) : NOT_READ,
     ...(run === null ? [] : wanted.map((one) => process(context, run, one))),
   ]);
   const known = wanted.map(({ activation }) => activation);
@@ -112,7 +113,8 @@ async function beside(
   claim: DeployEvidence['claim'],
   running: Evidence<readonly RunningLaunch[]>,
 ): Promise<Evidence<readonly RunningLaunch[]>> {
-  if (isWarmingOver(tx, claim, target)) return unissued(journal, target, await ports.workload.running(target.target));
+  const { workload } = machineFor(ports, tx.target);
+  if (isWarmingOver(tx, claim, target)) return unissued(journal, target, await workload.running(target.target));
   if (running.kind !== 'seen') return running;
   const known = new Set(namedActivations(tx, target).map(({ activation }) => activation));
   const others = running.value.filter(({ activation }) => !known.has(activation));
@@ -141,15 +143,15 @@ async function process(
   { activation, release, handle, mayRun }: NamedActivation,
 ): Promise<Pick<ActivationEvidence, 'found' | 'process'>> {
   if (!mayRun) return { found: NOT_READ, process: NOT_READ };
+  const { workload } = machineFor(ports, run.tx.target);
   const started = run.effects.answers[`start ${activation}`]?.outcome;
   const known = handle ?? (started?.ok === true ? (started.value as WorkloadHandle) : null);
-  const found: Evidence<WorkloadHandle> =
-    known === null ? await ports.workload.find(run.tx.target, activation) : seen(known);
+  const found: Evidence<WorkloadHandle> = known === null ? await workload.find(run.tx.target, activation) : seen(known);
   switch (found.kind) {
     case 'seen':
       // One that an engine before this one started: its death is told as any other's (I6).
-      if (known === null) ports.workload.watch(found.value);
-      return { found, process: await ports.workload.observe(found.value, release) };
+      if (known === null) workload.watch(found.value);
+      return { found, process: await workload.observe(found.value, release) };
     case 'absent':
       return { found, process: absent };
     case 'unknown':
@@ -170,7 +172,7 @@ async function holder(
   // A row lies where a workload writes: it may hold any words at all.
   const isOurs = (await isIssued(journal, target, named)) || (await isSpare(journal, target, named));
   return isOurs
-    ? { issued: true, found: await ports.workload.find(target, named) }
+    ? { issued: true, found: await machineFor(ports, target).workload.find(target, named) }
     : { issued: false, found: NOT_READ };
 }
 
@@ -194,10 +196,11 @@ export function words(
   readings: RunReadings,
 ): Readonly<Record<string, ActivationEvidence>> {
   const observer = ports.observerFor(run.tx.target);
+  const { channel } = machineFor(ports, run.tx.target);
   const slots: Record<string, ActivationEvidence> = {};
   for (const { activation, incarnation } of namedActivations(run.tx, target)) {
     const { found, process } = readings.processes[activation] ?? UNREAD_SLOT;
-    const presence = ports.channel.presence(activation);
+    const presence = channel.presence(activation);
     slots[activation] = { found, process, presence, word: observer.read(incarnation) };
   }
   return slots;
@@ -298,7 +301,8 @@ const successor = (subject: Deployable, launch: Launch): NamedActivation => ({
 });
 
 /** Observes a replica's process, and watches it from then on. A driver that throws has seen nothing. */
-export async function observeReplica({ workload }: EnginePorts, replica: Replica): Promise<Evidence<ObservedRuntime>> {
+export async function observeReplica(ports: FleetPorts, replica: Replica): Promise<Evidence<ObservedRuntime>> {
+  const { workload } = machineFor(ports, replica.handle.target);
   try {
     const observed = await workload.observe(replica.handle, replica.release);
     if (observed.kind === 'seen') workload.watch(replica.handle);

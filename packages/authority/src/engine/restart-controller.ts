@@ -5,6 +5,8 @@ import { recordOfAdmission } from '../decisions/restart/continuity.ts';
 import type { Concern, ContinuityDecision, ContinuityEvidence, Rest } from '../decisions/restart/restart-steps.ts';
 import type { Effect } from '../decisions/steps/effects.ts';
 import { NOT_READ } from '../decisions/steps/evidence.ts';
+import { capabilitiesFor } from '../ports/capabilities.ts';
+import { machineFor } from '../ports/engine-ports.ts';
 import { type ContinuityRecord, noContinuity } from '../records/continuity.ts';
 import type { Replica } from '../records/replica.ts';
 import { onDuty, type TargetRecord } from '../records/target.ts';
@@ -180,13 +182,14 @@ export class RestartController {
     const { activation } = replica.document;
     return {
       now: moment(ports.clock),
+      capabilities: capabilitiesFor(ports, target.target),
       fresh: { activation: ports.ids.fresh('act'), transaction: ports.ids.fresh('tx') },
       target,
       record: this.#record?.value ?? noContinuity(this.#host.target),
       plan,
       head: this.#host.head,
       process: this.#process,
-      presence: ports.channel.presence(activation),
+      presence: machineFor(ports, target.target).channel.presence(activation),
       word: ports.observerFor(this.#host.target).read(replica.incarnation),
       hold: this.#hold,
       ...this.#lease,
@@ -227,7 +230,8 @@ export class RestartController {
   }
 
   #listened(replica: Replica): ContinuityEvidence['listened'] {
-    const { clock, channel } = this.#core.ports;
+    const { clock } = this.#core.ports;
+    const { channel } = machineFor(this.#core.ports, this.#host.target);
     const sinceMs = this.#heardSince(replica);
     const spoken = channel.listened?.(replica.document.activation) ?? null;
     if (spoken === null) return { sinceMs, untilMs: clock.monotonicMs() };

@@ -1,7 +1,7 @@
 import type { Outcome } from '@idunn/kernel';
 import { decide } from '../decisions/decide.ts';
 import { decideContinuity } from '../decisions/restart/continuity.ts';
-import type { EngineOptions, EnginePorts } from '../ports/engine-ports.ts';
+import { type EngineOptions, type EnginePorts, type FleetPorts, fleetPortsOf } from '../ports/engine-ports.ts';
 import { TargetActor } from './actor.ts';
 import { takeUp } from './adopt.ts';
 import type { Command, EngineEvent, OperationReceipt } from './api.ts';
@@ -69,8 +69,8 @@ export class Stepper {
     const { options } = setting;
     let hasWritten = false;
     const { store } = setting.ports;
-    const ports: EnginePorts = {
-      ...setting.ports,
+    const ports: FleetPorts = {
+      ...fleetPortsOf(setting.ports, options.machine),
       store: {
         ...store,
         commit: async (batch) => {
@@ -111,7 +111,7 @@ export class Stepper {
 
   /** Takes a command in, as an engine that runs does. */
   static submit({ ports, options }: StepperSetting, command: Command): Promise<Outcome<OperationReceipt>> {
-    return takeIn({ ports, options, journal: new Journal(ports.store) }, command);
+    return takeIn({ ports: fleetPortsOf(ports, options.machine), options, journal: new Journal(ports.store) }, command);
   }
 
   /** A new engine over what is durable; `null` where nothing of the target is. */

@@ -1,8 +1,9 @@
 import { type Code, catalogue, type Evidence, type Moment, moment } from '@idunn/kernel';
 import type { Plan, Steward } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
-import type { EnginePorts } from '../ports/engine-ports.ts';
+import { type FleetPorts, machineFor } from '../ports/engine-ports.ts';
 import type { Freeze } from '../ports/freeze-port.ts';
+import { processesOf } from '../ports/handle.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RouteMember } from '../ports/route-port.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
@@ -76,11 +77,12 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const shown = head ?? record.restart ?? undefined;
   const run = shown === undefined ? undefined : actor.runs.get(shown);
   const steward = await stewardOf(core, run?.tx, plan);
+  const { lease, workload } = machineFor(ports, target);
   const [rows, route, stops, process] = await Promise.all([
-    state === null ? null : ports.lease.read(state),
+    state === null ? null : lease.read(state),
     contract === null ? null : ports.route.read(contract.name),
     stopsOn(core, target, steward),
-    admitted === null ? null : ports.workload.observe(admitted.handle, admitted.release),
+    admitted === null ? null : workload.observe(admitted.handle, admitted.release),
   ]);
   const unread = [...stops.unread];
   if (rows?.kind === 'unknown') unread.push({ code: 'lease-row-unreadable', detail: rows.because });
@@ -101,7 +103,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
             build: admitted.build,
             revision: admitted.revision,
             activation: admitted.document.activation,
-            processes: process?.kind === 'seen' ? [{ pid: process.value.identity.pid }] : [],
+            processes: process?.kind === 'seen' ? processesOf(process.value) : [],
             admittedAt: isoAt(admitted.admittedAt),
           },
     incarnations: incarnations(core, actor, admitted, process?.kind === 'absent', now),
@@ -216,7 +218,7 @@ function candidateOf({ state }: TransactionRecord): { subject: Deployable; launc
 }
 
 function incarnationView(
-  ports: EnginePorts,
+  ports: FleetPorts,
   target: string,
   role: IncarnationView['role'],
   subject: Deployable,

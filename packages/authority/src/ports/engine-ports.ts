@@ -8,17 +8,28 @@ import type { ObserverPort } from './observer-port.ts';
 import type { RoutePort } from './route-port.ts';
 import type { WorkloadPort } from './workload-port.ts';
 
+/**
+ * The ports of one machine. Every answer is a promise, so that a connection may carry the call. The exceptions are
+ * `capabilities`, `presence` and `listened`: a driver answers them from its local copy of what it last heard.
+ */
+export interface MachinePorts {
+  readonly release: ReleasePort;
+  readonly workload: WorkloadPort;
+  readonly channel: ChannelPort;
+  readonly lease: LeasePort;
+}
+
 /** Everything that the engine may touch. It holds no other way to the world. */
-export interface EnginePorts {
+export interface FleetPorts {
+  /** Answers the same object for the same machine; the engine subscribes to each object once. */
+  on(machine: string): MachinePorts;
+  /** The machine of a target. The answer must not change while the engine runs. */
+  machineOf(target: string): string;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly ids: Ids;
   /** Opened with `RECORD_KINDS`. */
   readonly store: RecordStore;
-  readonly release: ReleasePort;
-  readonly workload: WorkloadPort;
-  readonly channel: ChannelPort;
-  readonly lease: LeasePort;
   readonly route: RoutePort;
   readonly freeze: FreezePort;
   /**
@@ -30,6 +41,19 @@ export interface EnginePorts {
   /** The links to the fleet's helpers, whose loss is an incident; what is left out is not looked at. */
   readonly links?: Readonly<Partial<Record<Helper, LinkPort>>>;
 }
+
+/** The short form for a fleet whose targets all run on the engine's own machine. */
+export interface EnginePorts extends Omit<FleetPorts, 'on' | 'machineOf'>, MachinePorts {}
+
+export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): FleetPorts {
+  if ('on' in ports) return ports;
+  // Named one by one, because a spread would lose the methods and getters of a class.
+  const { clock, timers, ids, store, route, freeze, links = {} } = ports;
+  const observerFor = (target: string): ObserverPort => ports.observerFor(target);
+  return { clock, timers, ids, store, route, freeze, links, observerFor, on: () => ports, machineOf: () => machine };
+}
+
+export const machineFor = (ports: FleetPorts, target: string): MachinePorts => ports.on(ports.machineOf(target));
 
 export interface EngineOptions {
   readonly fleet: string;

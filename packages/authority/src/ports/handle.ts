@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import type { ProcessIdentity } from '@idunn/readiness';
+import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
 
 /** Names one started program. It is plain JSON: the engine stores it, and a later daemon hands it to the driver. */
 export interface DriverHandle<Driver extends string = string, Identity = { readonly kind: string }> {
@@ -17,3 +17,32 @@ export type ProcessHandle = DriverHandle<'process', ProcessIdentity>;
 
 /** A union tagged by `driver`, with one member for each workload driver. */
 export type WorkloadHandle = ProcessHandle;
+
+/** A launch of which something may still run; `pid` is `null` where nobody of it could be looked at. */
+export interface RunningLaunch {
+  readonly activation: string;
+  readonly pid: number | null;
+}
+
+// Decisions and the engine pass handles on unopened, and ask only these questions. A new driver adds its answers here.
+
+/** The driver's capability as it was at this start, which an earlier daemon may have made. */
+export const provesAllProcessesGone = ({ identity }: WorkloadHandle): boolean => identity.controlGroup !== null;
+
+export const startedInBoot = ({ identity }: WorkloadHandle, bootId: string): boolean => identity.bootId === bootId;
+
+/** Whether the lease driver means this program when it names who locks a store. */
+export const isLockHolder = ({ identity }: WorkloadHandle, holder: unknown): boolean => identity.pid === holder;
+
+/** Says how the observed process differs from the started one; `null` if they are the same. */
+export function identityMismatch({ activation, identity }: WorkloadHandle, seen: ObservedRuntime): string | null {
+  const { pid, startTime, bootId } = seen.identity;
+  if (pid === identity.pid && startTime === identity.startTime && bootId === identity.bootId) return null;
+  return `Observed: process ${pid}, begun at ${startTime}; ${activation} was started as ${identity.pid}.`;
+}
+
+/** What `status` shows. */
+export const processesOf = ({ identity }: ObservedRuntime) => [{ pid: identity.pid }];
+
+export const describeLaunch = ({ activation, pid }: RunningLaunch): string =>
+  `${activation}, which ${pid === null ? 'may still run' : `runs as process ${pid}`}`;

@@ -72,7 +72,7 @@ export interface RouteCapabilities {
   readonly holdsRequests: boolean;
   /** `open` and `drain` answer real counts. Without it, the engine waits for the whole drain time. */
   readonly countsOpenRequests: boolean;
-  /** `observe` sees which member answered. Without it, the engine relies on the status and on `read`. */
+  /** `observe` sees which member answered. Without it, the engine ignores `incarnation` there and relies on `read`. */
   readonly identifiesMember: boolean;
 }
 

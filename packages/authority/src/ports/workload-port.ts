@@ -1,9 +1,9 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { HealthContract, LaunchContract, RehearsalContract, StartKind, StateContract } from '@idunn/release';
-import type { DriverHandle, WorkloadHandle } from './handle.ts';
+import type { DriverHandle, RunningLaunch, WorkloadHandle } from './handle.ts';
 
-export type { WorkloadHandle };
+export type { RunningLaunch, WorkloadHandle };
 
 export interface WorkloadCapabilities {
   /** `stop` can see that no descendant is left. Without it, only single processes may be fenced by their end. */
@@ -61,12 +61,6 @@ export type Exit = {
   readonly code: number | null;
   readonly signal: string | null;
 };
-
-/** A launch of which something may still run; `pid` is `null` where nobody of it could be looked at. */
-export interface RunningLaunch {
-  readonly activation: string;
-  readonly pid: number | null;
-}
 
 export type WorkloadEvent = { readonly kind: 'died'; readonly target: string; readonly activation: string };
 

@@ -2,16 +2,18 @@ import { activationSchema as activationDocumentSchema, observedRuntimeSchema } f
 import { z } from 'zod';
 import { digestSchema, epochSchema, incarnationSchema, nameSchema } from './words.ts';
 
-const identitySchema = observedRuntimeSchema.shape.identity;
+const [processIdentitySchema] = observedRuntimeSchema.shape.identity.options;
 
-export const handleSchema = z.strictObject({
-  version: z.literal(1),
-  driver: z.literal('process'),
-  target: nameSchema,
-  activation: nameSchema,
-  identity: identitySchema,
-  argv: z.exactOptional(digestSchema),
-});
+export const handleSchema = z.discriminatedUnion('driver', [
+  z.strictObject({
+    version: z.literal(1),
+    driver: z.literal('process'),
+    target: nameSchema,
+    activation: nameSchema,
+    identity: processIdentitySchema,
+    argv: z.exactOptional(digestSchema),
+  }),
+]);
 
 /** What is deployed: a sealed release under its plan. */
 export const deployableSchema = z.strictObject({

@@ -31,6 +31,12 @@ export const driversErrors = entries({
     blame: 'system',
     retry: 'final',
   },
+  'gate-unsupported': {
+    reason: 'An unmodified program with state needs a gated start, and its workload driver offers none.',
+    remedy: 'Use a workload driver that can gate, or embed Idunn in the program.',
+    blame: 'user',
+    retry: 'final',
+  },
   'gate-stays-closed': {
     reason: 'A launcher did not accept its grant and still waits, or its process cannot be identified.',
     remedy: 'No action is needed: Idunn rereads the lease row and repeats the grant. idunn status shows the holder.',

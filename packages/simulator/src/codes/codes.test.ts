@@ -24,6 +24,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'engine-fault': 'a defect of Idunn’s own; the checker of faults allows none',
   'exchange-faults-repeated': 'the simulated proxy has no faults of its own',
   'gate-opened-otherwise': 'a gate opens once, and whoever is granted another epoch was launched anew',
+  'gate-unsupported': 'the simulated driver can gate; capabilities.test.ts takes that away',
   'interpreter-changed': 'simulated releases run without an interpreter of the host',
   'nothing-to-take-over': 'the answer to a takeover',
   'takeover-not-confirmed': 'the answer to a takeover',

@@ -1,4 +1,5 @@
 import type { Digest } from '@idunn/kernel';
+import { isLockHolder } from '../../ports/handle.ts';
 import type { ObservedLaunch, Replica } from '../../records/replica.ts';
 import { type EffectAnswer, nonceKey } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
@@ -32,7 +33,7 @@ export function nonceWrite(e: DeployEvidence, { plan, readers }: Asked, holders:
   const effect = { kind: 'write-nonce', plan, nonce: nonceAtHand(e, readers), readers } as const;
   const answered = answerTo(e, effect);
   const held = answered !== undefined && answered.attempts >= NONCE_ATTEMPTS ? writersIn(answered) : [];
-  const isTheirs = held.length > 0 && held.every((pid) => holders.some(({ handle }) => handle.identity.pid === pid));
+  const isTheirs = held.length > 0 && held.every((one) => holders.some(({ handle }) => isLockHolder(handle, one)));
   return isTheirs ? null : effect;
 }
 

@@ -8,10 +8,11 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
+import { isGated } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
-import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
 
 /** How long a deployment of the admitted plan waits for evidence that it still serves. */
@@ -36,6 +37,9 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', untilMs, failFast: true };
   const { plan, fetchMs, otherSecrets } = yield* attempt(e, { kind: 'plan', ref, ...running }, planning);
+  if (isGated(plan) && !can(e).canGate) {
+    yield fail(refusal('gate-unsupported', `The workload driver cannot hold ${tx.target} back until its grant.`));
+  }
   const digest = planDigest(plan);
   if (admitted?.plan === digest && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
   const claim = judgeClaim(tx, e, plan);

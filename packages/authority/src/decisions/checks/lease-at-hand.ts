@@ -1,6 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { IncidentCode } from '../../model/incident-code.ts';
+import { describeLaunch } from '../../ports/handle.ts';
 import type { LeasePosition } from '../../records/handover.ts';
 import { bareReplica, type Replica } from '../../records/replica.ts';
 import { DRAINING_LIMIT } from '../../records/target.ts';
@@ -120,8 +121,7 @@ export function runsBeside({ others }: Pick<DeployEvidence, 'others'>): string |
   }
   const [first] = others.value;
   if (first === undefined) return null;
-  const process = first.pid === null ? 'which may still run' : `which runs as process ${first.pid}`;
-  return `${first.activation}, ${process}, and is not in the records`;
+  return `${describeLaunch(first)}, and is not in the records`;
 }
 
 /** The incident and the remedy for an unrecorded launch. */

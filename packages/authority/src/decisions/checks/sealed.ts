@@ -1,7 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { HostInterpreter, Plan, SealedRelease } from '@idunn/release';
-import type { WorkloadHandle } from '../../ports/handle.ts';
+import { identityMismatch, type WorkloadHandle } from '../../ports/handle.ts';
 import type { Deployable, ObservedLaunch } from '../../records/replica.ts';
 import { type DeployEvidence, incarnationOf, planOf } from '../steps/evidence.ts';
 import { isGated } from './strategy.ts';
@@ -37,11 +37,9 @@ export function otherBinary(taking: Taking, handle: WorkloadHandle, seen: Observ
 }
 
 /** What was observed is the process that was started, whatever program and presence agree on (I2, I4). */
-function otherProcess({ activation, identity }: WorkloadHandle, seen: ObservedRuntime): Refusal | null {
-  const { pid, startTime, bootId } = seen.identity;
-  if (pid === identity.pid && startTime === identity.startTime && bootId === identity.bootId) return null;
-  const reason = `Observed: process ${pid}, begun at ${startTime}; ${activation} was started as ${identity.pid}.`;
-  return refusal('runtime-identity-mismatch', reason);
+function otherProcess(handle: WorkloadHandle, seen: ObservedRuntime): Refusal | null {
+  const reason = identityMismatch(handle, seen);
+  return reason === null ? null : refusal('runtime-identity-mismatch', reason);
 }
 
 function hostInterpreter({ launch }: Plan): HostInterpreter | null {

@@ -1,4 +1,5 @@
 import { type Plan, startKindOf } from '@idunn/release';
+import { provesAllProcessesGone } from '../../ports/handle.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { Replica } from '../../records/replica.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -38,4 +39,4 @@ export const handoverStandsAlone = (e: DeployEvidence, { successor, predecessors
 
 /** The end of its whole tree can be seen: it has a control group, or its binding calls it a single process (I10). */
 export const endIsProvable = (e: DeployEvidence, { plan, handle }: Pick<Replica, 'plan' | 'handle'>): boolean =>
-  handle.identity.controlGroup !== null || planOf(e, plan).launch.singleProcess;
+  provesAllProcessesGone(handle) || planOf(e, plan).launch.singleProcess;

@@ -7,7 +7,7 @@ import { receiptAtHand } from '../checks/receipt.ts';
 import { otherBinary } from '../checks/sealed.ts';
 import { type Wait, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
-import { answerTo, type DeployEvidence, incarnationOf } from '../steps/evidence.ts';
+import { answerTo, can, type DeployEvidence, incarnationOf } from '../steps/evidence.ts';
 import {
   bestEffort,
   type Fallible,
@@ -124,7 +124,7 @@ function wasNotPublished({ e, handover }: HandoverContext, publication: EffectOf
   const observed = since<'observe-route'>({ kind: 'observe-route', route: '', path: null });
   const route = since<'confirm'>({ kind: 'confirm', plan: subject.plan, activation: launch.id })?.route ?? null;
   const namesAnother = route !== null && !routeNames(seen(route), launch.id);
-  return namesAnother || (observed !== null && observed.incarnation !== subject.incarnation);
+  return namesAnother || (can(e).identifiesMember && observed !== null && observed.incarnation !== subject.incarnation);
 }
 
 /** A request through the proxy must reach the successor, because a proxy may lag behind its configuration. */
@@ -136,7 +136,10 @@ export function* observeRoute({ e, plan, handover, untilMs }: HandoverContext): 
   const effect = { kind: 'observe-route', route: route.name, path, ...(host === undefined ? {} : { host }) } as const;
   const what = 'the proxy to be seen serving the new member';
   const { incarnation, status } = yield* retryForever(e, effect, { what, untilMs });
-  if (incarnation === handover.successor.subject.incarnation && isGood(plan, status)) return;
+  const reached = can(e).identifiesMember
+    ? incarnation === handover.successor.subject.incarnation
+    : incarnation !== null;
+  if (reached && isGood(plan, status)) return;
   const answered = `it answered ${status ?? 'nothing'} from ${incarnation ?? 'nobody'}`;
   yield repeat(e, effect, { what: `${what}: ${answered}`, untilMs });
 }

@@ -2,12 +2,14 @@ import { handoverEndsFirst } from '../checks/strategy.ts';
 import { isPast } from '../steps/deadline.ts';
 import { act, type Decision, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
+import { answerTo, can, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, retryAfter, type Steps } from '../steps/steps.ts';
 import type { HandoverContext } from './progress.ts';
 
-const holdOf = ({ plan }: HandoverContext): EffectOf<'hold-route'> | null =>
-  plan.route === null ? null : { kind: 'hold-route', route: plan.route.name, termMs: plan.route.holdMs };
+const holdOf = ({ e, plan }: HandoverContext): EffectOf<'hold-route'> | null =>
+  plan.route === null || !can(e).holdsRequests
+    ? null
+    : { kind: 'hold-route', route: plan.route.name, termMs: plan.route.holdMs };
 
 /**
  * The router holds new requests while the lease moves, because an incumbent that has stopped writing would reject them.
@@ -62,7 +64,8 @@ export function* letFinish(h: HandoverContext): Steps {
     // An expired hold is renewed, unless the proxy is so slow that every count outlasts a hold.
     if (isPast(e, lapsedMs) && !(isFresh && answered.atMs >= lapsedMs)) yield act(hold);
     if (!isFresh) return yield act(count);
-    if ((answered.outcome.ok && answered.outcome.value === 0) || isPast(e, untilMs)) continue;
+    const isIdle = can(e).countsOpenRequests && answered.outcome.ok && answered.outcome.value === 0;
+    if (isIdle || isPast(e, untilMs)) continue;
     const what = `the requests that ${incarnation} is serving`;
     const wakeAtMs = Math.min(answered.atMs + LOOK_MS, untilMs);
     yield retryAfter(e, count, wait(what, 'they are cut at the deadline', { untilMs, wakeAtMs }));

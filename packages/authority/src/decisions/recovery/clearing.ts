@@ -5,7 +5,7 @@ import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
-import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { ask, BEST_EFFORT_ATTEMPTS, bestEffort, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 
 /** `aborting`: Idunn stops the candidate and withdraws its records. The incumbent keeps serving (I7). */
@@ -31,7 +31,7 @@ function* resumeIncumbent(tx: TransactionRecord, e: DeployEvidence, { withdraw, 
   if (withdraw === null) return;
   const { activation, requestId } = withdraw;
   if (activation !== null) yield* bestEffort(e, { kind: 'withdraw', activation, requestId }, 'the incumbent to go on');
-  const route = subject === null ? null : planOf(e, subject.plan).route;
+  const route = subject === null || !can(e).holdsRequests ? null : planOf(e, subject.plan).route;
   if (route !== null) yield* bestEffort(e, { kind: 'release-route', route: route.name }, `the router of ${tx.target}`);
 }
 
@@ -56,7 +56,7 @@ function* awaitRequests(tx: TransactionRecord, e: DeployEvidence, { plan, incarn
   if (route === null || isPast(e, untilMs)) return;
   const effect = { kind: 'open-requests', route: route.name, incarnation, withinMs: drainMs } as const;
   const answered = yield* ask(e, effect);
-  const open = answered.outcome.ok ? answered.outcome.value : null;
+  const open = can(e).countsOpenRequests && answered.outcome.ok ? answered.outcome.value : null;
   if (open === 0) return;
   const what = `${open ?? 'an unknown number of'} requests of ${incarnation} to end`;
   const wakeAtMs = Math.min(retryAtMs(answered), answered.atMs + 250, untilMs);

@@ -1,4 +1,5 @@
 import { catalogue, type Moment } from '@idunn/kernel';
+import { startedInBoot } from '../../ports/handle.ts';
 import type { ContinuityRecord } from '../../records/continuity.ts';
 import type { Replica } from '../../records/replica.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
@@ -8,7 +9,7 @@ import { agreedPosition, readRows } from '../checks/rows.ts';
 import { interpreterChanged } from '../checks/sealed.ts';
 import { earliest } from '../steps/decision.ts';
 import type { Effect } from '../steps/effects.ts';
-import { NOT_READ } from '../steps/evidence.ts';
+import { can, NOT_READ } from '../steps/evidence.ts';
 import { ask, decideBy, retryAfter, retryDelayMs } from '../steps/steps.ts';
 import { bringBack, type Cause, leadOn, tooOften, withTooOften } from './bring-back.ts';
 import { healthOf } from './health.ts';
@@ -84,7 +85,7 @@ const isGoingOn = (head: TransactionRecord | null): boolean => head !== null && 
 const isTaking = ({ head, target }: ContinuityEvidence): boolean => isGoingOn(head) && head?.id === target.awaitedBy;
 
 function causeOf(e: ContinuityEvidence, { document, handle }: Replica): Cause {
-  if (handle.identity.bootId !== e.now.bootId) return 'rebooted';
+  if (!can(e).survivesReboot && !startedInBoot(handle, e.now.bootId)) return 'rebooted';
   return e.answers[`end-process ${document.activation}`] === undefined ? 'died' : 'failed';
 }
 

@@ -1,6 +1,7 @@
 import { type Digest, type Evidence, type Moment, type Outcome, unknown } from '@idunn/kernel';
 import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
+import { DEFAULT_CAPABILITIES, type DriverCapabilities } from '../../ports/capabilities.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim } from '../../ports/lease-port.ts';
@@ -51,6 +52,8 @@ export interface VerdictStatus {
 /** What both a transaction and the restart controller know. Serializable, so that the simulator can replay a step. */
 export interface CommonEvidence {
   readonly now: Moment;
+  /** What the target's workload driver and the route driver declare. Ask through `can`. */
+  readonly capabilities?: DriverCapabilities;
   readonly target: TargetRecord;
   readonly answers: Readonly<Record<string, EffectAnswer>>;
   /** Keys of the effects that still run. */
@@ -89,6 +92,8 @@ export const UNREAD_SLOT: ActivationEvidence = {
   presence: NOT_READ,
   word: NOT_READ,
 };
+
+export const can = (e: CommonEvidence): DriverCapabilities => e.capabilities ?? DEFAULT_CAPABILITIES;
 
 export const slotOf = (e: DeployEvidence, activation: string): ActivationEvidence => e.slots[activation] ?? UNREAD_SLOT;
 

@@ -7,7 +7,7 @@ import {
   StoreFault,
 } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import type { EnginePorts } from '../../ports/engine-ports.ts';
+import type { FleetPorts } from '../../ports/engine-ports.ts';
 import { incidentSchema } from '../../records/incident.ts';
 import type { EngineEvent, IncidentEvent } from '../api.ts';
 import { IncidentBook } from '../incident-book.ts';
@@ -89,7 +89,7 @@ export function incidentBench() {
       if (step()) book.told(event.incident, event.state);
     };
     const fresh = (prefix: string): string => `${prefix}-${(ids += 1)}`;
-    const ports = { clock: time.clock, timers: time, ids: { fresh } } as unknown as EnginePorts;
+    const ports = { clock: time.clock, timers: time, ids: { fresh } } as unknown as FleetPorts;
     const book = new IncidentBook(ports, new Journal(store), hear, (fault) => faults.push(fault), keepsEnds);
     return {
       book,
