@@ -58,7 +58,7 @@ export interface ChannelPort {
   /** The handover is off: the process re-reads the row and goes on if it is still named. */
   withdraw(activation: string, requestId: string): Promise<void>;
   grant(activation: string, grant: Grant): Promise<Outcome<'delivered'>>;
-  /** What was last read of a program that does not speak for itself, for people; `null` where nothing was (F5). */
+  /** What was last read of a program that does not speak for itself, for people; `null` where nothing was. */
   lastReading?(activation: string): Promise<Json>;
   close(activation: string): Promise<void>;
   subscribe(listener: (event: ChannelEvent) => void): void;

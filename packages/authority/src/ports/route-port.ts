@@ -44,7 +44,7 @@ export interface Staged {
 }
 
 export type RouteEvent =
-  /** No request is open any more towards this activation, which is no longer a member (F10, F25). */
+  /** No request is open any more towards this activation, which is no longer a member. */
   | {
       readonly kind: 'drained';
       readonly route: string;
@@ -82,28 +82,28 @@ export const ROUTE_DEFAULTS: RouteCapabilities = {
   identifiesMember: true,
 };
 
-/** The route of one target in the proxy. Other routes are never touched (F9). */
+/** The route of one target in the proxy. Other routes are never touched. */
 export interface RoutePort {
   /** Left out: it has all of them. */
   readonly capabilities?: RouteCapabilities;
   /** What the proxy says it serves; `absent` when it is reachable and has no such route. */
   read(route: string): Promise<Evidence<RouteState>>;
-  /** Renders, validates and acknowledges a snapshot with exactly these members, not yet served (F26). */
+  /** Renders, validates and acknowledges a snapshot with exactly these members, not yet served. */
   stage(target: string, contract: RouteContract, members: readonly RouteMember[]): Promise<Outcome<Staged>>;
   /** Holds new requests for at most `termMs`; the hold ends by itself towards the last acknowledged snapshot. */
   hold(route: string, termMs: number): Promise<Outcome<'held'>>;
   /** Ends a hold towards what is served now. */
   release(route: string): Promise<Outcome<'released'>>;
-  /** Serves the staged snapshot and lets held requests go. A repeat after a lost answer is harmless (F8). */
+  /** Serves the staged snapshot and lets held requests go. A repeat after a lost answer is harmless. */
   publish(staged: Staged): Promise<Outcome<'published'>>;
   /**
    * Sends a request for `path` through the stable route and answers which member the proxy was seen to use, with its
    * status; with `null` for a route of streams: makes a connection through it, and answers the member that the proxy
-   * connected it to. `body`: the beginning of an answer other than 2xx, secrets taken out (F5, F30); `null` of a good
+   * connected it to. `body`: the beginning of an answer other than 2xx, secrets taken out; `null` of a good
    * one, and of a stream. `host`: whom a route without names of its own is asked for.
    */
   observe(route: string, path: string | null, host?: string): Promise<Evidence<RouteObservation>>;
-  /** Requests still open towards an incarnation that is no longer a member (F10, F25). */
+  /** Requests still open towards an incarnation that is no longer a member. */
   open(route: string, incarnation: IncarnationKey): Promise<Evidence<number>>;
   /** Removes the target's route. */
   remove(route: string): Promise<Outcome<'removed'>>;

@@ -96,11 +96,11 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> {
   running(target: string): Promise<Evidence<readonly RunningLaunch[]>>;
   /** Identity checked, then what runs; `absent` when this exact process is gone. */
   observe(handle: Handle, release: Digest): Promise<Evidence<ObservedRuntime<Handle['identity']>>>;
-  /** Asks the tree to end, waits `graceMs`, kills it, and answers what was then seen (F12, F15, F25). */
+  /** Asks the tree to end, waits `graceMs`, kills it, and answers what was then seen. */
   stop(handle: Handle, graceMs: number): Promise<StopAnswer>;
   /** Removes the activation directory; the activation can never be used again. */
   retire(target: string, activation: string): Promise<void>;
-  /** The last lines of the activation's log, secrets never among them (F7). */
+  /** The last lines of the activation's log, secrets never among them. */
   logTail(target: string, activation: string, lines: number): Promise<readonly string[]>;
   /** How the activation's process ended; `null` while it lives, and where another daemon had started it. */
   lastExit(activation: string): Promise<Exit | null>;

@@ -66,7 +66,7 @@ export function rotateIfLarge(log: string, limits: LogLimits): void {
   }
 }
 
-/** Where the first line begins after a place; `null` when none does: half a line may be half a secret (F30). */
+/** Where the first line begins after a place; `null` when none does: half a line may be half a secret. */
 function wholeLineAfter(log: number, place: number, end: number): number | null {
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   for (let at = place; at < end; at += CHUNK_BYTES) {
@@ -130,7 +130,7 @@ export async function redactorFor(secrets: string): Promise<Redactor> {
   };
 }
 
-/** The last lines of a log with its secrets taken out; over a rotation when the current file is short (F7, F30). */
+/** The last lines of a log with its secrets taken out; over a rotation when the current file is short. */
 export async function tailOf(log: string, lines: number, redactor: Redactor): Promise<readonly string[]> {
   const current = await endOf(log);
   const older = current.bytes.length < TAIL_BYTES && !current.cut ? await endOf(`${log}.1`) : { bytes: '', cut: false };

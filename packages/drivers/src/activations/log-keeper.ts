@@ -76,7 +76,7 @@ export class LogKeeper {
 
 const CHUNK_BYTES = 262_144;
 
-/** Takes the secrets out of the kept logs of an ended program, before the secrets themselves are removed (F30). */
+/** Takes the secrets out of the kept logs of an ended program, before the secrets themselves are removed. */
 export async function scrubLogs(log: string, files: number, redactor: Redactor): Promise<void> {
   if (redactor.longest === 0) return;
   for (const file of logFiles(log, files)) await scrub(file, redactor);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isErrno } from '../errors.ts';
 import { unlinkIfThere } from '../files.ts';
 
-/** Ended activations of one target whose logs are kept: what a person asks about after a bad week (F7). */
+/** Ended activations of one target whose logs are kept: what a person asks about after a bad week. */
 export const KEPT_LOGS = 50;
 
 /** A log or a rotated forerunner of one. */
@@ -11,7 +11,7 @@ const LOG_NAME = /^(?<activation>.+)\.log(?:\.\d+)?$/;
 
 /**
  * Deletes the logs in a target's directory that were written to longest ago, beyond the limit; those of activations
- * that are still there stay and are not counted. A disk that nobody looks at is not filled by deployments (F1).
+ * that are still there stay and are not counted. A disk that nobody looks at is not filled by deployments.
  */
 export async function forgetOldLogs(directory: string, isThere: (activation: string) => boolean): Promise<void> {
   const ended = new Map<string, { readonly files: string[]; atMs: number }>();

@@ -38,7 +38,7 @@ export async function secretsChanged(launch: LaunchContract, kept: string): Prom
   return false;
 }
 
-/** Reads the operator's file of a secret. A refusal names the secret and its file, never a byte of it (F30). */
+/** Reads the operator's file of a secret. A refusal names the secret and its file, never a byte of it. */
 async function readSecret(secret: { readonly name: string; readonly file: string }): Promise<Outcome<Buffer>> {
   const named = `The file ${secret.file} of secret ${secret.name}`;
   const untrusted = await new PathTrust().check(secret.file);

@@ -21,7 +21,7 @@ const MACHINE = { processIds, readStat, readEnvironment, ticksSinceBoot };
 
 /**
  * Finds out who carries which activation. What a process that has settled carries is remembered: a machine that runs
- * 1,000 programs is not read whole at each start. A pid that is recycled is another process (F12).
+ * 1,000 programs is not read whole at each start. A pid that is recycled is another process.
  */
 export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Carriers> {
   const settled = new Map<number, { readonly startTime: string; readonly activation: string | null }>();
@@ -43,7 +43,7 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
     const pids = all.values();
     const read = async (): Promise<void> => {
       for (const pid of pids) {
-        // Before the environment: a pid that is recycled in between keeps the old identity (F12).
+        // Before the environment: a pid that is recycled in between keeps the old identity.
         const stat = machine.readStat(pid);
         if (stat.kind !== 'seen') continue;
         const { startTime } = stat.value;

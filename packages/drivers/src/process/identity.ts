@@ -19,7 +19,7 @@ export function identify(pid: number, controlGroup: string | null, from: Standpo
 }
 
 /**
- * Whether exactly this process lives (F12): `absent` when it is proven gone, another process under its pid included;
+ * Whether exactly this process lives: `absent` when it is proven gone, another process under its pid included;
  * `unknown` when /proc cannot answer for it (another namespace, hidepid).
  */
 export function vital(identity: ProcessIdentity, from: Standpoint): Evidence<'alive'> {
@@ -56,7 +56,7 @@ function confirmAbsence(pid: number, startTime: string): Evidence<'alive'> {
     : unknown(`process ${pid} exists but /proc does not show it`);
 }
 
-/** Signals exactly this process, or nobody: the identity is read again immediately before (F12). */
+/** Signals exactly this process, or nobody: the identity is read again immediately before. */
 export function signal(identity: ProcessIdentity, name: 'SIGTERM' | 'SIGKILL', from: Standpoint): void {
   if (vital(identity, from).kind !== 'seen') return;
   try {

@@ -30,7 +30,7 @@ export const ALIVE_PAST_LAUNCHER = 20;
 
 /**
  * Spawns the program, detached, inside its groups, with the fifo's write end and nothing else of ours.
- * The clean environment is the contract's (F30). Nobody waits here: pid and death are known at once.
+ * The clean environment is the contract's. Nobody waits here: pid and death are known at once.
  */
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
   const [program, ...args] = [...birth.wrapper, ...birth.words.argv];

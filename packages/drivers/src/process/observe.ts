@@ -25,7 +25,7 @@ export async function observeProcess(
   handle: ProcessHandle,
   release: Digest,
   site: ObservationSite,
-): Promise<Evidence<ObservedRuntime<ProcessHandle['identity']>>> {
+): Promise<Evidence<ObservedRuntime>> {
   const living = vital(handle.identity, site.from);
   if (living.kind !== 'seen') return living;
   const ticket = readTicket(site.files);
@@ -51,7 +51,7 @@ async function look(
   { identity }: ProcessHandle,
   ticket: Ticket,
   { files, digests, from }: ObservationSite,
-): Promise<Evidence<ObservedRuntime<ProcessHandle['identity']>>> {
+): Promise<Evidence<ObservedRuntime>> {
   try {
     const executablePath = `/proc/${identity.pid}/exe`;
     const before = await gateStateOf(identity.pid, ticket, files);

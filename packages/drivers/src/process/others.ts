@@ -17,7 +17,7 @@ export interface OthersEnded {
 /** Between two looks at processes that were killed. */
 const LOOK_MS = 2;
 
-/** Kills exactly these processes (F12) and answers what was then seen of each; looked at for at least `killMs`. */
+/** Kills exactly these processes and answers what was then seen of each; looked at for at least `killMs`. */
 export async function endAll(
   identities: readonly ProcessIdentity[],
   { from, timers, killMs }: { readonly from: Standpoint; readonly timers: Timers; readonly killMs: number },

@@ -19,7 +19,7 @@ export interface StopSite {
   readonly killMs: number;
 }
 
-/** Ends a tree and answers what was then seen (F15); every wait ends with the evidence (F25). */
+/** Ends a tree and answers what was then seen; every wait ends with the evidence (F25). */
 export function stopTree(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
   const { identity } = handle;
   if (identity.bootId !== site.from.bootId) {
@@ -49,7 +49,7 @@ async function stopGroup(directory: string, graceMs: number, site: StopSite): Pr
 }
 
 /**
- * A pid that was recycled between the listing and its identity is not of the group any more, and is left alone (F12).
+ * A pid that was recycled between the listing and its identity is not of the group any more, and is left alone.
  */
 function askMembers(directory: string, from: Standpoint): void {
   const identities = members(directory).map((pid) => identify(pid, null, from));
@@ -59,7 +59,7 @@ function askMembers(directory: string, from: Standpoint): void {
   }
 }
 
-/** Without a control group: whoever can be found of the tree is asked, then killed (F15). */
+/** Without a control group: whoever can be found of the tree is asked, then killed. */
 async function stopAlone(handle: ProcessHandle, graceMs: number, site: StopSite): Promise<StopAnswer> {
   const asked = await end(handle, 'SIGTERM', graceMs, site);
   const killed = asked.kind === 'left' ? await end(handle, 'SIGKILL', site.killMs, site, asked.processes) : asked;

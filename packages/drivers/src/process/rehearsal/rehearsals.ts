@@ -24,7 +24,7 @@ import { stage } from './stage.ts';
 const REHEARSER_MS = 20_000;
 /** How long a process that SIGKILL was sent to may take to be seen gone, in milliseconds. */
 const KILL_MS = 5_000;
-/** Last lines of the program's log in a refusal (F7). */
+/** Last lines of the program's log in a refusal. */
 const LAST_LINES = 20;
 
 export interface RehearsalSite {
@@ -143,7 +143,7 @@ export class Rehearsals {
     }
   }
 
-  /** What the rehearser said, with what the program said last: secrets never among it (F5, F7, F30). */
+  /** What the rehearser said, with what the program said last: secrets never among it. */
   async #verdict(request: RehearsalRequest, place: RehearsalPaths): Promise<Outcome<'passed'>> {
     const result = await readResult(place.result);
     if (result?.passed === true) return ok('passed');
