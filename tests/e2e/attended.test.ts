@@ -179,7 +179,7 @@ time.sleep(60)
     const { code, outcome } = await deploying;
     other.close();
     assert.equal(code, 5, JSON.stringify(outcome));
-    const told200 = /GET \/health answered 200, and port \d+ belongs to process \d+, which is none of it/;
+    const told200 = /GET \/health answered 200, and port \d+ belongs to process \d+, which is not part of the program/;
     assert.match(JSON.stringify(refusalOf(outcome).detail), told200);
   });
 

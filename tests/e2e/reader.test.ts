@@ -53,7 +53,7 @@ test('what the reader cannot read is refused by name, and doctor knows it before
   const fleet = await makeFleet(t);
   await fleet.daemon();
   await chown(fleet.repository, STRANGER, STRANGER);
-  assert.match(await doctor(fleet), /git reader.*belongs to another user/);
+  assert.match(await doctor(fleet), /git reader.*belongs to a user that the source reader does not trust/);
   await chown(fleet.repository, 0, 0);
   const objects = join(fleet.repository, '.git/objects');
   await chmod(objects, 0o700);

@@ -173,7 +173,7 @@ test('F26: a pair that cannot be served is loud, and the one before serves on un
   await eventually('it is said', async () => (await problem())?.includes('is not its private key') === true);
   assert.equal(await shown(port), 'a.example.org');
   await writeFile(at.certificate, 'no certificate');
-  await eventually('it is said', async () => (await problem())?.includes('it is no PEM certificate') === true);
+  await eventually('it is said', async () => (await problem())?.includes('it is not a PEM certificate') === true);
   await put(at, FOR_A);
   await chmod(at.key, 0o644);
   value(await driver.reloadCertificates());

@@ -31,11 +31,11 @@ test('a program whose page redirects while it starts is given its time, and neve
 
 test('I5, I7: what answers on its port and is none of it never makes it active, and is named', async (t) => {
   const stage = new ProberFixture(t);
-  stage.listener = { kind: 'other', who: 'process 7, which is none of it' };
+  stage.listener = { kind: 'other', who: 'process 7, which is not part of the program' };
   stage.prober.begin(0);
   await stage.pass(2_000);
   assert.equal(stage.states, '');
-  const said = 'GET / answered 200, and port 21999 belongs to process 7, which is none of it';
+  const said = 'GET / answered 200, and port 21999 belongs to process 7, which is not part of the program';
   assert.equal(stage.prober.view().reading?.said, said);
   stage.listener = { kind: 'own', held: null };
   await stage.pass(2_000);

@@ -243,7 +243,7 @@ export class Prober {
   /** A verdict names the evidence that it rests on (F5, F11). */
   #detail(state: PresenceState): string {
     if (this.#waitsForGrant) return 'its launcher waits for the grant';
-    if (this.#last === null) return 'it was not looked at yet';
+    if (this.#last === null) return 'it has not been probed yet';
     const last = sentenceOf(this.#last);
     const { count } = this.#health.run ?? { count: 0 };
     return state === 'degraded' ? `bad ${count} times in a row, the last: ${last}` : last;

@@ -68,5 +68,5 @@ test('a redirect is no end of a rehearsal, and one that stays is told with what 
   assert.equal((await rehearse(t, text(2_500), { port, timeoutMs: 60_000 })).passed, true);
   const { passed, said } = await rehearse(t, text(60_000), { port, timeoutMs: 2_000 });
   assert.equal(passed, false);
-  assert.match(said, /^GET \/ answered 302 to \/starting, not followed; if that stays, name a path in \[health\]/);
+  assert.match(said, /^GET \/ answered 302 to \/starting, not followed; if this persists, name a path in \[health\]/);
 });

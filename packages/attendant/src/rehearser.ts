@@ -52,7 +52,7 @@ const LONGEST_PAUSE_MS = 1_000;
 const [, , ordersFile = ''] = process.argv;
 const orders = ordersSchema.parse(JSON.parse(readFileSync(ordersFile, 'utf8')));
 const machine = realMachine;
-let newest = bad('it was not looked at yet');
+let newest = bad('it has not been probed yet');
 let over = false;
 
 const program = begin(orders);

@@ -186,7 +186,7 @@ async function engineOver(
       targets: () => [...new Set([OBSERVER_TARGET, ...fleet.last.targets])],
       notifies: fleet.last.fleet.notify.length > 0,
       queueDepth: () => fleet.last.fleet.daemon.queueDepth,
-      onFault: (fault, target) => ground.log.error({ err: fault, target }, 'the engine met a fault'),
+      onFault: (fault, target) => ground.log.error({ err: fault, target }, 'the engine hit an internal error'),
     },
   );
 }

@@ -93,7 +93,7 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
       process.exit(0);
     },
     force: (afterMs) => {
-      log.fatal({ afterMs }, 'something that the daemon waits for hangs; it ends all the same');
+      log.fatal({ afterMs }, 'shutdown is stuck; the daemon exits anyway');
       process.kill(process.pid, 'SIGKILL');
     },
   });
@@ -101,7 +101,7 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   process.on('SIGHUP', () => undefined);
   process.on('uncaughtException', (error) => {
     // A fault of our own: the records say where everything stands, the next daemon goes on from there (I6).
-    log.fatal({ err: error }, 'the daemon met a fault and ends');
+    log.fatal({ err: error }, 'the daemon exits after an internal error');
     process.stderr.write(`${error.stack ?? error.message}\n`);
     process.exit(70);
   });

@@ -68,7 +68,7 @@ export function metricsOf(
     }),
     new Gauge({
       name: 'idunn_route_certificate_expires_seconds',
-      help: 'When the certificate that a route serves runs out, in seconds of the Unix epoch.',
+      help: 'When the certificate that a route serves expires, in seconds of the Unix epoch.',
       labelNames: ['target', 'file'],
       registers: [],
       async collect() {

@@ -6,7 +6,7 @@ export function routeGauges(registry: Registry, router: Pick<RouterDriver, 'metr
   const gaugeOf = (name: string, help: string) =>
     new Gauge({ name, help, labelNames: ['target', 'route'], registers: [registry] });
   const requests = gaugeOf('idunn_route_requests', 'Requests and streams since the start of the router.');
-  const faults = gaugeOf('idunn_route_faults', 'Those of them that a fault of the router’s own ended.');
+  const faults = gaugeOf('idunn_route_faults', 'Requests and streams ended by an internal router error.');
   return async () => {
     const metrics = await router.metrics();
     requests.reset();

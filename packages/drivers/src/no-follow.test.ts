@@ -8,11 +8,11 @@ import { LeaseConnection } from './sqlite-lease/store-connection.ts';
 import { createStoreFile } from './sqlite-lease/store-file.ts';
 
 for (const [what, made, refused] of [
-  ['a link in the place of the store', 'ln -sf ../../other/db state/data/db', /no plain file/],
+  ['a link in the place of the store', 'ln -sf ../../other/db state/data/db', /not a regular file/],
   ['a link in the place of its directory', 'rm -r state/data; ln -s ../other state/data', /through a link/],
   ['a hard link in its place', 'ln -f other/db state/data/db', /several links/],
   ['a hard link as its log', 'ln other/db state/data/db-wal', /has 2 links/],
-  ['a fifo as its journal', 'mkfifo state/data/db-journal', /no plain file/],
+  ['a fifo as its journal', 'mkfifo state/data/db-journal', /not a regular file/],
   [
     'a journal that names another file',
     String.raw`printf 'x\331\325\5\371 \241c\327' >state/data/db-journal`,

@@ -23,7 +23,7 @@ export function pinDirectory(
     directory = pinSync(`${above.path}/${name}`) ?? make?.(`${above.path}/${name}`) ?? null;
     if (directory?.status.isDirectory() === false) {
       directory[Symbol.dispose]();
-      throw new Error(`${join(root, path)} is reached through a link, or is no directory`);
+      throw new Error(`${join(root, path)} is reached through a link, or is not a directory`);
     }
   }
   return directory;
@@ -34,7 +34,7 @@ export function pinFile(name: string): SyncPinned | null {
   const file = pinSync(name);
   if (file === null || file.status.isFile()) return file;
   using other = file;
-  throw new Error(`${readlinkSync(other.path)} is no plain file`);
+  throw new Error(`${readlinkSync(other.path)} is not a regular file`);
 }
 
 /**
@@ -57,7 +57,7 @@ export function openDatabase(name: string, timeoutMs: number): DatabaseSync {
   const database = new DatabaseSync(url, { timeout: timeoutMs });
   if (database.location() === path) return database;
   database.close();
-  throw new Error(`${path} was exchanged while it was opened`);
+  throw new Error(`${path} was replaced while it was opened`);
 }
 
 /** SQLite deletes the file that such a journal names, wherever it lies. */

@@ -1,9 +1,9 @@
 /** What the SDK can refuse, each with what to do about it. The same codes stand in Idunn's error catalogue. */
 const REMEDIES = {
   'workload-not-managed': 'Start the program through `idunn up`, or use Idunn.standalone({...}) while developing.',
-  'workload-launch-invalid': 'Run `idunn up TARGET` again, so that a fresh activation directory is made.',
+  'workload-launch-invalid': 'Run `idunn up TARGET` again, to create a fresh activation directory.',
   'workload-credential-exposed':
-    'Run `idunn up TARGET` for a fresh activation, and find out who widened the rights of the file.',
+    'Run `idunn up TARGET` for a fresh activation, and find out who changed the file’s permissions.',
   'workload-already-running': 'End the other process of this activation; Idunn starts exactly one for each.',
   'workload-socket-path-too-long': 'Give the fleet a shorter runtime directory in fleet.toml.',
   'workload-schema-undeclared': 'Pass `stateSchema` to Idunn.connect(), as the recipe declares it.',

@@ -58,7 +58,7 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
 
 /** A page that a program shows while it starts passes by itself; a wrong path, or a host that is unknown, does not. */
 const NAME_ANOTHER =
-  'if that stays, name a path in [health] that answers by itself, or the host that it is asked under';
+  'if this persists, name a path in [health] that answers by itself, or the host that it is asked under';
 
 function judged(probe: HttpProbe, said: string, { status }: { readonly status: number }, body: string): ProbeResult {
   if (!probe.statuses.includes(status)) {

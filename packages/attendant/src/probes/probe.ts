@@ -19,7 +19,7 @@ export async function lookAt(
 ): Promise<ProbeResult> {
   try {
     if (probe.kind === 'command') return await probeCommand(probe, timeoutMs, machine);
-    if (endpoint === null) return bad('the program has no endpoint to be looked at');
+    if (endpoint === null) return bad('the program has no endpoint to probe');
     return await (probe.kind === 'http'
       ? probeHttp(probe, { ...endpoint, socket }, timeoutMs, machine)
       : probeTcp({ ...endpoint, socket }, timeoutMs, machine));

@@ -30,7 +30,7 @@ export async function writeStop(about: StopFile, change: StopChange): Promise<Ou
   const there = await lstat(file).catch(() => null);
   if (there?.isDirectory() === true) {
     const remedy = `Move the directory ${file} away, and run the command again; it holds until then.`;
-    return refused(refusal('stop-not-written', `a directory is in the place of ${file}`, { remedy }));
+    return refused(refusal('stop-not-written', `${file} is a directory`, { remedy }));
   }
   const before = await readStop(about);
   const { freshId, ...words } = change;

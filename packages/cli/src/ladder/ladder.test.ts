@@ -25,7 +25,7 @@ test('check, show and graph say what the files come to; every mistake is shown a
   );
   const wrong = await idunn('ladder check');
   assert.equal(wrong.code, 3);
-  for (const said of ['audit must be given', 'uadit is no field', 'slots.dev.runs', 'slots.x']) {
+  for (const said of ['audit must be given', 'uadit is not a field', 'slots.dev.runs', 'slots.x']) {
     assert.ok(wrong.err.includes(said), `${said} in ${wrong.err}`);
   }
   writeFileSync(join(fleet, 'places.yaml'), `${PLACES}  staging: {}\n`);

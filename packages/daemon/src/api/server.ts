@@ -29,7 +29,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   });
   server.setErrorHandler((error: { statusCode?: number; message?: string }, request, reply) => {
     if (error.statusCode !== undefined && error.statusCode < 500) return invalid(reply, error.message);
-    request.log.error({ err: error }, 'a request met a fault');
+    request.log.error({ err: error }, 'a request hit an internal error');
     if (error instanceof StoreFault) return send(reply, refused(refusal(error.code, error.message)));
     return send(reply, refused(refusal('daemon-failed', error.message ?? 'a fault without a message')));
   });

@@ -71,7 +71,7 @@ export function createNotifiers(parts: {
     if (wanted.length === 0 && (files.length > 0 || state === 'closed')) return engine.noteTold(incident, state);
     if (wanted.length === 0) return;
     waiting.set(idOf({ incident, state }), new Set(wanted.map(({ file }) => file.id)));
-    const clean = await redact(target, detail).catch(() => 'it could not be told');
+    const clean = await redact(target, detail).catch(() => 'the notification failed');
     const notice = {
       schema: 'idunn.notice/v1',
       fleet,

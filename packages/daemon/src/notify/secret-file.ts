@@ -31,7 +31,7 @@ export async function readSecretFile<T>(
       if (!about.isFile()) return unusable('is not a regular file');
       if (about.uid !== uid && about.uid !== 0) return unusable(`belongs to uid ${about.uid}`);
       if ((about.mode & 0o077) !== 0) return unusable(`can be read by others: its mode is ${modeOf(about.mode)}`);
-      if (untrusted !== null) return unusable(`could be exchanged by another user: ${untrusted.because}`);
+      if (untrusted !== null) return unusable(`could be replaced by another user: ${untrusted.because}`);
       if (about.size > limitBytes) return unusable(`has more than ${limitBytes} bytes`);
       const decoded = decodeText(await handle.readFile());
       if ('fault' in decoded) return unusable('is not UTF-8 text');

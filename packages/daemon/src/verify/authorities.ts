@@ -69,5 +69,5 @@ export function readyCheck({ body, ready }: Dossier, observerPublicKey: string |
   const about = opened.value.bytes.includes(body.incarnation) && opened.value.bytes.includes(body.document.activation);
   return about && ready.incarnation === body.incarnation
     ? [{ check, verdict: 'ok', detail: `${ready.receipt}, signed by the observer` }]
-    : [{ check, verdict: 'differs', detail: `${ready.receipt} is signed, and is about something else` }];
+    : [{ check, verdict: 'differs', detail: `${ready.receipt} is signed but has a different subject` }];
 }

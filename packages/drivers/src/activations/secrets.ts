@@ -46,7 +46,7 @@ async function readSecret(secret: { readonly name: string; readonly file: string
     const handle = await open(secret.file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       const stat = await handle.stat();
-      if (!stat.isFile()) return refused(refusal('secret-missing', `${named} is no plain file.`));
+      if (!stat.isFile()) return refused(refusal('secret-missing', `${named} is not a regular file.`));
       if ((stat.mode & 0o077) !== 0) {
         const mode = (stat.mode & 0o777).toString(8);
         return refused(refusal('secret-readable-by-others', `${named} has mode ${mode}.`));

@@ -295,7 +295,7 @@ class Attendants implements AttendantDriver {
 
   #hear(told: object): void {
     const heard = heardSchema.safeParse(told);
-    if (!heard.success) return this.#options.log?.('dropped a word of the attendant: another form');
+    if (!heard.success) return this.#options.log?.('dropped a malformed message from the attendant');
     if (heard.data.presence === null) return;
     const { activation, envelope, ageMs } = heard.data.presence;
     const line = this.#lines.get(activation);
@@ -320,5 +320,5 @@ function read<T>(schema: z.ZodType<T>, answer: HelperAnswer<unknown>): Evidence<
     return unknown(answer.kind === 'refused' ? answer.refusal.reason : answer.because);
   }
   const parsed = schema.safeParse(answer.value);
-  return parsed.success ? seen(parsed.data) : unknown('the attendant answered in another form');
+  return parsed.success ? seen(parsed.data) : unknown('the attendant’s answer is malformed');
 }

@@ -178,5 +178,5 @@ async function clear(
 /** The launcher carries the program's exit on; when the program never began, the exit is the launcher's own. */
 function exitOf(exit: Ended, began: boolean): Ended {
   if (began || exit.error !== null || exit.by !== null) return exit;
-  return { ...exit, error: 'bubblewrap could not make its sandbox; its own words are the last lines' };
+  return { ...exit, error: 'bubblewrap could not make its sandbox; the last lines show its error' };
 }

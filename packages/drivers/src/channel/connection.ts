@@ -67,7 +67,7 @@ export class ChannelConnection {
     const read = lineReader((type, envelope) => this.#receive(type, envelope));
     socket.on('data', (chunk: Buffer) => {
       if (read(chunk)) return;
-      events.dropped('a line was no message of the protocol, or too long; the connection was ended');
+      events.dropped('a line was malformed or too long; the connection was ended');
       socket.destroy();
     });
     socket.on('error', () => {}); // Its close follows.
@@ -142,7 +142,7 @@ export class ChannelConnection {
     });
     if (!opened.ok) return this.#events.dropped(`${type}: ${opened.refusal.reason}`);
     const word = opened.value.payload;
-    if (word.header.sequence <= this.#heard) return this.#events.dropped(`${type}: its sequence was heard before`);
+    if (word.header.sequence <= this.#heard) return this.#events.dropped(`${type}: its sequence was already used`);
     this.#heard = word.header.sequence;
     if (type === 'first-write') return this.#events.firstWrite(word as WorkloadMessage<'first-write'>);
     const pending = this.#pending.get(word.header.requestId);

@@ -61,7 +61,7 @@ async function checkListener(reaching: Reaching, socket: Socket): Promise<Outcom
   socket.destroy();
   if (!alive.ok) return alive;
   return refused(
-    refusal('channel-foreign-listener', `Another process than ${identity.pid} listens on its socket ${path}.`),
+    refusal('channel-foreign-listener', `A process other than ${identity.pid} listens on its socket ${path}.`),
   );
 }
 

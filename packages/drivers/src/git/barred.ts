@@ -13,7 +13,7 @@ const OR_ANOTHER = 'or name in source.reader of fleet.toml who may read it.';
 
 export const foreign = (origin: string, stderr = ''): Outcome<never> =>
   refused(
-    refusal('source-origin-foreign', `${origin} belongs to another user than those whose repositories are read.`, {
+    refusal('source-origin-foreign', `${origin} belongs to a user that the source reader does not trust.`, {
       detail: { stderr },
     }),
   );

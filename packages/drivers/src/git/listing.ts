@@ -52,7 +52,7 @@ export async function listTree(
   contents: Contents | null = null,
 ): Promise<Outcome<Listing>> {
   const blobs = new Feed();
-  let walked: Outcome<Listing> = refused(refusal('work-aborted', `Reading the tree ${tree.id} was withdrawn.`));
+  let walked: Outcome<Listing> = refused(refusal('work-aborted', `Reading the tree ${tree.id} was cancelled.`));
   const walk = async (from: Contents): Promise<void> => {
     try {
       walked = await walkTrees(from.reader, tree, collidingNames, { trees: from.asked, blobs });
@@ -78,7 +78,7 @@ export async function listTree(
   });
   const ends = await Promise.allSettled([contents === null ? own() : walk(contents), measuring]);
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
-  if (signal.aborted) return refused(refusal('work-aborted', `Reading the tree ${tree.id} was withdrawn.`));
+  if (signal.aborted) return refused(refusal('work-aborted', `Reading the tree ${tree.id} was cancelled.`));
   return walked.ok && !measured.ok ? measured : walked;
 }
 
@@ -130,7 +130,7 @@ async function treeContent(reader: BatchReader, id: string, format: ObjectFormat
   await reader.skip(1);
   // I2: whoever keeps the objects, what counts is what their ids say.
   if (objectId(format, 'tree', content).toString('hex') === id) return ok(content);
-  return refused(refusal('source-object-altered', `The object cache gave other bytes for the tree ${id}.`));
+  return refused(refusal('source-object-altered', `The object cache returned the wrong content for the tree ${id}.`));
 }
 
 /** Reads the sizes of all files; the answers end when the question does. */

@@ -41,7 +41,7 @@ export function parseTree(
     const raw = bytes.subarray(space + 1, end);
     const shown = JSON.stringify(raw.toString('utf8'));
     if (mode === null)
-      return malformed(`gives ${shown} the mode ${bytes.toString('latin1', at, space)}, which is none`);
+      return malformed(`gives ${shown} the mode ${bytes.toString('latin1', at, space)}, which is invalid`);
     if (raw.length === 0) return malformed('holds an entry without a name');
     if (raw.includes(0x2f)) return malformed(`holds the name ${shown}, which has a slash in it`);
     const name = raw.toString('utf8');
@@ -73,7 +73,7 @@ const modeOf = (text: string): Mode | null => MODES.find((mode) => mode === text
 /** Names that differ only in what cannot be seen are shown by their code points. */
 function collide(base: string, first: string, second: string): Outcome<never> {
   const shown = (name: string): string => JSON.stringify(base + name).replace(/[^\x20-\x7e]/gu, escaped);
-  const reason = `${shown(first)} and ${shown(second)} are one file where names have no case or are composed.`;
+  const reason = `${shown(first)} and ${shown(second)} collide on file systems that fold case or normalize names.`;
   return refused(refusal('source-names-collide', reason));
 }
 

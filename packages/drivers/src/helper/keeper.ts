@@ -67,7 +67,7 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
     const { timers, codes, launch } = this.#options;
     const late = Promise.withResolvers<Outcome<never>>();
     const withdraw = timers.after(LOOK_MS, () => {
-      const because = this.#loss ?? `The ${launch.name} is still looked for.`;
+      const because = this.#loss ?? `Idunn is still looking for the ${launch.name}.`;
       late.resolve(refused(refusal(codes.unreachable, because)));
     });
     return Promise.race([this.ensure(), late.promise]).finally(withdraw);

@@ -85,7 +85,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       const exported = outcomeOf(await client.exportBuild(release));
       if (!exported.ok) return exported;
       const { build, directory } = exported.value;
-      if (!isDigest(build)) return refused(refusal('fleet-refused', `The export is of ${build}, which is no digest.`));
+      if (!isDigest(build)) return refused(refusal('fleet-refused', `The exported ${build} is not a digest.`));
       return ok({ kind: 'build', build, export: directory });
     },
 
@@ -154,7 +154,7 @@ async function authorize(
   target: string,
   release: string,
 ): Promise<Outcome<unknown>> {
-  if (!isDigest(release)) return refused(refusal('source-not-for-fleet', `${release} is no digest of a build.`));
+  if (!isDigest(release)) return refused(refusal('source-not-for-fleet', `${release} is not a build digest.`));
   const build = outcomeOf(await client.build(release));
   if (!build.ok) return build;
   if (authorizer === null) return ok(undefined);

@@ -137,7 +137,7 @@ export class Session {
           this.#inOrder(header, this.#options.audience.fleet, { kind: 'ack', requestId: header.requestId, refusal }),
         );
       default:
-        return dropped('the link knows no such line');
+        return dropped('its message type is unknown');
     }
   }
 

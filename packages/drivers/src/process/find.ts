@@ -84,7 +84,7 @@ async function inGroup(
     const identity = identify(pid, group, search.from);
     return identity.kind === 'seen' ? [identity.value] : [];
   });
-  return eldest(identities) ?? unknown(`nobody of ${group} can be identified`);
+  return eldest(identities) ?? unknown(`no process of ${group} can be identified`);
 }
 
 /** Environments find; they never prove absence, because a program may have overwritten its own. */

@@ -39,7 +39,7 @@ export function judge({
   const also = note === null ? '' : ` ${note}`;
   if (stuck) {
     return refused(
-      refusal('step-not-ended', `Processes of step ${step.id} were killed and not seen gone.`, { detail }),
+      refusal('step-not-ended', `Processes of step ${step.id} were killed, but their exit is unconfirmed.`, { detail }),
     );
   }
   switch (verdict) {

@@ -55,7 +55,7 @@ export function readClaimFile(root: string): Evidence<ClaimFile> {
   try {
     return seen(claimSchema.parse(JSON.parse(bytes.toString('utf8'))));
   } catch {
-    return unknown('the owner claim has another form');
+    return unknown('the owner claim is malformed');
   }
 }
 

@@ -13,7 +13,7 @@ export function inspectState(state: StateContract): Outcome<ReadonlySet<string>>
   const claim = readClaimFile(state.root);
   for (const store of state.stores) {
     if (store.path.startsWith(OWN_FILES)) {
-      return refused(refusal('store-not-plain', `The store ${store.path}: its name is kept for Idunn.`));
+      return refused(refusal('store-not-plain', `The store ${store.path}: its name is reserved for Idunn.`));
     }
     const inspect = store.kind === 'files' ? inspectDirectory : inspectStore;
     const inspected = inspect(state.root, store.path);

@@ -30,7 +30,7 @@ export interface Owner {
 export function inspectRoot(root: string): Outcome<Owner> {
   const status = statSync(root, { throwIfNoEntry: false });
   if (status?.isDirectory() !== true) {
-    return refused(refusal('state-root-missing', `The state root ${root} is no directory.`));
+    return refused(refusal('state-root-missing', `The state root ${root} is not a directory.`));
   }
   const unfit = unfitFileSystem(statfsSync(root).type);
   if (unfit !== null) {
@@ -44,7 +44,7 @@ export function inspectDirectory(root: string, path: string): Outcome<'there' | 
   const at = walk(root, path);
   if (!at.ok) return at;
   if (at.value === 'missing') return ok('missing');
-  return at.value.isDirectory() ? ok('there') : notPlain(join(root, path), 'it is no directory');
+  return at.value.isDirectory() ? ok('there') : notPlain(join(root, path), 'it is not a directory');
 }
 
 /**
@@ -55,7 +55,7 @@ export function inspectStore(root: string, path: string): Outcome<'there' | 'mis
   const at = walk(root, path);
   if (!at.ok) return at;
   if (at.value === 'missing') return ok('missing');
-  if (!at.value.isFile()) return notPlain(join(root, path), 'it is no plain file');
+  if (!at.value.isFile()) return notPlain(join(root, path), 'it is not a regular file');
   if (at.value.nlink !== 1) return notPlain(join(root, path), `it has ${at.value.nlink} links`);
   const face = secondFace(realpathSync(join(root, path)), parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')));
   if (face !== null) return refused(refusal('store-mounted', `The store ${join(root, path)}: ${face}.`));

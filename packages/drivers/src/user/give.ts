@@ -10,7 +10,7 @@ import type { RunsAs } from './words.ts';
 /** Hands a private directory, and everything in it, to the user it is for. */
 export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid'>): Promise<void> {
   await using top = await pin(directory);
-  if (top?.status.isDirectory() !== true) throw new Error(`${directory} is no directory`);
+  if (top?.status.isDirectory() !== true) throw new Error(`${directory} is not a directory`);
   await take(top);
   await giveEntries(top, owner);
   await setOwner(top, owner, 0o700);

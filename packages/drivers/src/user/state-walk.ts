@@ -51,6 +51,6 @@ function partsOf({ stores, lease }: StateContract): ReadonlyMap<string, StatePar
 
 function refuseOtherKind({ status }: Pinned, part: StatePart, path: string): void {
   if (part === 'directory' || part === 'files') {
-    if (!status.isDirectory()) throw new Error(`${path} is no directory`);
-  } else if (!status.isFile() || status.nlink !== 1) throw new Error(`${path} is no plain file with one link`);
+    if (!status.isDirectory()) throw new Error(`${path} is not a directory`);
+  } else if (!status.isFile() || status.nlink !== 1) throw new Error(`${path} is not a regular file with one link`);
 }

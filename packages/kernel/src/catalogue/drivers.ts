@@ -120,7 +120,7 @@ export const driversErrors = entries({
   },
   'workload-path-closed': {
     reason: 'The user of the workload cannot reach what its program needs.',
-    remedy: 'Let others pass through the directory (chmod o+x), or name another place in fleet.toml or the binding.',
+    remedy: 'Let others pass through the directory (chmod o+x), or name another path in fleet.toml or the binding.',
     blame: 'user',
     retry: 'retryable',
   },

@@ -10,13 +10,13 @@ export const workloadErrors = entries({
   },
   'workload-launch-invalid': {
     reason: 'The activation directory of a program is incomplete, damaged, unsigned or meant for another launch.',
-    remedy: 'Run `idunn up TARGET` again, so that a fresh activation directory is made.',
+    remedy: 'Run `idunn up TARGET` again, to create a fresh activation directory.',
     blame: 'system',
     retry: 'final',
   },
   'workload-credential-exposed': {
-    reason: 'A credential in an activation directory can be read by others than its owner.',
-    remedy: 'Run `idunn up TARGET` for a fresh activation, and find out who widened the rights of the file.',
+    reason: 'A credential in an activation directory is readable by other users.',
+    remedy: 'Run `idunn up TARGET` for a fresh activation, and find out who changed the file’s permissions.',
     blame: 'system',
     retry: 'final',
   },
@@ -39,7 +39,7 @@ export const workloadErrors = entries({
     retry: 'final',
   },
   'workload-not-granted': {
-    reason: 'A program with state called itself active without the write lease.',
+    reason: 'A program with state reported itself active without the write lease.',
     remedy: 'Wait for the grant: become active in onGrant, or let the SDK do it.',
     blame: 'user',
     retry: 'retryable',
@@ -63,7 +63,7 @@ export const workloadErrors = entries({
     retry: 'final',
   },
   'workload-store-not-a-plain-file': {
-    reason: 'A store is missing, is no plain file, or has more than one link.',
+    reason: 'A store is missing, is not a regular file, or has more than one link.',
     remedy: 'Put the database file itself, with a single link, at the path of the state contract.',
     blame: 'user',
     retry: 'final',
@@ -135,7 +135,7 @@ export const workloadErrors = entries({
     retry: 'final',
   },
   'workload-write-carried': {
-    reason: 'A connection was used by another process than the one that opened it.',
+    reason: 'A connection was used by a process that did not open it.',
     remedy: 'Open the store in the process that uses it: call Idunn.connect() there.',
     blame: 'user',
     retry: 'final',
@@ -171,7 +171,7 @@ export const workloadErrors = entries({
     retry: 'final',
   },
   'workload-stop-limit-passed': {
-    reason: 'The stop handlers of a program had not ended at their limit.',
+    reason: 'The stop handlers of a program did not finish within their time limit.',
     remedy: 'Make the onStop handlers quicker, or raise stopLimitMs and the drain of the binding.',
     blame: 'user',
     retry: 'retryable',

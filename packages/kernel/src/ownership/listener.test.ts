@@ -37,7 +37,7 @@ test('what its first process, a child or a carrier of its activation listens on 
 test('I5, I7: what somebody else listens on proves nothing of a program, and is named', async (t) => {
   const [program, other] = [await begin(t, SERVER), await begin(t, SERVER, { IDUNN_ACTIVATION: 'act-2' })];
   const held = await listenerOf({ pid: program.pid, activation: 'act-1' }, other.port);
-  assert.deepEqual(held, { kind: 'other', who: `process ${other.pid}, which is none of it` });
+  assert.deepEqual(held, { kind: 'other', who: `process ${other.pid}, which is not part of the program` });
 });
 
 test('I10: a port on which nobody is seen to listen says nothing', async (t) => {

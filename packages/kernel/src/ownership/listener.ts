@@ -65,7 +65,7 @@ export async function listenerOf(program: ExpectedListener, port: number): Promi
     if (await belongs(pid, program)) return { kind: 'own', held };
     other = pid;
   }
-  if (other !== null) return { kind: 'other', who: `process ${other}, which is none of it` };
+  if (other !== null) return { kind: 'other', who: `process ${other}, which is not part of the program` };
   const isOfUser = sockets.every((socket) => socket.uid === uid);
   return isOfUser && (await Promise.all(family.map(isHidden))).includes(true)
     ? { kind: 'own', held: null }

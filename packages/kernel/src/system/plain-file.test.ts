@@ -26,8 +26,8 @@ test('I10: what lies in the place of a file is never waited for, followed, or ta
     assert.equal((await reads(at('plain')))?.toString(), 'words');
     assert.equal(await reads(at('nothing')), null);
     await assert.rejects(reads(at('large')), /larger than 100 bytes/);
-    await assert.rejects(reads(at('directory')), /is no plain file/);
-    await assert.rejects(reads(at('pipe')), /is no plain file/);
+    await assert.rejects(reads(at('directory')), /is not a regular file/);
+    await assert.rejects(reads(at('pipe')), /is not a regular file/);
     await assert.rejects(reads(at('link')), /link is a symbolic link/);
     assert.equal((await reads(at('link'), { followLink: true }))?.toString(), 'words');
   }

@@ -46,7 +46,7 @@ export function readPlainFileSync(file: string, about: PlainFile): Buffer | null
 const flagsOf = ({ followLink }: PlainFile): number => O_RDONLY | O_NONBLOCK | (followLink === true ? 0 : O_NOFOLLOW);
 
 function check(file: string, status: Stats, { limitBytes }: PlainFile): void {
-  if (!status.isFile()) throw new Error(`${file} is no plain file`);
+  if (!status.isFile()) throw new Error(`${file} is not a regular file`);
   if (status.size > limitBytes) throw new Error(`${file} is larger than ${limitBytes} bytes`);
 }
 

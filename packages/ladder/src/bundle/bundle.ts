@@ -149,7 +149,7 @@ function refusedIncomplete(bundle: string, verdict: Completeness): Outcome<never
   const what =
     verdict.kind === 'incomplete'
       ? `these parts are missing: ${verdict.parts.join(', ')}`
-      : 'nobody knows whether it is whole';
+      : 'its completeness is unknown';
   return refused(refusal('bundle-incomplete', `${bundle} is not whole: ${what}.`));
 }
 

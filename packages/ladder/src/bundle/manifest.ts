@@ -64,11 +64,11 @@ export function parseManifest(source: string | Uint8Array, file: string): Outcom
     );
   }
   const read = bundleManifestSchema.safeParse(json);
-  if (!read.success) return unreadable(file, 'it is no manifest of a bundle');
+  if (!read.success) return unreadable(file, 'it is not a bundle manifest');
   const { digest: stated, ...body } = read.data;
   if (digestJson(body) !== stated) return unreadable(file, 'it is not what was written');
   if (canonicalJson(completeness(body.parts)) !== canonicalJson(body.completeness)) {
-    return unreadable(file, 'its verdict is not that of its parts');
+    return unreadable(file, 'its verdict does not match its parts');
   }
   return ok(read.data);
 }

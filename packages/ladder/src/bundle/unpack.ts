@@ -108,7 +108,7 @@ async function* hashed(stream: AsyncIterable<Uint8Array>, hash: { update(chunk: 
 function entryOf({ name, type, mode, size, mtime, linkname }: Header): BundleEntry {
   const path = name.replace(/\/$/, '');
   if ((type !== 'file' && type !== 'directory') || linkname) {
-    throw unsafe(name, `it is a ${type ?? 'thing of no kind'}`);
+    throw unsafe(name, `it is a ${type ?? 'file of unknown type'}`);
   }
   return { path, kind: type, mode: mode & 0o777, size: type === 'file' ? size : 0, mtimeMs: mtime.getTime() };
 }

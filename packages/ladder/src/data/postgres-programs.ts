@@ -37,7 +37,7 @@ export class PostgresError extends Error {}
 
 /** The arguments that name a database. Throws `PostgresError` for a name that would be read as something else. */
 function reaching({ host, port, user, database }: PostgresConnection): readonly string[] {
-  if (!/^[A-Za-z0-9_][A-Za-z0-9_$-]*$/.test(database)) throw new PostgresError(`${database} is no plain database name`);
+  if (!/^[A-Za-z0-9_][A-Za-z0-9_$-]*$/.test(database)) throw new PostgresError(`invalid database name: ${database}`);
   return [`--host=${host}`, `--port=${port}`, `--username=${user}`, '--no-password', `--dbname=${database}`];
 }
 

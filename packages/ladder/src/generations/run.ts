@@ -66,9 +66,7 @@ async function routeHost(
   const running = await operations.workloads({ namespace });
   if (!running.ok) return running;
   if (running.value.length > 0) return operations.routeHost(clearance, { namespace, ...route });
-  return refused(
-    refusal('generation-empty', `Nothing runs in ${namespace}: ${route.host} would lead to where nobody answers.`),
-  );
+  return refused(refusal('generation-empty', `Nothing runs in ${namespace}: ${route.host} would have no backend.`));
 }
 
 /** A host that cannot be looked up may well lead there (I10). */

@@ -67,10 +67,10 @@ export function clear(registry: SlotRegistry, keys: GuardKeys, ref: TargetRef): 
 export function requireCovers(clearance: Clearance, namespace: string): Outcome<Slot> {
   const slot = slotOf(clearance);
   if (slot === null) {
-    return refused(refusal('clearance-not-genuine', `What was given for ${namespace} was not made by the guard.`));
+    return refused(refusal('clearance-not-genuine', `The clearance for ${namespace} was not made by the guard.`));
   }
   if (ownsNamespace(slot, namespace)) return ok(slot);
-  const reason = `The clearance is for ${slot.name}, and ${namespace} is no namespace of that slot.`;
+  const reason = `The clearance is for ${slot.name}, and ${namespace} does not belong to that slot.`;
   return refused(refusal('clearance-elsewhere', reason));
 }
 

@@ -93,7 +93,7 @@ export function accepted(asked: Asked, what: string): Outcome<void> {
     case 'absent':
       return refused(refusal('cluster-object-absent', `There is no ${what}.`));
     case 'expired':
-      return refused(refusal('cluster-conflict', `${what} changed while it was changed.`));
+      return refused(refusal('cluster-conflict', `${what} was modified concurrently.`));
     case 'conflict': {
       const { refusal: why, owned } = asked;
       return refused(owned.length === 0 ? why : { ...why, detail: { owned: owned.map((one) => ({ ...one })) } });

@@ -89,7 +89,7 @@ function readConfig(config: KubeConfig, { kubeconfig, context, directory = '' }:
   if (context !== undefined) config.setCurrentContext(context);
   const server = config.getCurrentCluster()?.server;
   if (server === undefined) return 'The kubeconfig names no cluster for its context.';
-  if (!URL.canParse(server)) return 'The kubeconfig names a server that is no URL.';
+  if (!URL.canParse(server)) return 'The kubeconfig names a server that is not a URL.';
   const { username, password } = new URL(server);
   return username + password === '' ? null : 'The kubeconfig has credentials in the URL of its server.';
 }

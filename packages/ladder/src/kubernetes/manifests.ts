@@ -114,7 +114,7 @@ function readManifests(documents: readonly string[]): Outcome<readonly Manifest[
         // F30: the parser's own words quote the text, which may be that of a Secret.
         const { line, col: column } = lines.linePos(fault.pos[0]);
         const why = fault.code + lookalikeAt(text, { line, column });
-        return unusable(`Document ${index + 1} is no YAML at line ${line}, column ${column}: ${why}`);
+        return unusable(`Document ${index + 1} is not valid YAML at line ${line}, column ${column}: ${why}`);
       }
       const value: unknown = document.toJS({ maxAliasCount: 100 });
       if (value === null) continue;

@@ -23,7 +23,7 @@ test('F30: no refusal about a Secret quotes what is in it', async (t) => {
     return JSON.stringify(applied.refusal);
   };
   const broken = await refused(SECRET.replace('hunter2 }', 'hunter2'));
-  assert.match(broken, /Document 1 is no YAML at line \d+, column \d+: [A-Z_]+\./);
+  assert.match(broken, /Document 1 is not valid YAML at line \d+, column \d+: [A-Z_]+\./);
   for (const text of [broken, await refused(SECRET.replace('hunter2', '"hunter2" hunter2'))]) {
     assert.ok(!text.includes('hunter2'), text);
   }
@@ -53,7 +53,7 @@ test('F30: no refusal about a kubeconfig quotes the tokens of it', async () => {
       'current-context': 'c',
     });
   assert.match(await refused(config('https://ada:hunter2@cluster.test')), /credentials in the URL of its server\.$/);
-  assert.match(await refused(config('nowhere')), /no URL/);
+  assert.match(await refused(config('nowhere')), /not a URL/);
 });
 
 test('nothing in a manifest or a workload’s name leads a path elsewhere', async (t) => {

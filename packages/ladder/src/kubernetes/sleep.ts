@@ -94,7 +94,7 @@ async function eachScalable(
         const wanted = patch(object);
         if (wanted !== 'unreadable') return ok(wanted);
         const what = `${AWAKE_REPLICAS} of ${ref.kind}/${ref.name}`;
-        return refused(refusal('cluster-answer-unreadable', `${what} is no number of replicas.`));
+        return refused(refusal('cluster-answer-unreadable', `${what} is not a replica count.`));
       },
     );
     if (!changed.ok) return changed;

@@ -55,7 +55,7 @@ export function requireHop(
         ),
       );
     case 'not-on-ladder':
-      return refused(refusal('hop-not-on-ladder', `${way}: no way of the ladder joins them.`));
+      return refused(refusal('hop-not-on-ladder', `${way}: no path in the ladder connects them.`));
     case 'same-slot':
       return refused(refusal('hop-same-slot', `${way}: they are the same slot.`));
     case 'unknown-slot':

@@ -104,7 +104,7 @@ const single: readonly (readonly [what: string, text: string, fault: string])[] 
   [
     'an unknown field',
     HEAD + slot('a', 'role: test, guarded: false, rank: 2'),
-    '3:60 unknown-field slots[0].rank: slots[0].rank is no field of a ladder',
+    '3:60 unknown-field slots[0].rank: slots[0].rank is not a field of a ladder',
   ],
   [
     'a name twice',

@@ -68,7 +68,7 @@ class Reader {
     for (const key of Object.keys(value)) {
       if (Object.hasOwn(fields, key)) continue;
       this.faults.push(
-        this.fault([...base, key], 'unknown-field', `${fieldName([...base, key])} is no field of a ladder`),
+        this.fault([...base, key], 'unknown-field', `${fieldName([...base, key])} is not a field of a ladder`),
       );
     }
     for (const [key, schema] of Object.entries(fields)) {

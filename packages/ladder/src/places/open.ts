@@ -142,4 +142,4 @@ async function readPlaces(file: string, ladder: Ladder): Promise<Outcome<PlacesF
 }
 
 const missing = (slot: Slot, what: 'runs' | 'data'): Outcome<never> =>
-  refused(refusal('place-missing', `The places file says no ${what} for ${slot.name}.`));
+  refused(refusal('place-missing', `The places file has no ${what} for ${slot.name}.`));

@@ -70,7 +70,7 @@ function faultsOf(document: LadderDocument, issue: z.core.$ZodIssue): LadderFaul
   if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((key) => {
       const path = [...at, key];
-      return faultAt(document, path, 'unknown-field', `${fieldName(path)} is no field of a places file`);
+      return faultAt(document, path, 'unknown-field', `${fieldName(path)} is not a field of a places file`);
     });
   }
   const missing = issue.code === 'invalid_type' && issue.message.endsWith('received undefined');

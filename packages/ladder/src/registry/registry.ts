@@ -121,7 +121,7 @@ function demotionRefusal(demotions: readonly Demotion[], baselines: readonly Slo
   const slots = baselines.flatMap(({ ladder }) => ladder.slots);
   const files = [...new Set(slots.flatMap(({ declaredAt }) => declaredAt?.file ?? []))].join(' and ');
   const keep = 'Keep every guarded slot in the ladder file with guarded: true';
-  const remedy = `${keep}; if one is to be guarded no more, change ${files} first.`;
+  const remedy = `${keep}; to stop guarding one, change ${files} first.`;
   return refusal('guard-demotion', `The configuration would lower the guard: ${sentences.join(' ')}`, {
     ...(files === '' ? {} : { remedy }),
     detail: { demotions: demotions.map((demotion) => ({ ...demotion })) },

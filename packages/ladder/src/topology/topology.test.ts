@@ -45,8 +45,8 @@ test('an observation that is forged, or of no slot, is told and never taken for 
   );
   assert.deepEqual(shown.nodes[0]?.observation, ladder.observation.unknown('observation-malformed'));
   assert.deepEqual(shown.notes, [
-    'There is an observation of moon, which is no slot.',
-    'The observation of dev has not the form of one.',
+    'There is an observation of moon, which is not a slot.',
+    'The observation of dev is malformed.',
   ]);
 });
 

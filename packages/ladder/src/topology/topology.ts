@@ -85,11 +85,11 @@ export function topology(registry: SlotRegistry, observations: ReadonlyMap<strin
   const notes = demotions.map(({ because }) => `The configuration tried to lower the guard: ${because}`);
   for (const name of observations.keys()) {
     if (!ladder.slots.some((slot) => slot.name === name))
-      notes.push(`There is an observation of ${name}, which is no slot.`);
+      notes.push(`There is an observation of ${name}, which is not a slot.`);
   }
   const nodes = ladder.slots.map((slot): TopologyNode => {
     const seen = observationSchema.safeParse(observations.get(slot.name) ?? observation.neverRun);
-    if (!seen.success) notes.push(`The observation of ${slot.name} has not the form of one.`);
+    if (!seen.success) notes.push(`The observation of ${slot.name} is malformed.`);
     const { name, namespace, role, guarded, meta = {} } = slot;
     return {
       name,
@@ -119,11 +119,11 @@ export function parseTopology(json: Json): Outcome<Topology> {
   const { nodes, edges } = read.data;
   const declared = nodes.flatMap((node) => node.promotes_to.map((to) => `${node.name} → ${to}`));
   if (declared.join() !== edges.map(({ from, to }) => `${from} → ${to}`).join()) {
-    return unreadable('its edges are not those of its nodes');
+    return unreadable('its edges do not match its nodes');
   }
   if (new Set(nodes.map(({ name }) => name)).size !== nodes.length) return unreadable('two nodes have one name');
   return ok(read.data);
 }
 
 const unreadable = (because: string): Outcome<never> =>
-  refused(refusal('topology-unreadable', `What was given is no ${TOPOLOGY_VERSION}: ${because}.`));
+  refused(refusal('topology-unreadable', `The input is not a valid ${TOPOLOGY_VERSION}: ${because}.`));

@@ -103,7 +103,7 @@ async function secret(path: string, uid: number): Promise<HostFacts['secrets'][s
 async function lineage(path: string): Promise<Lineage> {
   const real = await realpath(path).catch(absentAsNull);
   if (real !== null) return existing(real);
-  if ((await lstat(path).catch(absentAsNull)) !== null) throw new Error(`${path} is a link that leads nowhere`);
+  if ((await lstat(path).catch(absentAsNull)) !== null) throw new Error(`${path} is a dangling link`);
   const above = await lineage(dirname(path));
   return [`${above[0]}/${basename(path)}`, ...above];
 }

@@ -107,7 +107,7 @@ interface SharedFetch {
 }
 
 const withdrawn = (input: PinnedInput): Outcome<never> =>
-  refused(refusal('work-aborted', `The fetch of input ${input.id} was withdrawn.`));
+  refused(refusal('work-aborted', `The fetch of input ${input.id} was cancelled.`));
 
 interface Download {
   readonly signal: AbortSignal;
@@ -175,6 +175,6 @@ function request(url: URL, { signal, ca }: Download): Promise<IncomingMessage> {
       resolve,
     );
     outgoing.once('error', reject);
-    outgoing.once('timeout', () => outgoing.destroy(new Error(`the server said nothing for ${SILENCE_MS} ms`)));
+    outgoing.once('timeout', () => outgoing.destroy(new Error(`the server sent nothing for ${SILENCE_MS} ms`)));
   });
 }

@@ -52,7 +52,7 @@ export function createInstalledSource(options: {
       if (!entries.ok) return entries;
       const { tree } = stagePaths(stages, stage);
       for (const entry of entries.value) {
-        if (signal.aborted) return refused(refusal('work-aborted', 'The copy of the installed files was withdrawn.'));
+        if (signal.aborted) return refused(refusal('work-aborted', 'The copy of the installed files was cancelled.'));
         await copyEntry(directory, tree, entry);
       }
       if ((await treeIdOf(tree, facts)) === facts.tree) return ok(verifiedTreeDigest(facts));
@@ -67,7 +67,7 @@ async function safeEntries(directory: string): Promise<Outcome<readonly Walked[]
     entries.flatMap((entry) => (entry.kind === 'link' ? [[entry.path, entry.target] as const] : [])),
   );
   for (const entry of entries) {
-    const why = entry.kind === 'other' ? 'it is no regular file' : unsafePath(entry.path);
+    const why = entry.kind === 'other' ? 'it is not a regular file' : unsafePath(entry.path);
     if (why !== null)
       return refused(refusal('source-path-unsafe', `${entry.path} of ${directory} cannot be sealed: ${why}.`));
     if (entry.kind === 'link' && !staysInside(links, entry.path)) {

@@ -17,7 +17,7 @@ export async function auditArtifact(directory: string, artifact: SealedArtifact)
   const { id, kind, files, digest } = artifact;
   const check = `artifact ${id}`;
   if (sealedArtifact(id, kind, files).digest !== digest) {
-    return differs(check, `its list of files does not come to ${digest}`);
+    return differs(check, `its list of files does not hash to ${digest}`);
   }
   const root = join(directory, id);
   try {

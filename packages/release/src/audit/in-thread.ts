@@ -14,7 +14,7 @@ export async function auditInThread(request: AuditRequest, signal: AbortSignal):
     return checks;
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    return [unseen('installed release', signal.aborted ? 'it was withdrawn before it was done' : error.message)];
+    return [unseen('installed release', signal.aborted ? 'it was cancelled before it finished' : error.message)];
   } finally {
     await worker.terminate();
   }

@@ -46,7 +46,7 @@ export async function auditProvenance(
     good('provenance signature', `by ${sealedBy}, in force when it was sealed`),
     same
       ? good('provenance statement', 'it states this plan, these inputs and these artifacts')
-      : differs('provenance statement', 'it was signed, and states something else than this plan and these artifacts'),
+      : differs('provenance statement', 'it is signed but does not state this plan and these artifacts'),
   ];
 }
 

@@ -113,8 +113,8 @@ test('what only a sandbox can hold is refused of every other runner, and a mount
   assert.deepEqual(
     runner('kind = "host-native"\nprocesses = 9\nnetwork = "registries"').map((line) => line.replace(/^\S+ /, '')),
     [
-      'invalid-value runner.build.network: kind "host-native" cannot hold it, kind "bubblewrap" can',
-      'invalid-value runner.build.processes: kind "host-native" cannot hold it, kind "bubblewrap" can',
+      'invalid-value runner.build.network: kind "host-native" cannot enforce it, kind "bubblewrap" can',
+      'invalid-value runner.build.processes: kind "host-native" cannot enforce it, kind "bubblewrap" can',
       'undefined-reference runner.build.network: there is no [network.registries]',
     ],
   );

@@ -12,7 +12,7 @@ export function checkRunners(document: Document, { runner = {}, network }: Secti
       const value = grant[field];
       const asked = Array.isArray(value) ? value.length > 0 : value !== undefined;
       if (!asked || grant.kind !== 'host-native') return [];
-      const message = `runner.${name}.${field}: kind "host-native" cannot hold it, kind "bubblewrap" can`;
+      const message = `runner.${name}.${field}: kind "host-native" cannot enforce it, kind "bubblewrap" can`;
       const related = document.place(['runner', name, 'kind']);
       return [faultAt(document, ['runner', name, field], 'invalid-value', message, related)];
     });

@@ -91,7 +91,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
     faults.push(not('redirect', 'it leads to https, and there is no [route.tls]', 'listen'));
   }
   if (!streams && route.proxy_protocol) {
-    faults.push(not('proxy_protocol', 'it is for streams; a request says its client in X-Forwarded-For', 'protocol'));
+    faults.push(not('proxy_protocol', 'it is for streams; a request names its client in X-Forwarded-For', 'protocol'));
   }
   if (route.redirect?.port === route.listen.port && route.redirect.host === route.listen.host) {
     faults.push(not('redirect', 'it is the address of the route itself', 'listen'));

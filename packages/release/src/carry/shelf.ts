@@ -208,7 +208,7 @@ async function readExport(from: string, builders: readonly string[]): Promise<Ou
     [STATEMENT, ARTIFACTS, PROVENANCE].map((name) => readFile(join(from, name), 'utf8').catch(absentAsNull)),
   );
   if (typeof text !== 'string' || typeof list !== 'string' || typeof provenance !== 'string') {
-    return refused(refusal('build-export-missing', `${from} holds no whole export of a build.`));
+    return refused(refusal('build-export-missing', `${from} holds no complete export of a build.`));
   }
   const opened = openBuildExport(parsed(text), builders.map(verificationKey));
   if (!opened.ok) return opened;

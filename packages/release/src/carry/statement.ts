@@ -79,7 +79,7 @@ export function openBuildExport(envelope: unknown, builders: readonly Verificati
     if (!opened.ok) return opened;
     const { payload } = opened.value;
     if (digestJson(payload.content) === payload.build && payload.build === build) return ok(payload);
-    return refused(refusal('build-export-altered', `The export of ${payload.build} is of another content.`));
+    return refused(refusal('build-export-altered', `The export of ${payload.build} has different content.`));
   }
   return refused(refusal('builder-unknown', `None of ${builders.length} admitted builders signed the export.`));
 }

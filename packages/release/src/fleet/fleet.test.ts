@@ -45,7 +45,7 @@ test('I10: a pipe in the place of a binding is its fault, and is waited for by n
   execFileSync('mkfifo', [join(root, 'bindings/almanac.toml')]);
   const { fleet, faults } = await readFleet(root, account);
   assert.deepEqual([...(fleet?.bindings.keys() ?? [])], ['ghostlight']);
-  assert.match(faults[0]?.message ?? '', /almanac.toml is no plain file/);
+  assert.match(faults[0]?.message ?? '', /almanac.toml is not a regular file/);
 });
 
 test('the faults of all files are reported at once, and the valid bindings stay usable', async (context) => {

@@ -78,7 +78,7 @@ function whyExchangeable(path: string, { untrusted }: HostFacts): string | null 
   const found = untrusted?.[path];
   if (found?.kind === 'unknown') return `cannot be inspected: ${found.because}`;
   return found?.kind === 'seen' && found.value !== null
-    ? `could be exchanged by another user: ${found.value.because}`
+    ? `could be replaced by another user: ${found.value.because}`
     : null;
 }
 

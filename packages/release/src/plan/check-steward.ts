@@ -19,7 +19,7 @@ export function checkSteward(
   if (steward === undefined) return [];
   const account = host.users[steward.user];
   if (account?.kind !== 'seen' || account.value === 0) {
-    const why = account?.kind === 'seen' ? 'is root, whom no second freeze can hold' : problem(account, '');
+    const why = account?.kind === 'seen' ? 'is root, which cannot be a steward' : problem(account, '');
     return [faultAt(document, ['steward', 'user'], 'steward-unusable', `the steward ${steward.user} ${why}`)];
   }
   const directory = dirname(steward.store);

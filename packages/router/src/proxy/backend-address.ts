@@ -61,7 +61,7 @@ export class BackendAddress {
     this.#looking ??= this.#find()
       .catch(
         (error: unknown): Absence => ({
-          because: `its port cannot be looked at: ${String(error)}`,
+          because: `its port cannot be inspected: ${String(error)}`,
           kind: 'not-listening',
         }),
       )

@@ -52,7 +52,7 @@ export async function readPair(files: PairFiles): Promise<Outcome<Pair>> {
       untilMs: Date.parse(x509.validTo),
     });
   } catch (error) {
-    return unusable(`it is no PEM certificate with its key (${(error as NodeJS.ErrnoException).code ?? 'unreadable'})`);
+    return unusable(`it is not a PEM certificate and key (${(error as NodeJS.ErrnoException).code ?? 'unreadable'})`);
   }
 }
 

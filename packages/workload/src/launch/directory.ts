@@ -71,7 +71,7 @@ function readPrivate(path: string): string {
   const status = statSync(path, { throwIfNoEntry: false });
   if (status === undefined) throw new IdunnError('workload-launch-invalid', `${path} is missing`);
   if ((status.mode & OTHERS) !== 0) {
-    throw new IdunnError('workload-credential-exposed', `${path} can be read by others than its owner`);
+    throw new IdunnError('workload-credential-exposed', `${path} is readable by other users`);
   }
   if (status.size > SECRET_LIMIT_BYTES) {
     throw new IdunnError('workload-launch-invalid', `${path} is larger than ${SECRET_LIMIT_BYTES} bytes`);

@@ -24,7 +24,7 @@ export function inspectStoreFile(
   }
   const status = lstatSync(path, { bigint: true, throwIfNoEntry: false });
   if (status?.isFile() !== true) {
-    const what = status === undefined ? 'does not exist' : 'is no plain file';
+    const what = status === undefined ? 'does not exist' : 'is not a regular file';
     throw new IdunnError('workload-store-not-a-plain-file', `The store ${path} ${what}`);
   }
   if (!without.has('one-link') && status.nlink !== 1n) {

@@ -81,7 +81,7 @@ export function* materialize(
   { plan }: StateOf<'materialized'>,
 ): Fallible<Decision> {
   const untilMs = deadlineMs(tx, 'materialized', planOf(e, plan));
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The source and its inputs were not there in time.'));
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The source and its inputs were not fetched in time.'));
   const what = 'the exact tree and its pinned inputs';
   const { fetchMs } = yield* attempt(e, { kind: 'materialize', plan }, { what, untilMs, failFast: true });
   return enter({ phase: 'sealed', plan, subject: null }, { foreignMs: fetchMs });

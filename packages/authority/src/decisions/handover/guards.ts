@@ -63,7 +63,7 @@ function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
   const { word } = slotOf(h.e, h.handover.successor.launch.id);
   const speaks = word.kind === 'seen' && word.value.present !== null;
   if (handoverStandsAlone(h.e, h.handover) && h.handover.successor.launch.step === 'current' && !speaks) {
-    return refusal('candidate-never-warming', 'It was launched in the place of the other, and never spoke.');
+    return refusal('candidate-never-warming', 'The replacement process never sent a presence.');
   }
   if (where.at !== 'granted') return refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.');
   const { reached } = h.e.marks;
@@ -85,7 +85,7 @@ function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
 const neverLasting = ({ relaunches, successor }: Handover): Refusal => ({
   ...refusal(
     'phase-deadline',
-    `${successor.subject.incarnation} was launched ${relaunches + 1} times and never lasted.`,
+    `${successor.subject.incarnation} was launched ${relaunches + 1} times and never stayed up.`,
   ),
   remedy: 'idunn logs shows why; it is launched again and again, and idunn up replaces it.',
 });

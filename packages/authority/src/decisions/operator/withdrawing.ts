@@ -25,7 +25,7 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
     return refusal('nothing-to-cancel', `${tx.id} ${wordFor(tx)}.`);
   }
   if (!CANCELLABLE.has(tx.request.kind)) {
-    return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which is not cancelled.`);
+    return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which cannot be cancelled.`);
   }
   return isBeforeFence(phase)
     ? null

@@ -89,7 +89,7 @@ function handleOf(e: DeployEvidence, launch: Launch): WorkloadHandle | null {
 /** Stops a launch and retires its activation, so that a start which is still under way fails (I1). */
 export function* spend(...[e, launch, plan, options]: Parameters<typeof endProcess>): Steps {
   yield* endProcess(e, launch, plan, options);
-  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the spent activation to go');
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the ended activation to be removed');
 }
 
 /** Withdraws what Idunn published about a candidate that is gone. The incumbent's records stay (I7). */
@@ -102,7 +102,7 @@ export function* unpublish(e: DeployEvidence, subject: Deployable, launch: Launc
     const { document, observed } = incumbent;
     yield* bestEffort(e, { kind: 'publish-activation', document, observed }, 'the observer to restore the activation');
   }
-  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to go');
+  yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to be removed');
 }
 
 const demote = (e: DeployEvidence, { incarnation }: Deployable, { id }: Launch): Steps<unknown> =>

@@ -98,7 +98,7 @@ function unadmitted(e: ContinuityEvidence, replica: Replica): ContinuityDecision
   if (e.plan.route === null) return ledOn(e, replica);
   if (e.route === NOT_READ) return { kind: 'look', at: 'route' };
   if (routeNames(e.route, replica.document.activation)) return ledOn(e, replica);
-  if (e.route.kind !== 'unknown') return bringBack(e, replica, 'failed', 'lives, and no route leads to it');
+  if (e.route.kind !== 'unknown') return bringBack(e, replica, 'failed', 'is running, but no route leads to it');
   const decision = alive(e, replica);
   if (decision.kind !== 'rest') return decision;
   return { ...decision, wakeAtMs: earliest([decision.wakeAtMs, e.now.monotonicMs + LOOK_AGAIN_MS]) };
@@ -140,7 +140,7 @@ function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
 function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): RestartSteps<ContinuityDecision> {
   if (!isGoingOn(e.head) && e.plan.state !== null) yield* lookAt(e, 'rows');
   const heir = goneHolder(e, replica);
-  if (heir !== null) return bringBack(e, replica, 'failed', `lives, and its lease went to ${heir}, which is gone`);
+  if (heir !== null) return bringBack(e, replica, 'failed', `is running, but its lease went to ${heir}, which is gone`);
   const amiss = leaseAmiss(e, replica);
   if (amiss !== null) {
     const { afterMs, ...concern } = amiss;

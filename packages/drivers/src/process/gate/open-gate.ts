@@ -55,7 +55,7 @@ export async function whenGateStateKnown(handle: ProcessHandle, site: GateSite):
     }
     const stands = await gateStateOf(identity.pid, ticket, site.files).catch(() => null);
     if (alive.kind === 'seen' && stands?.kind === 'seen') return ok(stands.value.standing);
-    if (waitedMs >= GATE_MS) return closed(handle, 'it cannot be told what runs there');
+    if (waitedMs >= GATE_MS) return closed(handle, 'the process cannot be identified');
     await new Promise<void>((resolve) => void site.timers.after(LOOK_MS, resolve));
   }
 }

@@ -196,7 +196,7 @@ test('no store, and nothing beside a database, is read through a link', async (t
   writeFileSync(place.file, 'SQLite format 3\0 and no database');
   symlinkSync('../secret', `${place.file}-wal`);
   for (const store of [files, { ...db, path: 'uploads/app.db' }, { ...files, path: 'data' }]) {
-    assert.match(JSON.stringify((await place.copy([store])).answer), /"failed".*(through a link|no plain file)/);
+    assert.match(JSON.stringify((await place.copy([store])).answer), /"failed".*(through a link|not a regular file)/);
   }
 });
 

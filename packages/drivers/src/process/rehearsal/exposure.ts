@@ -17,6 +17,6 @@ export async function keptToCopy(
   const way =
     ways.find((found) => found !== null) ?? (naming === undefined ? null : `the secret ${naming.name} holds its path`);
   if (way === null) return ok('kept');
-  const reason = `${target} was not tried: it would come upon its living state, because ${way}. ${unconfined}`;
+  const reason = `${target} was not tried: it would reach its live state, because ${way}. ${unconfined}`;
   return refused(refusal('rehearsal-exposed', reason));
 }

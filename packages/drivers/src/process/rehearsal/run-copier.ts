@@ -45,7 +45,7 @@ export function runCopier(orders: CopyOrders, { activation, timers, signal }: Co
     child.on('close', () => {
       withdraw();
       signal.removeEventListener('abort', stop);
-      resolve(answerIn(said) ?? { kind: 'failed', because: complained.trim() || 'the copier ended without a word' });
+      resolve(answerIn(said) ?? { kind: 'failed', because: complained.trim() || 'the copier exited without a result' });
     });
     child.stdin.on('error', () => {}).end(JSON.stringify(orders));
   });
