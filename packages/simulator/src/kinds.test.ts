@@ -67,7 +67,7 @@ test('I7: a build that cannot start is refused by its rehearsal; its incumbent i
   assert.equal(world.projections.size, 1);
 });
 
-test('F3, F15, F25: a healthy incumbent that stops at once costs no grace, and the gap is the program’s start', async () => {
+test('F3, F15, F25: a healthy incumbent that stops at once costs no grace; the gap is the start alone', async () => {
   const { results } = await run(twoDeploys('good', GATED));
   const longest = results[1]?.requests.longestHoldMs ?? Number.POSITIVE_INFINITY;
   assert.ok(longest < 60, `held for ${longest} ms`);
