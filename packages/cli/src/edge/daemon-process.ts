@@ -8,10 +8,13 @@ import { SMALL_HEAP } from '@idunn/kernel';
 
 /** Without it V8 lets young objects of each thread take 48 MB before it looks for garbage. */
 const YOUNG_SPACE = '--max-semi-space-size=2';
+/** The daemon mostly waits: V8's last optimising compiler would cost it more memory and time than it saves. */
+const NO_TOP_TIER = '--max-opt=2';
 
 /** The daemon is a program of its own, found through its package; the command never imports it. */
 const daemonArgs = (fleet: string): string[] => [
   YOUNG_SPACE,
+  NO_TOP_TIER,
   ...process.execArgv,
   fileURLToPath(import.meta.resolve('@idunn/daemon/main')),
   '--fleet',
