@@ -1,6 +1,9 @@
 import type { ChannelPort } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
+import { keepNewest } from '../keep-newest.ts';
 import type { AttendantDriver } from './driver.ts';
+
+const REMEMBERED = 4_096;
 
 /** Whether the activation's launch document says that its program is attended. */
 export type IsAttended = (activation: string) => Promise<boolean>;
@@ -10,10 +13,17 @@ export type IsAttended = (activation: string) => Promise<boolean>;
  * itself. The document is durable, so that a restarted daemon takes the same way.
  */
 export function channelsOf(embedded: ChannelPort, attendant: AttendantDriver, isAttended: IsAttended): ChannelPort {
+  /** Opened as speaking for themselves: their signed document is not read again within the write gap. */
+  const speaking = new Map<string, true>();
   const byDocument = async (activation: string): Promise<ChannelPort> =>
-    attendant.holds(activation) || (await isAttended(activation)) ? attendant : embedded;
+    attendant.holds(activation) || (!speaking.has(activation) && (await isAttended(activation))) ? attendant : embedded;
   return {
-    open: async (handle) => (await byDocument(handle.activation)).open(handle),
+    async open(handle) {
+      const channel = await byDocument(handle.activation);
+      const opened = await channel.open(handle);
+      if (opened.ok && channel === embedded) keepNewest(speaking, handle.activation, true, REMEMBERED);
+      return opened;
+    },
     // Only what was opened can have been heard.
     presence: (activation) => (attendant.holds(activation) ? attendant : embedded).presence(activation),
     listened: (activation) => attendant.listened?.(activation) ?? null,

@@ -1,10 +1,12 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, readlink } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { listeningOn, socketAmong } from '@idunn/kernel/ownership';
+import { type HeldSocket, listeningOn, socketAmong } from '@idunn/kernel/ownership';
 import type { Bar, ListenAddress } from '@idunn/release';
 
 /** Below it the kernel asks for a privilege, unless the machine says otherwise. */
 const PRIVILEGED_BELOW = 1_024;
+/** The router's own listeners, by port. Each plan asks, and the kernel takes 10 ms to list its sockets. */
+const ofRouter = new Map<number, HeldSocket>();
 
 /**
  * Why the router could not listen on an address; `null`: it can, or does. The address is tried only where /proc gives a
@@ -12,9 +14,15 @@ const PRIVILEGED_BELOW = 1_024;
  */
 export async function barTo(address: ListenAddress, routerPid: number): Promise<Bar | null> {
   const { host, port } = address;
+  const known = ofRouter.get(port);
+  if (known !== undefined && (await readlink(known.descriptor).catch(() => '')) === known.socket) return null;
   const sockets = await listeningOn(port);
   if (port >= PRIVILEGED_BELOW && sockets.length === 0) return null;
-  if ((await socketAmong(routerPid, sockets)) !== null) return null;
+  const held = await socketAmong(routerPid, sockets);
+  if (held !== null) {
+    ofRouter.set(port, held);
+    return null;
+  }
   const fault = await tryOn(address);
   if (fault === 'EACCES') return { kind: 'forbidden', because: `this user may not listen on port ${port}` };
   if (fault !== 'EADDRINUSE') return null;
