@@ -152,10 +152,16 @@ test('requests beyond the backlog of a Unix socket wait, as they do at a port', 
   const contract = await contractOf({ holdMs: 30_000 });
   await fleet.serve(contract, [one.member]);
   one.child.kill('SIGSTOP');
-  const asked = Array.from({ length: 12 }, async () => (await ask(contract.listen.port)).body);
-  await eventually('some wait', async () => (await fleet.counted('web')).held > 0);
+  const upload = { method: 'POST', body: 'x'.repeat(600_000) };
+  const asked = Array.from({ length: 12 }, async () => (await ask(contract.listen.port, upload)).body);
+  // Their attempts are not told, but a request's longest wait grows with each.
+  await eventually('they were tried often', async () => {
+    const report = await fleet.driver.switchReport('web');
+    return report.kind === 'seen' && report.value.longestHoldMs > 200;
+  });
   one.child.kill('SIGCONT');
   assert.deepEqual(await Promise.all(asked), Array(12).fill('one'));
+  assert.ok((await fleet.counted('web')).held <= 12, 'each counts once');
 });
 
 test('a program whose listener is another by now stays in its route', async (t) => {

@@ -14,7 +14,7 @@ import { fencedAfterAll } from './recovery/fenced-after-all.ts';
 import { decideReturning } from './recovery/returning.ts';
 import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
-import type { DeployEvidence } from './steps/evidence.ts';
+import { can, type DeployEvidence } from './steps/evidence.ts';
 import { decideBy, type Fallible } from './steps/steps.ts';
 
 /** The next step of a transaction. Pure: it cannot act or read a clock, so the same inputs give the same step. */
@@ -87,7 +87,7 @@ function afterReboot(tx: TransactionRecord, e: DeployEvidence): Decision | null 
     case 'candidate-started':
     case 'activation-observed':
     case 'warming':
-      return issue(tx, e, state.subject);
+      return can(e).survivesReboot ? persist(state, { clock: 'restart' }) : issue(tx, e, state.subject);
     default:
       return persist(state, { clock: 'restart' });
   }

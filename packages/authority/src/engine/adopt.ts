@@ -45,9 +45,9 @@ export async function takeUp(core: EngineCore, found: readonly FoundTarget[]): P
 async function adopt(core: EngineCore, actors: readonly TargetActor[]): Promise<void> {
   const patience = Promise.withResolvers<void>();
   const withdraw = core.ports.timers.after(ADOPT_MS, patience.resolve);
-  const standing = actors.flatMap((actor) => bodiesOf(actor).map((replica) => ({ actor, body: replica }))).values();
+  const replicas = actors.flatMap((actor) => replicasOf(actor).map((replica) => ({ actor, replica }))).values();
   const oneByOne = async (): Promise<void> => {
-    for (const { actor, body: replica } of standing) await adoptOne(core, actor, replica);
+    for (const { actor, replica } of replicas) await adoptOne(core, actor, replica);
   };
   await Promise.race([Promise.all(Array.from({ length: LOOKS_AT_ONCE }, oneByOne)), patience.promise]);
   withdraw();
@@ -62,6 +62,6 @@ async function adoptOne({ ports }: EngineCore, actor: TargetActor, replica: Repl
   if (process.kind === 'seen' && replica.epoch !== null) void channel.open(replica.handle).catch(() => undefined);
 }
 
-function bodiesOf({ record }: TargetActor): readonly Replica[] {
+function replicasOf({ record }: TargetActor): readonly Replica[] {
   return [record?.value.stranded ?? null, record?.value.admitted ?? null].filter((replica) => replica !== null);
 }

@@ -20,7 +20,7 @@ export class StoreOutage {
     return this.#detail !== null;
   }
 
-  /** A write failed or its answer was lost, so the incident is reported now. */
+  /** Notes a write that failed. Answers the incident if this failure opens it. */
   failed(detail: string, id: () => string, openedAt: Moment): IncidentRecord | null {
     const isFirst = this.#detail === null;
     this.#detail = detail;

@@ -4,7 +4,7 @@ import type { WorkloadCapabilities } from './workload-port.ts';
 
 export type DriverCapabilities = WorkloadCapabilities & RouteCapabilities;
 
-/** What a driver that declares nothing is taken to do. */
+/** For ports written before drivers declared anything. A supervisor has to declare its own. */
 export const DEFAULT_CAPABILITIES: DriverCapabilities = {
   ...ROUTE_DEFAULTS,
   provesAllProcessesGone: true,

@@ -4,7 +4,7 @@ import { digestBytes } from '@idunn/kernel';
 import type { Ticket } from './ticket.ts';
 
 /** What stands in argv of a running program, and the directory that relative words count from. */
-interface GateState {
+interface CommandLine {
   readonly words: readonly string[];
   readonly cwd: string;
 }
@@ -26,9 +26,9 @@ const ENDINGS = ['', '.js', '/index.js', '.py', '/__main__.py'];
  * I2: whether an interpreter was told to run the sealed file. Only the word in the program's position says so: those
  * after it are the program's own. `script`: the interpreter is itself a script of these bytes, and stands there first.
  */
-export function runsSealed(standing: GateState, sealed: Sealed, script: Ticket['script']): boolean {
-  const { words, cwd } = standing;
-  const at = words.findIndex((_, index) => isProgram(standing, index, sealed));
+export function runsSealed(command: CommandLine, sealed: Sealed, script: Ticket['script']): boolean {
+  const { words, cwd } = command;
+  const at = words.findIndex((_, index) => isProgram(command, index, sealed));
   const [program, before = ''] = [words[at], words[at - 1]];
   const places = words.slice(0, at).filter((_, index) => CLASS_PATH.has(words[index - 1] ?? ''));
   if (places.length > 0) {
@@ -44,7 +44,7 @@ export function runsSealed(standing: GateState, sealed: Sealed, script: Ticket['
 }
 
 /** An option's value is told from the program by being no file, where the option does not say it. */
-function isProgram({ words, cwd }: GateState, at: number, { file, module }: Sealed): boolean {
+function isProgram({ words, cwd }: CommandLine, at: number, { file, module }: Sealed): boolean {
   const [before = '', word = ''] = [words[at - 1], words[at]];
   if (at === 0 || word === '' || (word.startsWith('-') && !TAKES_PROGRAM.has(before))) return false;
   if (TAKES_PROGRAM.has(before)) return true;

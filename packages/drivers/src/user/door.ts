@@ -1,12 +1,11 @@
-import type { Stats } from 'node:fs';
 import { chmod, lstat, stat } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Pinned } from '@idunn/kernel/ownership';
+import { type Pinned, pin } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { messageOf } from '../errors.ts';
 import { limitAccess } from './access-list.ts';
 import { type StatePart, walkState } from './state-walk.ts';
-import { entriesOf, giveEntries, limitEntries, setOwner } from './tree.ts';
+import { entriesOf, giveEntries, setOwner } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
 const ROOT = 0;
@@ -80,11 +79,21 @@ export function letRead(state: StateContract, runs: RunsAs): Promise<Outcome<'re
 async function limitUndeclared(state: StateContract, users: readonly number[]): Promise<void> {
   if (state.lease === 'file') return;
   const declared = new Set<number>();
-  const isOfProgram = ({ ino, uid }: Stats): boolean => !declared.has(ino) && uid !== ROOT && users.includes(uid);
+  const limit = async (directory: Pinned): Promise<void> => {
+    for (const name of await entriesOf(directory)) {
+      await using entry = await pin(name);
+      if (entry === null || entry.status.isSymbolicLink()) continue;
+      const { ino, uid, mode } = entry.status;
+      if (declared.has(ino) || uid === ROOT || !users.includes(uid)) continue;
+      // What lies below is as open, and too much to walk before each start.
+      const isOpen = entry.status.isDirectory() && (mode & 0o022) !== 0;
+      if (!limitAccess(entry, mode, isOpen ? users : [])) await chmod(entry.path, mode & (isOpen ? 0o7700 : 0o7755));
+    }
+  };
   await walkState(
     state,
     ({ status }) => void declared.add(status.ino),
-    (entry, part) => (part === 'directory' ? limitEntries(entry, isOfProgram) : undefined),
+    (entry, part) => (part === 'directory' ? limit(entry) : undefined),
   );
 }
 

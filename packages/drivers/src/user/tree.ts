@@ -1,9 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import type { Stats } from 'node:fs';
 import { chmod, chown, lchown, lstat, readdir, readlink, rename, rmdir, unlink } from 'node:fs/promises';
 import { type Pinned, pin } from '@idunn/kernel/ownership';
 import type { FileOwner } from '../files.ts';
-import { limitAccess } from './access-list.ts';
 
 /** Entries of one tree that are handed over, and directories above one entry: each holds a descriptor. */
 const ENTRIES_LIMIT = 1_000_000;
@@ -56,16 +54,6 @@ export async function giveEntries(top: Pinned, owner: FileOwner): Promise<void> 
     }
   };
   await giveAll(top, 1);
-}
-
-/** Keeps the group from writing the chosen entries below a directory, while their program goes on working there. */
-export async function limitEntries(directory: Pinned, isChosen: (status: Stats) => boolean, depth = 1): Promise<void> {
-  for (const name of await entriesOf(directory)) {
-    await using entry = await pin(name);
-    if (entry === null || entry.status.isSymbolicLink() || !isChosen(entry.status)) continue;
-    if (!limitAccess(entry, entry.status.mode)) await chmod(entry.path, entry.status.mode & OWNER_WRITES);
-    if (entry.status.isDirectory() && depth < DEPTH_LIMIT) await limitEntries(entry, isChosen, depth + 1);
-  }
 }
 
 /** Removes a directory in which a program may have put anything, and may still: nothing outside it is touched. */

@@ -221,19 +221,22 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     member.begin(this);
     this.#backend = member.send(this.#head, this, fresh);
     const { content, trailers } = this.#body;
-    if (trailers !== null || content.length > 0) this.#send(content, trailers);
-    if (trailers === null) this.#client.resume();
-    else if (this.#client.halfClosed) this.clientHalfClosed();
+    const isBlocked = (trailers !== null || content.length > 0) && this.#send(content, trailers) === 'blocked';
+    // Reading on while no connection takes it would outgrow what can be sent again.
+    if (trailers === null && !isBlocked) this.#client.resume();
+    else if (trailers !== null && this.#client.halfClosed) this.clientHalfClosed();
   }
 
   /** The service's time runs while it has the whole request or takes no more of it, never while a client is slow. */
-  #send(piece: Buffer, trailers: string | null): void {
+  #send(piece: Buffer, trailers: string | null): 'blocked' | 'taken' {
     const isBlocked = this.#backend?.write(piece, trailers) === false;
     if (isBlocked && trailers === null) this.#client.pause();
-    if (this.#answer !== null) return;
-    const { firstByteMs = LIMITS.answerMs } = this.#route.limits;
-    if (isBlocked || trailers !== null) this.#startTimer(firstByteMs, 'backend-answer-late');
-    else this.#startTimer(Math.max(firstByteMs, LIMITS.clientBodyMs), 'request-late');
+    if (this.#answer === null) {
+      const { firstByteMs = LIMITS.answerMs } = this.#route.limits;
+      if (isBlocked || trailers !== null) this.#startTimer(firstByteMs, 'backend-answer-late');
+      else this.#startTimer(Math.max(firstByteMs, LIMITS.clientBodyMs), 'request-late');
+    }
+    return isBlocked ? 'blocked' : 'taken';
   }
 
   #startTimer(withinMs: number, code: RefusalCode): void {

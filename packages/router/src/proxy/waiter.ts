@@ -17,6 +17,7 @@ export class Waiter {
   readonly #guard: FaultBarrier;
   #waiting: Waiting | null = null;
   #waitedMs = 0;
+  #wasHeld = false;
 
   constructor(route: ServingRoute, guard: FaultBarrier) {
     this.#route = route;
@@ -47,7 +48,8 @@ export class Waiter {
     };
     if (this.#route.line.enter(waiting) === 'full') return 'full';
     this.#waiting = waiting;
-    if (awaits === 'switch') this.#route.held();
+    if (awaits === 'switch' && !this.#wasHeld) this.#route.held();
+    this.#wasHeld ||= awaits === 'switch';
     return 'waiting';
   }
 

@@ -21,6 +21,7 @@ function* handOver(h: HandoverContext): Fallible<Decision> {
   if (h.progress.at !== 'granted') {
     yield* holdRoute(h);
     yield* stopIncumbentWrites(h);
+    // The next decision finds the lease moved, and continues below.
     return yield* moveLease(h);
   }
   const { epoch } = h.progress;
