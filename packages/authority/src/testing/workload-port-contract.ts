@@ -26,7 +26,7 @@ export async function minted(workload: Pick<WorkloadPort, 'mint'>, request: Mint
   return { requestId, target: expected.target, activation, release: expected.release, launch, state, start };
 }
 
-/** What the engine relies on of every workload driver. */
+/** What the engine relies on of every workload driver (I1, I2, I6, I9). */
 export function workloadPortContract<Handle extends DriverHandle>(
   name: string,
   make: (t: TestContext) => WorkloadHarness<Handle>,
@@ -42,7 +42,7 @@ export function workloadPortContract<Handle extends DriverHandle>(
   }
 
   describe(`workload port: ${name}`, () => {
-    test('I6: a repeated mint answers the same activation, and starts nothing', LIMIT, async (t) => {
+    test('creating an activation twice answers the same one, and starts nothing', LIMIT, async (t) => {
       const harness = make(t);
       const [workload, request] = [harness.daemon(), harness.request()];
       const first = must(await workload.mint(request));
@@ -51,7 +51,7 @@ export function workloadPortContract<Handle extends DriverHandle>(
       assert.deepEqual(await workload.running(first.target), seen([]));
     });
 
-    test('I1: a repeated start answers the same handle, also to the next daemon', LIMIT, async (t) => {
+    test('a repeated start answers the same handle, also to the next daemon', LIMIT, async (t) => {
       const { harness, workload, launch, handle, target, activation } = await started(t);
       assert.deepEqual([handle.target, handle.activation], [target, activation]);
       assert.deepEqual(JSON.parse(JSON.stringify(handle)), handle);
@@ -70,7 +70,7 @@ export function workloadPortContract<Handle extends DriverHandle>(
       assert.equal(await next.lastExit(activation), null);
     });
 
-    test('I2: observe answers the identity and the digests of what runs', LIMIT, async (t) => {
+    test('observe answers the identity and the digests of what runs', LIMIT, async (t) => {
       const { harness, request, launch, handle } = await started(t);
       const observed = mustSee(await harness.daemon().observe(handle, launch.release));
       assert.deepEqual(observed.identity, handle.identity);
@@ -79,7 +79,7 @@ export function workloadPortContract<Handle extends DriverHandle>(
       if (handle.argv !== undefined) assert.equal(observed.argv, handle.argv);
     });
 
-    test('I1: stop ends this program and no other, and its activation never starts again', LIMIT, async (t) => {
+    test('stop ends this program and no other, and its activation never starts again', LIMIT, async (t) => {
       const { harness, launch, handle, target, activation } = await started(t);
       const workload = harness.daemon();
       const other = must(await workload.start(await minted(workload, harness.request())));
@@ -94,7 +94,7 @@ export function workloadPortContract<Handle extends DriverHandle>(
       assert.equal(codeOf(await workload.start(launch)), 'activation-spent');
     });
 
-    test('I9: a death is reported once, and to a daemon that begins to watch after it', LIMIT, async (t) => {
+    test('a death is reported once, and to a daemon that begins to watch after it', LIMIT, async (t) => {
       const { harness, handle, target, activation } = await started(t);
       for (const crashes of [true, false]) {
         const workload = harness.daemon();
@@ -110,7 +110,7 @@ export function workloadPortContract<Handle extends DriverHandle>(
       }
     });
 
-    test('only an ended program is retired; it stays absent and cannot start again', LIMIT, async (t) => {
+    test('only an ended program is forgotten; it stays absent and cannot start again', LIMIT, async (t) => {
       const { harness, workload, launch, handle, target, activation } = await started(t);
       await assert.rejects(workload.retire(target, activation));
       await workload.stop(handle, 0);

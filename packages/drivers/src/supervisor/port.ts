@@ -24,13 +24,16 @@ export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,
     Partial<GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle>> {
   readonly capabilities: WorkloadCapabilities;
-  /** Does during the mint what would otherwise delay the start. */
+  /** Runs while the activation is created, to do what would otherwise delay the start. */
   prepare?(activation: string): Promise<void>;
-  /** Starts the program once, ever (I1). A repeat answers the same handle, or `activation-spent` after the end. */
+  /**
+   * Starts the program once, ever (I1). A repeat answers the same handle, or `activation-spent` after the end.
+   * A launch that fails is refused as `program-not-startable`. Never called after `forget`.
+   */
   start(request: StartRequest): Promise<Outcome<Handle>>;
   /** Answers from local records, without waiting; `null` where no start is recorded. */
   recall(activation: string): RecalledStart | null;
-  /** Deletes all that it keeps of a retired activation. What `find` answered `absent` for must stay absent. */
+  /** Deletes the record of a start. `found` is what `find` just answered, and must go on answering. */
   forget(activation: string, found: 'absent' | 'unknown'): Promise<void>;
   /** Ends watching. The programs run on. */
   close(): void;
