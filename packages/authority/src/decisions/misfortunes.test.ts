@@ -91,6 +91,8 @@ test('I6: up to warming, the machine reboots: phases resume, and the activation 
     const state = stateOf(step(record, { now: rebooted }));
     assert.ok(state.phase === 'activation-issued', phase);
     assert.deepEqual(state.launch, { step: 'issued', id: 'act-fresh' });
+    const capabilities = { ...DEFAULT_CAPABILITIES, survivesReboot: true };
+    assert.deepEqual(stateOf(step(record, { now: rebooted, capabilities })), record.state, 'one that may live on');
   }
 });
 
