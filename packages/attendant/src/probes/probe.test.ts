@@ -42,7 +42,7 @@ test('F5: a redirect is an answer, is not followed, and shows where it leads', a
   assert.deepEqual([found.good, found.status, found.body, requests], [false, 301, 'moved', 1]);
   assert.match(
     sentenceOf(found),
-    /^GET \/health answered 301 to https:\/\/elsewhere\.example\/login, not followed; if that stays, .*: moved$/,
+    /^GET \/health answered 301 to https:\/\/elsewhere\.example\/login, not followed; if this persists, .*: moved$/,
   );
 });
 

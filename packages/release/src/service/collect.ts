@@ -37,8 +37,7 @@ export function createCollector({
     /** A daemon that died in the middle of a step left its processes there: they end before their stage goes. */
     async endLeftBehind(target: string, own: StageId): Promise<void> {
       for (const stage of await stages.list()) {
-        if (targetOf(stage) !== target || (stage !== own && busy.has(stage))) continue;
-        await (going.get(stage) ?? runner.endAll(stage));
+        if (targetOf(stage) === target && (stage === own || !busy.has(stage))) await runner.endAll(stage);
       }
     },
 
@@ -46,11 +45,6 @@ export function createCollector({
     async hold(target: string, release: Digest): Promise<void> {
       fresh.set(target, release);
       await going.get(release);
-    },
-
-    /** Nobody waits for this: a tree of packages takes seconds to delete. What a failure leaves is collected later. */
-    discard(stage: StageId): void {
-      void removeOne(stage, () => stages.discard(stage).catch(() => undefined));
     },
 
     letGo(target: string): void {
@@ -70,7 +64,6 @@ export function createCollector({
     },
 
     async collect(keep: readonly Digest[]): Promise<void> {
-      await Promise.allSettled(going.values());
       const kept = new Set<string>(keep);
       for (const [target, release] of fresh) if (kept.has(release)) fresh.delete(target);
       for (const release of await releases.list()) {

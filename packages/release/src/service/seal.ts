@@ -62,7 +62,7 @@ export async function seal(
   const installed = await ports.releases.install(release.value, provenance, stage, plan.artifacts);
   if (!installed.ok) return installed;
   await ports.releases.remember(planDigest(plan), release.value.release);
-  ports.collector.discard(stage);
+  await ports.stages.discard(stage);
   return ok({ ...release.value, stepsMs });
 }
 

@@ -20,7 +20,7 @@ test('F30: the strings of a JSON secret are taken out, as they are and as JSON w
 });
 
 test('the daemon takes out the same texts: this package can share no code with it', () => {
-  const [ours, theirs] = ['.', '../../../drivers/src/process'].map((folder) =>
+  const [ours, theirs] = ['.', '../../../drivers/src/activations'].map((folder) =>
     readFileSync(new URL(`${folder}/secret-texts.ts`, import.meta.url), 'utf8'),
   );
   assert.equal(theirs, ours);
