@@ -62,7 +62,8 @@ export const SUITES = [
     budgetS: 240,
     programs: [['node', '--conditions=source', 'proofs/chaos.ts', '--minutes', '2', '--seed', '1']],
   },
-  { name: 'proofs', budgetS: 600, proofs: { startWithinS: 480 } },
+  // Eight minutes in all: the last one that starts takes up to a minute.
+  { name: 'proofs', budgetS: 600, proofs: { startWithinS: 420 } },
   {
     name: 'end-to-end-own-users',
     budgetS: 240,

@@ -113,7 +113,10 @@ test('a command that does not end, or writes without end, is ended, and so is ev
   assert.match(hanging.said, /did not end within 1500 ms/);
   const left = await command(`${begins} child.unref(); process.exit(0);`);
   assert.equal(left.good, true, 'it ended by itself, and what it left was ended');
-  assert.match(stateOf(Number(readFileSync(child, 'utf8'))), /gone|Z|X/);
+  const pid = Number(readFileSync(child, 'utf8'));
+  // A killed process closes its pipes a moment before it has ended. One that was spared goes on sleeping.
+  while (/^[RD]$/.test(stateOf(pid))) await new Promise((resolve) => setImmediate(resolve));
+  assert.match(stateOf(pid), /gone|Z|X/);
   const flood = await command('setInterval(() => process.stdout.write("x".repeat(1e5)), 0)');
   assert.match(flood.said, /wrote more than 1048576 bytes/);
 });
