@@ -85,6 +85,7 @@ export const SUITES = [
     budgetS: 60,
     programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']],
   },
+  { name: 'router', budgetS: 180, tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',
     budgetS: 1_200,
@@ -96,7 +97,6 @@ export const SUITES = [
       { folder: 'proofs', job: 'directory' },
     ],
   },
-  { name: 'router', budgetS: 180, tests: [{ folder: 'tests/router', job: 'file', built: true }] },
 ];
 
 /** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */

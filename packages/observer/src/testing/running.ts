@@ -48,7 +48,7 @@ export class RunningObserver {
     this.directory = home.activationDirectory(observer);
     spoil(this.directory);
     this.process = spawn(process.execPath, [...program, '--store', home.store, '--sockets', home.sockets], {
-      env: { IDUNN_ACTIVATION_DIRECTORY: this.directory },
+      env: { IDUNN_ACTIVATION_DIRECTORY: this.directory, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     for (const stream of [this.process.stdout, this.process.stderr]) {

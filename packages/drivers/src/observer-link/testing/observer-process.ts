@@ -40,7 +40,7 @@ export class ObserverFixture {
     put('signer.key', launched.seeds.signer);
     const args = ['--conditions=source', MAIN, '--store', join(this.root, 'state'), '--sockets', this.sockets];
     const observer = spawn(process.execPath, args, {
-      env: { IDUNN_ACTIVATION_DIRECTORY: directory },
+      env: { IDUNN_ACTIVATION_DIRECTORY: directory, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.#observers.push(observer);
