@@ -3,7 +3,6 @@ import {
   commitName,
   digestName,
   momentName,
-  operationName,
   portNumber,
   standingName,
   stores,
@@ -14,20 +13,7 @@ import {
 } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { ladderCommands } from './program-ladder.ts';
-
-/** Takes what a command came to: its exit code. */
-type Finish = (code: number) => void;
-
-const operation = new Option(
-  '--operation-id <id>',
-  'idempotency key: a request repeated with this id runs only once',
-).argParser(operationName);
-const detach = new Option('--detach', 'return once the command is recorded');
-const timeout = new Option(
-  '--timeout <seconds>',
-  'stop following after this many seconds; the work continues',
-).argParser(wholeNumber);
-const plain = new Option('--plain', 'print plain lines, even on a terminal');
+import { detach, type Finish, operation, plain, timeout } from './program-options.ts';
 
 const EXAMPLES = `
 First steps:

@@ -1,0 +1,16 @@
+import { Option } from 'commander';
+import { operationName, wholeNumber } from './arguments.ts';
+
+/** Takes what a command came to: its exit code. */
+export type Finish = (code: number) => void;
+
+export const operation = new Option(
+  '--operation-id <id>',
+  'idempotency key: a request repeated with this id runs only once',
+).argParser(operationName);
+export const detach = new Option('--detach', 'return once the command is recorded');
+export const timeout = new Option(
+  '--timeout <seconds>',
+  'stop following after this many seconds; the work continues',
+).argParser(wholeNumber);
+export const plain = new Option('--plain', 'print plain lines, even on a terminal');
