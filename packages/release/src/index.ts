@@ -49,6 +49,7 @@ export type * from './ports/source-port.ts';
 export type * from './ports/stage-port.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';
+export { dueTime, nextTime, type Schedule } from './schedule/schedule.ts';
 export {
   type BuildObservations,
   IN_TOTO_PAYLOAD_TYPE,

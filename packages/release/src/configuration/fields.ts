@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import type { Digest } from '@idunn/kernel';
 import { z } from 'zod';
+import { cronFault, isTimeZone } from '../schedule/schedule.ts';
 import { SLOT } from './slots.ts';
 
 /** Field types that recipe, binding and fleet share. */
@@ -94,6 +95,18 @@ export const durationMs = (mostMs: number) => z.int().min(1).max(mostMs);
 export const port = z.int().min(1).max(65_535);
 
 export const HOUR_MS = 3_600_000;
+
+/** The field `schedule`. */
+export const cronExpression = z
+  .string()
+  .max(256, { abort: true })
+  .superRefine((cron, context) => {
+    const message = cronFault(cron);
+    if (message !== null) context.addIssue({ code: 'custom', message });
+  });
+
+/** The field `time_zone`. The default is not the machine's zone, so that a plan means the same everywhere. */
+export const timeZone = z.string().refine(isTimeZone, 'an IANA time zone such as "Europe/Oslo"').default('UTC');
 
 /** Where a service's argv or environment word comes from when it is no literal. */
 export const slotName = z

@@ -1,0 +1,47 @@
+import { Cron } from 'croner';
+
+/** When something recurs. Times are milliseconds of the wall clock since 1970. */
+export interface Schedule {
+  /** Five fields, or six with the second in front, or a name such as `@daily`. */
+  readonly cron: string;
+  /** An IANA name such as `Europe/Oslo`. */
+  readonly timeZone: string;
+}
+
+/**
+ * Daylight saving is as in Vixie cron. A fixed time that is skipped comes right after the gap, and one that is
+ * repeated comes once. A wildcard or step in the time goes on in real time. Without a function, `Cron` sets no timer.
+ */
+const cronOf = ({ cron, timeZone }: Schedule): Cron =>
+  new Cron(cron, {
+    mode: '5-or-6-parts',
+    fixedTimeRule: 'no-wildcard',
+    // An offset spares the process the zone database, which takes megabytes.
+    ...(timeZone === 'UTC' ? { utcOffset: 0 } : { timezone: timeZone }),
+  });
+
+/** The first time later than `afterMs`; `null` if there is none. Throws for an unchecked schedule. */
+export const nextTime = (schedule: Schedule, afterMs: number): number | null =>
+  cronOf(schedule).nextRun(new Date(afterMs))?.getTime() ?? null;
+
+/** The earliest time after `afterMs` that has come by `nowMs`; `null` if none has. */
+export function dueTime(schedule: Schedule, afterMs: number, nowMs: number): number | null {
+  const next = nextTime(schedule, afterMs);
+  return next !== null && next <= nowMs ? next : null;
+}
+
+/** What is wrong with a cron expression; `null` if nothing is. */
+export function cronFault(cron: string): string | null {
+  const form = 'a cron expression has five fields (minute, hour, day, month, weekday), such as "30 2 * * *"';
+  // The library would take a date for a schedule of one run.
+  if (cron.includes(':') || !/^\s*(?:@\S+|\S+(?:\s+\S+){4,5})\s*$/.test(cron)) return form;
+  try {
+    return nextTime({ cron, timeZone: 'UTC' }, 0) === null ? 'this cron expression matches no date' : null;
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    return `not a cron expression: ${error.message.replace(/^Cron\w*: /, '').replace(/\.$/, '')}`;
+  }
+}
+
+export const isTimeZone = (timeZone: string): boolean =>
+  timeZone === 'UTC' || (timeZone !== '' && Cron.validate('0 0 * * *', { timezone: timeZone }).valid);
