@@ -35,6 +35,7 @@ export type * from './ports/route-port.ts';
 export type * from './ports/workload-port.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';
 export { RECEIPT_LIMIT } from './records/receipts.ts';
+export { askedEntry, requesterIn } from './records/requester.ts';
 export { QUEUE_LIMIT, type TargetRecord } from './records/target.ts';
 export type { TransactionRecord } from './records/transaction.ts';
 export { createStops, type StopPlaces, stopFile } from './stops/port.ts';

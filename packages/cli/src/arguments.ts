@@ -32,6 +32,11 @@ export const operationName = matching(
   /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/,
   'Expected up to 128 characters: A-Z, a-z, 0-9, dot, underscore, colon and -.',
 );
+export const reasonText = (text: string): string => {
+  const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
+  if (line === '' || line.length > 500) throw new InvalidArgumentError('Expected a reason of 1 to 500 characters.');
+  return line;
+};
 export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Expected a path that begins with a slash.');
 export const commitName = matching(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'Expected a full Git commit id.');
 export const digestName = matching(/^sha256:[0-9a-f]{64}$/, 'Expected sha256: and 64 hexadecimal digits.');

@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { operationName, wholeNumber } from './arguments.ts';
+import { operationName, reasonText, wholeNumber } from './arguments.ts';
 
 /** Takes what a command came to: its exit code. */
 export type Finish = (code: number) => void;
@@ -8,6 +8,7 @@ export const operation = new Option(
   '--operation-id <id>',
   'idempotency key: a request repeated with this id runs only once',
 ).argParser(operationName);
+export const reason = new Option('--reason <text>', 'why you ask; idunn history shows it').argParser(reasonText);
 export const detach = new Option('--detach', 'return once the command is recorded');
 export const timeout = new Option(
   '--timeout <seconds>',

@@ -13,7 +13,7 @@ import {
 } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { ladderCommands } from './program-ladder.ts';
-import { detach, type Finish, operation, plain, timeout } from './program-options.ts';
+import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
 
 const EXAMPLES = `
 First steps:
@@ -73,6 +73,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .description('deploy the newest commit that the binding admits, for a target or a profile')
     .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
     .option('--ref <ref>', 'another ref that the binding admits')
+    .addOption(reason)
     .addOption(operation)
     .addOption(detach)
     .addOption(timeout)
@@ -141,6 +142,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .description('take a target’s state over from another owner or an unrecorded activation')
     .argument('<target>', 'a target', targetName)
     .option('--confirm <name>', 'the owner (FLEET/TARGET) to replace, or the activation (act-…) to stop', standingName)
+    .addOption(reason)
     .addOption(operation)
     .addOption(detach)
     .addOption(timeout)
@@ -153,6 +155,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .command('restart')
     .description('start a new process of the admitted release and hand over to it')
     .argument('<target>', 'a target', targetName)
+    .addOption(reason)
     .addOption(operation)
     .addOption(detach)
     .addOption(timeout)
@@ -169,6 +172,7 @@ export function program(environment: Environment, finish: Finish): Command {
       .command(kind)
       .description(what)
       .argument('<transaction>', 'a transaction id, as idunn status shows it')
+      .addOption(reason)
       .addOption(operation)
       .addOption(detach)
       .addOption(timeout)
@@ -286,6 +290,7 @@ function keyCommands(idunn: Command, environment: Environment, finish: Finish): 
     .command('rotate')
     .description('replace a target’s service signer and redeploy the running commit')
     .argument('<target>', 'a target', targetName)
+    .addOption(reason)
     .addOption(operation)
     .addOption(detach)
     .addOption(timeout)

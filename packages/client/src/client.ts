@@ -35,7 +35,7 @@ export interface Client {
   keys(): Promise<Answer<Keys>>;
   createKey(target: string): Promise<Answer<KeyAnswer>>;
   /** Makes the service signer that the target's next deployment brings into service. */
-  rotateKey(target: string): Promise<Answer<KeyAnswer>>;
+  rotateKey(target: string, reason?: string): Promise<Answer<KeyAnswer>>;
   authorizations(target: string): Promise<Answer<Authorizations>>;
   /** Submits a signed release authorization, a DSSE envelope. */
   authorize(target: string, envelope: AuthorizationRequest['envelope']): Promise<Answer<AuthorizationAnswer>>;
@@ -70,7 +70,7 @@ export function createClient(socket: string): Client {
     doctor: () => get('/v1/doctor'),
     keys: () => get('/v1/keys'),
     createKey: (target) => post('/v1/keys', { target }),
-    rotateKey: (target) => post('/v1/keys/rotate', { target }),
+    rotateKey: (target, reason) => post('/v1/keys/rotate', { target, reason }),
     authorizations: (target) => get(`/v1/targets/${encodeURIComponent(target)}/authorizations`),
     authorize: (target, envelope) => post('/v1/authorizations', { target, envelope }),
     build: (build) => get(`/v1/builds/${encodeURIComponent(build)}`),

@@ -2,13 +2,9 @@ import type { Outcome, Refusal } from '@idunn/kernel';
 import type { Disagreement, IncarnationKey, PresenceState } from '@idunn/readiness';
 import type { RolloutContract } from '@idunn/release';
 import type { BackPhase, OutcomeName, Phase } from '../model/phase.ts';
+import type { Requester } from '../records/requester.ts';
 
-/** Who asks. Recorded with everything that the request changes. */
-export interface Requester {
-  /** With how it is known, where a person asked: `login:ada`, `user:ada`, or `operator`. */
-  readonly actor: string;
-  readonly tenant: string;
-}
+export type { Requester };
 
 export type Command = Requester & {
   /** The caller's own id for this exact request; a repeat returns the first answer (I12). */
@@ -63,6 +59,7 @@ export interface TransactionView {
   readonly target: string;
   readonly actor: string;
   readonly tenant: string;
+  readonly reason?: string;
   readonly phase: Phase | BackPhase | 'queued';
   /** ISO 8601, when the phase was entered. */
   readonly since: string;

@@ -2,6 +2,7 @@ import { canonicalJson, type Mutation, moment, type Outcome, ok, refusal, refuse
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { OperationRecord } from '../records/operation.ts';
 import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../records/receipts.ts';
+import { askedEntry, requesterIn } from '../records/requester.ts';
 import { QUEUE_LIMIT, type TargetRecord } from '../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../records/transaction.ts';
 import type { Command, OperationReceipt, Requester } from './api.ts';
@@ -71,7 +72,7 @@ async function accept(
   held: { readonly target: Versioned<TargetRecord> | null; readonly receipts: Versioned<ReceiptsRecord> | null },
 ): Promise<Outcome<OperationReceipt> | 'conflict'> {
   const now = moment(ports.clock);
-  const { actor, tenant } = command;
+  const by = requesterIn(command);
   const request = requestOf(command);
   const tx = newTransaction({
     id: ports.ids.fresh('tx'),
@@ -79,8 +80,7 @@ async function accept(
     instance: INSTANCE,
     machine: options.machine,
     operation: command.operationId,
-    actor,
-    tenant,
+    ...by,
     request,
     intakeAt: now,
   });
@@ -88,8 +88,7 @@ async function accept(
     schema: 'idunn.operation/v1',
     operation: command.operationId,
     target: command.target,
-    actor,
-    tenant,
+    ...by,
     request,
     transaction: tx.id,
     ahead: await aheadOf(journal, target),
@@ -112,14 +111,13 @@ async function accept(
         desired: 'up',
         ref: command.ref,
         operation: command.operationId,
-        actor,
-        tenant,
+        ...by,
         at: now,
       }),
     );
   }
   const body = { transaction: tx.id, operation: command.operationId, request };
-  const entry = { kind: 'command.accepted', subject: command.target, actor, tenant, atMs: now.wallMs, body };
+  const entry = askedEntry(by, { kind: 'command.accepted', subject: command.target, atMs: now.wallMs, body });
   const result = await journal.commit(mutations, [entry]);
   switch (result.kind) {
     case 'committed':

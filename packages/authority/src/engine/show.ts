@@ -1,6 +1,7 @@
 import type { Moment } from '@idunn/kernel';
 import type { Entered, Wait } from '../decisions/steps/decision.ts';
 import type { BackPhase, Phase } from '../model/phase.ts';
+import { requesterIn } from '../records/requester.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TransactionEvent, TransactionView, WaitNote } from './api.ts';
 
@@ -65,8 +66,7 @@ export function transactionView(
     id: tx.id,
     kind: kindOf(tx),
     target: tx.target,
-    actor: tx.actor,
-    tenant: tx.tenant,
+    ...requesterIn(tx),
     phase: tx.state.phase,
     since: isoAt(tx.since),
     phases: tx.log.map(({ phase, at, tookMs, note }) => ({

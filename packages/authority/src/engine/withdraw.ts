@@ -3,6 +3,7 @@ import { whyNotWithdrawn } from '../decisions/operator/withdrawing.ts';
 import { conclude } from '../decisions/steps/decision.ts';
 import type { OperationRecord } from '../records/operation.ts';
 import { isPastKeeping, noReceipts, withReceipt } from '../records/receipts.ts';
+import { askedEntry, requesterIn } from '../records/requester.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { OperationReceipt, TransactionResult, Withdrawal } from './api.ts';
@@ -22,12 +23,13 @@ export interface Withdrawn {
  */
 export async function withdraw(context: IntakeContext, command: Withdrawal): Promise<Outcome<Withdrawn>> {
   const { journal, ports } = context;
-  const { operationId, kind, transaction, actor, tenant } = command;
+  const { operationId, kind, transaction } = command;
+  const by = requesterIn(command);
   const request = { kind, transaction } as const;
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const known = await journal.read('operation', operationId);
     if (known !== null) {
-      const again = repeated(known, { actor, tenant, target: known.value.target, request });
+      const again = repeated(known, { ...by, target: known.value.target, request });
       return again.ok ? ok({ receipt: again.value, ended: null }) : again;
     }
     const held = await journal.read('transaction', transaction);
@@ -44,8 +46,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       schema: 'idunn.operation/v1',
       operation: operationId,
       target,
-      actor,
-      tenant,
+      ...by,
       request,
       transaction,
       ahead: [],
@@ -55,7 +56,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
     const waits = waiting(held.value, record, operation, now);
     const withdrawn = waits?.tx ?? {
       ...held.value,
-      withdrawal: { kind, operation: operationId, actor, tenant, at: now },
+      withdrawal: { kind, operation: operationId, ...by, at: now },
     };
     const mutations: Mutation[] = [
       put('operation', operationId, operation, 'absent'),
@@ -65,7 +66,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       ...(waits === null || record === null ? [] : [put('target', target, waits.target, record.generation)]),
     ];
     const body = { transaction, operation: operationId, request };
-    const accepted = { kind: 'command.accepted', subject: target, actor, tenant, atMs: now.wallMs, body };
+    const accepted = askedEntry(by, { kind: 'command.accepted', subject: target, atMs: now.wallMs, body });
     const result = await journal.commit(mutations, [accepted, ...(waits?.history ?? [])]);
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'committed') {
@@ -80,12 +81,13 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
 function waiting(
   tx: TransactionRecord,
   record: Versioned<TargetRecord> | null,
-  { operation, actor, tenant, at }: OperationRecord,
+  asked: OperationRecord,
   now: OperationRecord['at'],
 ): ReturnType<typeof applyPersist> | null {
   if (record === null || tx.state.phase !== 'queued' || record.value.queue[0] === tx.id) return null;
+  const { operation, actor, at } = asked;
   const refusalOf = refusal('cancelled-by-operator', `${actor} cancelled it in the queue.`);
-  const withdrawn = { ...tx, withdrawal: { kind: 'cancel' as const, operation, actor, tenant, at } };
+  const withdrawn = { ...tx, withdrawal: { kind: 'cancel' as const, operation, ...requesterIn(asked), at } };
   const decision = conclude({ phase: 'complete' }, 'cancelled', {
     incarnation: null,
     revision: null,

@@ -145,7 +145,7 @@ export const transactionSchema = z.strictObject({
 export const newTransaction = (
   about: Pick<
     TransactionRecord,
-    'id' | 'target' | 'instance' | 'machine' | 'operation' | 'actor' | 'tenant' | 'request' | 'intakeAt'
+    'id' | 'target' | 'instance' | 'machine' | 'operation' | 'actor' | 'tenant' | 'reason' | 'request' | 'intakeAt'
   >,
 ): TransactionRecord => ({
   schema: 'idunn.transaction/v1',

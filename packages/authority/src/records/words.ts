@@ -29,4 +29,4 @@ export const refusalSchema = z.strictObject({
   detail: jsonSchema.optional(),
 }) as z.ZodType<Refusal>;
 
-export const requesterShape = { actor: nameSchema, tenant: nameSchema };
+export const requesterShape = { actor: nameSchema, tenant: nameSchema, reason: z.exactOptional(nameSchema) };

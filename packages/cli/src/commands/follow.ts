@@ -6,6 +6,8 @@ import { duration } from '../render/words.ts';
 import { unmeasured } from './outcome-line.ts';
 
 export interface FollowOptions {
+  /** Why the command is given. */
+  readonly reason?: string;
   /** Return once the command is durable, without looking on. */
   readonly detach?: boolean;
   /** Look on for at most so many seconds. */

@@ -104,7 +104,7 @@ export async function rotateKey(environment: Environment, target: string, option
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
-  const made = await client.rotateKey(target);
+  const made = await client.rotateKey(target, options.reason);
   const status = made.ok ? await client.status() : made;
   if (!made.ok || !status.ok) return show(opened.value, Promise.resolve(made.ok ? status : made), () => []);
   if (json) printJson(environment, { schema: 'idunn.key/v1', ...made.value });

@@ -48,7 +48,10 @@ export async function up(environment: Environment, subject: string, options: UpO
 export async function run(context: Context, request: CommandRequest, options: FollowOptions): Promise<number> {
   const { environment, json } = context;
   const left = json || request.kind !== 'up' || request.ref !== null ? [] : uncommittedOf(context, request.target);
-  const receipt = await submit(context, request);
+  const receipt = await submit(
+    context,
+    options.reason === undefined ? request : { ...request, reason: options.reason },
+  );
   if (!receipt.ok) {
     const refusal = withSuggestion(receipt.refusal);
     if (!json) return refuse(environment, json, refusal);

@@ -35,12 +35,13 @@ function standing({ kind, value }: Inspected, nowMs: number, style: Style): stri
 }
 
 function transactionLines(transaction: TransactionAnswer, style: Style): string[] {
-  const { kind, target, actor, phases, freezes, waitingOn, result } = transaction;
+  const { kind, target, actor, reason, phases, freezes, waitingOn, result } = transaction;
   return [
     ...section(
       'Transaction',
       [
         ['what', `${kind} of ${target}, by ${actor}`],
+        ...(reason === undefined ? [] : [['why', reason] as const]),
         ...phases.map(({ phase, at, tookMs, note }): [string, string] => [
           phase,
           `${at}  ${tookMs === null ? '' : duration(tookMs)}${note === null ? '' : `  ${note}`}`.trimEnd(),

@@ -7,12 +7,23 @@ const operationId = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/, 'an operation id is up to 128 of A-Za-z0-9._:-');
 
+/** Why somebody asks, in their own words: one line. Every request that is recorded may carry it. */
+export const reasonShape = {
+  reason: z.exactOptional(
+    z
+      .string()
+      .regex(/^\P{Cc}+$/u, 'a reason is one line of text')
+      .max(500),
+  ),
+};
+
 const asked = {
+  ...reasonShape,
   /** The caller's own id for this exact request; a repeat returns the first answer (F24, I12). */
   operationId,
   target: name,
 };
-const withdrawn = { operationId, transaction: z.string().min(1).max(255) };
+const withdrawn = { ...reasonShape, operationId, transaction: z.string().min(1).max(255) };
 
 export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable() }),
@@ -32,6 +43,8 @@ export const authorizationRequest = z.strictObject({ target: name, envelope: z.j
 export const takeBuildRequest = z.strictObject({ target: name, directory: z.string().startsWith('/').max(4_096) });
 
 export const keyRequest = z.strictObject({ target: name });
+
+export const rotateKeyRequest = z.strictObject({ target: name, ...reasonShape });
 
 export type CommandRequest = z.infer<typeof commandRequest>;
 export type PlanRequest = z.infer<typeof planRequest>;

@@ -29,6 +29,8 @@ export const transactionAnswer = z.object({
   target: z.string(),
   actor: z.string(),
   tenant: z.string(),
+  /** Why it was asked for, where the requester said so. */
+  reason: z.exactOptional(z.string()),
   phase: z.string(),
   since: instant,
   phases: z.array(

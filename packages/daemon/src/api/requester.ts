@@ -1,13 +1,27 @@
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
+import type { Requester } from '@idunn/authority';
 import type { Evidence } from '@idunn/kernel';
 import type { PeerCredentials } from '@idunn/kernel/ownership';
+import type { ApiParts } from './parts.ts';
 
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;
 
 /** Whoever may open the operator's socket and of whom nothing else can be proven. */
 export const OPERATOR = 'operator';
+
+/**
+ * Who sent a request, and why. Whoever reaches the operator's socket (mode 0600) may ask for everything; who it was is
+ * recorded. Call it once the body has passed its schema, which takes the reason by `reasonShape`.
+ */
+export async function whoAsks(
+  parts: Pick<ApiParts, 'requester'>,
+  { socket, body }: { readonly socket: Socket; readonly body: unknown },
+): Promise<Requester> {
+  const reason = (body as { readonly reason?: unknown } | null | undefined)?.reason;
+  return { actor: await parts.requester(socket), tenant: 'local', ...(typeof reason === 'string' ? { reason } : {}) };
+}
 
 export interface RequesterOptions {
   readonly peerOf: (socket: Socket) => PeerCredentials | null;

@@ -1,6 +1,13 @@
 import { type Requester, type TargetView, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, Doctor, Incidents, Keys, Status } from '@idunn/client';
-import { authorizationRequest, commandRequest, keyRequest, planRequest, takeBuildRequest } from '@idunn/client/schemas';
+import {
+  authorizationRequest,
+  commandRequest,
+  keyRequest,
+  planRequest,
+  rotateKeyRequest,
+  takeBuildRequest,
+} from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
 import { OBSERVER_TARGET } from '../ground.ts';
@@ -10,6 +17,7 @@ import { eventsRoute } from './events-route.ts';
 import { inspect } from './inspect.ts';
 import { logsRoutes } from './logs-route.ts';
 import type { ApiParts } from './parts.ts';
+import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { historyOf, receiptAnswerOf, targetStatusOf, transactionAnswerOf } from './views.ts';
 
@@ -51,11 +59,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     );
   };
 
-  /** Whoever reaches the operator's socket (mode 0600) may ask for everything; who it was is recorded. */
-  const requesterOf = async ({ socket }: FastifyRequest): Promise<Requester> => ({
-    actor: await parts.requester(socket),
-    tenant: 'local',
-  });
+  const requesterOf = (request: FastifyRequest): Promise<Requester> => whoAsks(parts, request);
 
   server.get('/v1/version', async (_request, reply) => send(reply, ok(await parts.version())));
   server.get('/v1/fleet', async (_request, reply) => send(reply, await parts.fleet()));
@@ -138,7 +142,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return send(reply, body.ok ? await parts.createKey(body.value.target) : body);
   });
   server.post('/v1/keys/rotate', async (request, reply) => {
-    const body = readBody(keyRequest, request.body);
+    const body = readBody(rotateKeyRequest, request.body);
     if (!body.ok) return send(reply, body);
     const known = await knows(body.value.target);
     return send(reply, known.ok ? await parts.rotateKey(body.value.target, await requesterOf(request)) : known);

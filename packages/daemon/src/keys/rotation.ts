@@ -1,4 +1,4 @@
-import type { Requester } from '@idunn/authority';
+import { askedEntry, type Requester } from '@idunn/authority';
 import type { KeyAnswer } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { admitBindings } from '../drivers.ts';
@@ -11,11 +11,7 @@ import { signerInUse } from './retirement.ts';
  * old one signs on, so whatever dies in between, what runs is proven and restarted as before (I9). One that waits for
  * its deployment is answered again.
  */
-export async function rotateSigner(
-  ground: Ground,
-  target: string,
-  { actor, tenant }: Requester,
-): Promise<Outcome<KeyAnswer>> {
+export async function rotateSigner(ground: Ground, target: string, requester: Requester): Promise<Outcome<KeyAnswer>> {
   const { keyring, store, machine } = ground;
   if (target === OBSERVER_TARGET) {
     return refused(
@@ -37,7 +33,7 @@ export async function rotateSigner(
   const { keyId } = current.value.record;
   const inUse = await signerInUse(store, target);
   if (inUse !== null && inUse !== keyId) return keyAnswer(target, current);
-  const about = { kind: 'signer.rotated', subject: target, actor, tenant, atMs: machine.clock.wallMs() };
-  await store.commit({ mutations: [], history: [{ ...about, body: { replaces: keyId } }] });
+  const about = { kind: 'signer.rotated', subject: target, atMs: machine.clock.wallMs() };
+  await store.commit({ mutations: [], history: [askedEntry(requester, { ...about, body: { replaces: keyId } })] });
   return keyAnswer(target, await keyring.succeed(target));
 }

@@ -1,6 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { LeasePosition } from '../../records/handover.ts';
+import { requesterIn } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
 import { agreedPosition } from '../checks/rows.ts';
@@ -42,9 +43,9 @@ export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
     else if (e.others.kind === 'unknown') yield unread(at, 'evidence-unknown', e.others.because);
     else yield fail(whyNotConfirmed(at, strangers));
   }
-  const { actor, tenant, target } = tx;
+  const { target } = tx;
   const epoch = row?.activation === confirm ? row.epoch : null;
-  const about = { activation: confirm, target, actor, tenant, epoch, transaction: tx.id, at: e.now };
+  const about = { activation: confirm, target, ...requesterIn(tx), epoch, transaction: tx.id, at: e.now };
   return { kind: 'set-aside', id: confirm, value: { schema: 'idunn.set-aside/v1', ...about } };
 }
 

@@ -1,5 +1,6 @@
 import { refusal } from '@idunn/kernel';
 import type { OwnerClaim } from '../../ports/lease-port.ts';
+import { requesterIn } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { isOwnClaim } from '../checks/claim.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
@@ -39,6 +40,6 @@ function* consent({ tx, e, confirm }: TakeoverContext, foreign: OwnerClaim): Fal
     yield fail(refusal('takeover-not-confirmed', `The state belongs to ${owner}; "${confirm}" does not name it.`));
   }
   const claim = { fleet, target, stateId, highestEpoch };
-  const about = { target: tx.target, actor: tx.actor, tenant: tx.tenant, claim, transaction: tx.id, at: e.now };
+  const about = { target: tx.target, ...requesterIn(tx), claim, transaction: tx.id, at: e.now };
   return { kind: 'takeover', id: tx.target, value: { schema: 'idunn.takeover/v1', ...about } };
 }
