@@ -8,7 +8,7 @@ import {
   makeStopDirectory,
   standingStops,
 } from '@idunn/authority';
-import { channelsOf, chooseObserver, openingFirst } from '@idunn/drivers';
+import { channelsOf, chooseObserver, fencingJoined, openingFirst } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { uidOf } from '@idunn/release';
 import { EventLog } from './api/event-log.ts';
@@ -163,7 +163,7 @@ async function engineOver(
       channelsOf(drivers.channel, drivers.attendant, (activation) => drivers.workload.isAttended(activation)),
       (activation) => drivers.workload.openState(activation),
     ),
-    lease: drivers.lease,
+    lease: fencingJoined(drivers.lease, drivers.workload),
   };
   return createEngine(
     {

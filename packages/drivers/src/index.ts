@@ -10,6 +10,7 @@ export * from './process/index.ts';
 export * from './router/index.ts';
 export * from './runner/index.ts';
 export * from './sqlite-lease/index.ts';
+export type * from './supervisor/joining.ts';
 export type * from './supervisor/port.ts';
 
 // Aliases for the names that were released.

@@ -1,13 +1,15 @@
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import type { DriverHandle, LaunchRequest, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { isDirectory, makeDirectory, readOwnIfThere } from '../files.ts';
+import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
-import { activationFiles, isSegment } from './activation-directory.ts';
+import { activationFiles } from './activation-directory.ts';
 import { launchWords } from './launch-words.ts';
-import { redactorFor, tailOf } from './log-file.ts';
+import { type LogLimits, redactorFor, tailOf } from './log-file.ts';
 import { LogKeeper, scrubLogs } from './log-keeper.ts';
+import { joinedLogs, logPathIn } from './log-names.ts';
 import { forgetOldLogs } from './log-retention.ts';
 import { isAttended, Mint, readActivation } from './mint.ts';
 import type { WorkloadDriverOptions } from './options.ts';
@@ -29,7 +31,9 @@ export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPor
   /** Whether the activation's launch document says that its program is attended. */
   isAttended(activation: string): Promise<boolean>;
   /** Rotated files end in `.1`, `.2`, … Show its text through `redact` only: it may hold secrets. */
-  logPath(target: string, activation: string): string;
+  logPath(target: string, activation: string, process?: string): string;
+  /** Starts a further process in a living activation's tree, with its user, environment, secrets and limits. */
+  join(request: JoinRequest): Promise<Outcome<JoinedProcess>>;
   redact(activation: string, text: string): Promise<string>;
   /** Tells every process that is watched from then on, once each time that it is. */
   onWatch(listener: (handle: Handle) => void): void;
@@ -46,12 +50,24 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   const logs = new LogKeeper(options.timers, options.logLookMs);
   const watchers: ((handle: Handle) => void)[] = [];
   const starting = new Map<string, Promise<Outcome<Handle>>>();
+  let isClosed = false;
   const filesOf = (activation: string) => activationFiles(options.roots.runtime, activation);
   const redactorOf = (activation: string) => redactorFor(filesOf(activation).keptSecrets);
 
-  function logPath(target: string, activation: string): string {
-    if (!isSegment(target) || !isSegment(activation)) throw new TypeError('a log is named by plain path segments');
-    return join(options.roots.logs, target, `${activation}.log`);
+  const logPath = (target: string, activation: string, process?: string): string =>
+    logPathIn(options.roots.logs, target, activation, process);
+
+  async function join({ name, argv, environment, stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
+    if (supervisor.startJoined === undefined) throw new TypeError('this supervisor runs one program in an activation');
+    const log = logPath(asked.target, asked.activation.activation, name);
+    const prepared = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
+    if (!prepared.ok) return prepared;
+    const own = prepared.value.command;
+    const words = argv === undefined ? own : { argv, entry: null, cwd: own.cwd };
+    const command = { ...words, environment: { ...own.environment, ...environment } };
+    const joined = await supervisor.startJoined({ ...prepared.value, name, command, ...(stdio && { stdio }) });
+    if (joined.ok && stdio === undefined) logs.keep(log, prepared.value.logLimits);
+    return joined;
   }
 
   async function start(request: LaunchRequest): Promise<Outcome<Handle>> {
@@ -65,21 +81,32 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     if (found.kind === 'seen') throw new Error(`activation ${activation} is retired while it lives`);
     const started = supervisor.recall(activation);
     const log = logPath(target, activation);
-    logs.drop(log);
-    if (started !== null) {
-      logs.finish(log, started.logLimits);
-      await scrubLogs(log, started.logLimits.files, await redactorOf(activation));
+    for (const file of [log, ...(await joinedLogs(options.roots.logs, target, activation))]) {
+      logs.drop(file);
+      if (started === null) continue;
+      logs.finish(file, started.logLimits);
+      await scrubLogs(file, started.logLimits.files, await redactorOf(activation));
     }
     await removeActivation(filesOf(activation), () => supervisor.forget(activation, found.kind));
     mint.ports.forget(activation);
     if (started !== null) await forgetOldLogs(dirname(log), (other) => isDirectory(filesOf(other).own));
   }
 
+  /** Processes that an earlier daemon joined to the activation still write. */
+  async function keepJoinedLogs({ target, activation }: Handle, limits: LogLimits): Promise<void> {
+    for (const { name } of (await supervisor.joined?.(activation)) ?? []) {
+      if (!isClosed) logs.keep(logPath(target, activation, name), limits);
+    }
+  }
+
   function watch(handle: Handle): void {
     supervisor.watch(handle);
     try {
       const started = supervisor.recall(handle.activation);
-      if (started !== null) logs.keep(logPath(handle.target, handle.activation), started.logLimits);
+      if (started !== null) {
+        logs.keep(logPath(handle.target, handle.activation), started.logLimits);
+        void keepJoinedLogs(handle, started.logLimits).catch(() => {});
+      }
     } catch {
       // `observe` reports a record that cannot be read.
     }
@@ -114,6 +141,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     watch,
     onWatch: (listener) => void watchers.push(listener),
     retire,
+    join,
     activation: (activation) => readActivation(options, activation),
     isAttended: (activation) => isAttended(options, activation),
     activationDirectory: (activation) => filesOf(activation).own,
@@ -126,6 +154,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
     },
     close() {
+      isClosed = true;
       supervisor.close();
       logs.close();
     },

@@ -6,8 +6,8 @@ import { unlinkIfThere } from '../files.ts';
 /** Ended activations of one target whose logs are kept: what a person asks about after a bad week. */
 export const KEPT_LOGS = 50;
 
-/** A log or a rotated forerunner of one. */
-const LOG_NAME = /^(?<activation>.+)\.log(?:\.\d+)?$/;
+/** The log of any process of an activation, or a rotated forerunner of one. */
+const LOG_NAME = /^(?<activation>[^@]+)(?:@.+)?\.log(?:\.\d+)?$/;
 
 /**
  * Deletes the logs in a target's directory that were written to longest ago, beyond the limit; those of activations

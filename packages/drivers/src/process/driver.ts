@@ -5,6 +5,7 @@ import { type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import { createWorkloadDriver, type WorkloadDriver } from '../activations/driver.ts';
 import type { Ports } from '../activations/ports.ts';
 import { makeFifo, unlinkIfThere } from '../files.ts';
+import type { Joining } from '../supervisor/joining.ts';
 import type { GatedStarts, LocalProcesses, SeparateUsers, StartRequest, Supervisor } from '../supervisor/port.ts';
 import { StateAccess, type StateUser } from '../user/keeper.ts';
 import { carriersOf } from './carriers.ts';
@@ -14,6 +15,7 @@ import { FileDigests } from './file-digests.ts';
 import { findProcess, statusOf } from './find.ts';
 import { openGate } from './gate/open-gate.ts';
 import { ownStandpoint } from './identity.ts';
+import { Joins } from './join/joins.ts';
 import { Launches } from './launches.ts';
 import { findPrlimit } from './limits.ts';
 import { observeProcess } from './observe.ts';
@@ -36,7 +38,8 @@ export interface ProcessDriver
   extends WorkloadDriver<ProcessHandle>,
     GatedStarts<ProcessHandle>,
     SeparateUsers,
-    LocalProcesses<ProcessHandle> {
+    LocalProcesses<ProcessHandle>,
+    Pick<Joining, 'joined' | 'withoutJoined'> {
   /** The same as `capabilities.provesAllProcessesGone`. */
   readonly endsProvable: boolean;
 }
@@ -65,6 +68,10 @@ export function createProcessSupervisor(
   const states = options.lease === undefined ? null : new StateAccess(options.lease);
   /** How children of this daemon ended, until they are retired. */
   const exits = new Map<string, Promise<Exit>>();
+  /** Activations that were told to end; nothing joins them any more. */
+  const stopping = new Set<string>();
+  const joinedDeaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS);
+  const joins = new Joins({ options, machine, digests, isStopping: (id) => stopping.has(id) }, joinedDeaths, killMs);
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
 
   function ticketOf(activation: string): Ticket | null {
@@ -142,7 +149,9 @@ export function createProcessSupervisor(
     async stop(handle, graceMs) {
       const singleProcess = ticketOf(handle.activation)?.singleProcess === true;
       const fifo = filesOf(handle.activation).alive;
+      stopping.add(handle.activation);
       const answer = await stopTree(handle, graceMs, { from, timers, unified, fifo, singleProcess, killMs });
+      if (answer.kind !== 'unknown') stopping.delete(handle.activation);
       if (answer.kind === 'gone') await cleanUp(handle.activation, handle.identity.controlGroup);
       return answer;
     },
@@ -158,6 +167,8 @@ export function createProcessSupervisor(
       const ticket = ticketOf(activation);
       deaths.forget(activation);
       exits.delete(activation);
+      stopping.delete(activation);
+      await joins.forget(activation);
       if (ticket !== null) await cleanUp(activation, ticket.controlGroup);
       if (found === 'absent') await markGone(files);
       const { orders, gate, opened, alive, process } = files;
@@ -166,8 +177,13 @@ export function createProcessSupervisor(
     },
     close() {
       deaths.close();
+      joinedDeaths.close();
       rehearsals?.logs.close();
     },
+
+    startJoined: (request) => joins.startJoined(request),
+    joined: (activation) => joins.joined(activation),
+    withoutJoined: (activation, graceMs, act) => joins.withoutJoined(activation, graceMs, act),
 
     openGate: (handle, { epoch }) => openGate(handle, epoch, { files: filesOf(handle.activation), from, timers }),
     async rehearse(request, signal) {

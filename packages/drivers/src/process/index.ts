@@ -1,4 +1,5 @@
 export { delegatedGroup } from './delegated-group.ts';
 export { createProcessDriver, type ProcessDriver } from './driver.ts';
+export { fencingJoined } from './join/fence.ts';
 export type { ProcessDriverOptions } from './options.ts';
 export { createSandboxFinder, type FindSandbox } from './rehearsal/sandbox.ts';

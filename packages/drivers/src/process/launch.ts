@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import { isErrno, messageOf } from '../errors.ts';
+import type { Stream } from '../supervisor/joining.ts';
 import { bornInside, type Hierarchy } from './control-group.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
 import type { ProcessFiles } from './process-files.ts';
@@ -13,6 +14,8 @@ export interface Birth {
   readonly words: LaunchWords;
   readonly files: ProcessFiles;
   readonly log: string;
+  /** In place of the log. */
+  readonly stdio?: readonly [Stream, Stream, Stream];
   /** Every group that the program is to be born in. */
   readonly groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[];
   readonly wrapper: readonly string[];
@@ -34,7 +37,9 @@ export const ALIVE_PAST_LAUNCHER = 20;
  */
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
   const [program, ...args] = [...birth.wrapper, ...birth.words.argv];
-  const log = openSync(birth.log, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND, 0o600);
+  const appending = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND;
+  const log = birth.stdio === undefined ? openSync(birth.log, appending, 0o600) : 'ignore';
+  const streams = birth.stdio ?? (['ignore', log, log] as const);
   const ends = openBothEnds(birth.files.alive);
   try {
     const child = bornInside(birth.groups, () =>
@@ -42,7 +47,7 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
         cwd: birth.words.cwd,
         env: { ...birth.words.environment },
         detached: true,
-        stdio: ['ignore', log, log, ...unopened(birth.aliveAt - ALIVE_DESCRIPTOR), ends.write],
+        stdio: [...streams, ...unopened(birth.aliveAt - ALIVE_DESCRIPTOR), ends.write],
       }),
     );
     child.unref();
@@ -53,7 +58,7 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
     if (!isErrno(error, 'ENOENT', 'EACCES', 'E2BIG', 'ENOMEM', 'EAGAIN')) throw error;
     return notStartable(birth.words.argv[0], messageOf(error));
   } finally {
-    closeSync(log);
+    if (log !== 'ignore') closeSync(log);
     closeEnds(ends);
   }
 }

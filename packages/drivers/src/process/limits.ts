@@ -2,6 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ResourceLimits } from '@idunn/release';
+import { isDirectory } from '../files.ts';
 import { delegateController, type Hierarchy, makeGroup, removeGroup, setGroup } from './control-group.ts';
 
 /** How the limits of one activation are held: groups to be born in, and words to put before argv. */
@@ -73,6 +74,12 @@ function makeLegacyGroup(hierarchy: Hierarchy, name: string, file: string, value
     return undefined;
   }
 }
+
+/** The version 1 groups that `holdLimits` made. */
+export const legacyGroups = (hierarchies: readonly Hierarchy[], name: string): LimitPlan['groups'] =>
+  hierarchies
+    .filter((hierarchy) => LEGACY.includes(hierarchy.name) && isDirectory(join(hierarchy.mount, name)))
+    .map((hierarchy) => ({ hierarchy, path: `/${name}` }));
 
 /** Removes what `holdLimits` made outside the unified hierarchy. */
 export function dropLimits(means: Pick<LimitMeans, 'hierarchies' | 'name'>): void {

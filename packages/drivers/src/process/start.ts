@@ -153,9 +153,9 @@ export function clearGroups(activation: string, machine: ProcessHost, group: str
 export const groupOf = ({ room }: ProcessHost, activation: string): string | null =>
   room === null ? null : join(room.path, activation);
 
-const legacyName = (fleet: string, activation: string): string => join(`idunn-${fleet}`, activation);
+export const legacyName = (fleet: string, activation: string): string => join(`idunn-${fleet}`, activation);
 
-function ticketFor(
+export function ticketFor(
   request: StartRequest,
   words: LaunchWords,
   from: Standpoint,

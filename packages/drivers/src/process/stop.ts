@@ -33,7 +33,11 @@ export function stopTree(handle: ProcessHandle, graceMs: number, site: StopSite)
   return stopGroup(join(site.unified.mount, identity.controlGroup), graceMs, site);
 }
 
-async function stopGroup(directory: string, graceMs: number, site: StopSite): Promise<StopAnswer> {
+export async function stopGroup(
+  directory: string,
+  graceMs: number,
+  site: Pick<StopSite, 'from' | 'timers' | 'killMs'>,
+): Promise<StopAnswer> {
   const living = populated(directory);
   if (living.kind === 'unknown') return living;
   if (living.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };

@@ -3,6 +3,7 @@ import type { Outcome } from '@idunn/kernel';
 import type { MemberProcess } from '@idunn/router';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import type { LogLimits } from '../activations/log-file.ts';
+import type { Joining } from './joining.ts';
 
 export interface StartRequest extends LaunchRequest {
   /** What to run, with every slot filled. The program gets this environment and no other. */
@@ -22,7 +23,7 @@ export interface RecalledStart {
 /** What each workload driver writes: see docs/drivers.md. The picked methods reach the engine as they are. */
 export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,
-    Partial<GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle>> {
+    Partial<GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle> & Joining> {
   readonly capabilities: WorkloadCapabilities;
   /** Runs while the activation is created, to do what would otherwise delay the start. */
   prepare?(activation: string): Promise<void>;

@@ -1,6 +1,7 @@
 import type { LeasePort } from '@idunn/authority';
 import { type Evidence, type Outcome, ok } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import { Turns } from '../turns.ts';
 import { closeState, letRead, openState } from './door.ts';
 import type { RunsAs } from './words.ts';
 
@@ -20,7 +21,7 @@ export type NamedWriter = Evidence<string | null>;
  */
 export class StateAccess {
   readonly #lease: Pick<LeasePort, 'read'>;
-  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #turns = new Turns();
 
   constructor(lease: Pick<LeasePort, 'read'>) {
     this.#lease = lease;
@@ -63,15 +64,7 @@ export class StateAccess {
     return { kind: 'seen', value: names.size === 1 ? first : null };
   }
 
-  async #inTurn<T>({ stateId }: StateContract, act: () => Promise<T>): Promise<T> {
-    const before = this.#turns.get(stateId) ?? Promise.resolve();
-    const turn = before.then(act);
-    const settled = turn.catch(() => {});
-    this.#turns.set(stateId, settled);
-    try {
-      return await turn;
-    } finally {
-      if (this.#turns.get(stateId) === settled) this.#turns.delete(stateId);
-    }
+  #inTurn<T>({ stateId }: StateContract, act: () => Promise<T>): Promise<T> {
+    return this.#turns.take(stateId, act);
   }
 }

@@ -19,6 +19,19 @@ export const driversErrors = entries({
     blame: 'system',
     retry: 'final',
   },
+  'join-closed': {
+    reason: 'A further process starts only beside a main process that runs and holds the lease.',
+    remedy: 'Run idunn status, and try again when the target serves.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'join-needs-control-group': {
+    reason: 'Without a control group, Idunn cannot prove that a further process has ended with the main one.',
+    remedy:
+      'Run the daemon in a control group that is delegated to it (systemd: Delegate=yes), then run idunn restart.',
+    blame: 'user',
+    retry: 'final',
+  },
   'activation-start-unknown': {
     reason: 'Idunn cannot tell whether this activation’s program is running.',
     remedy: 'Run idunn doctor, end what it names, then run idunn up again.',

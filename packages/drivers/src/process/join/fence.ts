@@ -1,0 +1,26 @@
+import type { LeasePort } from '@idunn/authority';
+import type { Joining } from '../../supervisor/joining.ts';
+
+/**
+ * A lease whose row moves only while no joined process of its holder runs (I1). A raised epoch fences the program that
+ * compares the row; what joined it compares nothing. Afterwards the row itself keeps new processes out.
+ */
+export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'withoutJoined'>): LeasePort {
+  return {
+    // Named one by one, because a spread would lose the methods of a class.
+    prepare: (state) => lease.prepare(state),
+    read: (state) => lease.read(state),
+    writeNonce: (state, nonce) => lease.writeNonce(state, nonce),
+    sync: (state) => lease.sync(state),
+    readClaim: (state) => lease.readClaim(state),
+    writeClaim: (state, claim, over) => lease.writeClaim(state, claim, over),
+    async swap(state, request) {
+      const holder = request.from.activation;
+      if (holder === null) return lease.swap(state, request);
+      // The route is held meanwhile, so they get only a part of the handover's patience.
+      const moved = await workload.withoutJoined(holder, request.deadlineMs / 2, () => lease.swap(state, request));
+      if (moved.kind === 'seen') return moved.value;
+      return { kind: 'unknown', because: moved.kind === 'unknown' ? moved.because : 'its joined processes live on' };
+    },
+  };
+}

@@ -1,0 +1,106 @@
+import { join } from 'node:path';
+import { PassThrough, pipeline, type Readable } from 'node:stream';
+import type { Exit } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ProcessIdentity } from '@idunn/readiness';
+import { makeDirectory, makeFifo, placePrivate } from '../../files.ts';
+import type { JoinStart, Pipes } from '../../supervisor/joining.ts';
+import { userWords } from '../../user/words.ts';
+import { makeGroup } from '../control-group.ts';
+import type { FileDigests } from '../file-digests.ts';
+import { statusOf } from '../find.ts';
+import { identify } from '../identity.ts';
+import { ALIVE_DESCRIPTOR, giveBirth, whenExeced } from '../launch.ts';
+import { marksOf } from '../launched.ts';
+import { legacyGroups, openFilesWords } from '../limits.ts';
+import type { ProcessDriverOptions } from '../options.ts';
+import type { ProcessFiles } from '../process-files.ts';
+import { executedWords, notStartable } from '../program-file.ts';
+import { legacyName, type ProcessHost, ticketFor } from '../start.ts';
+import { readTicket, recordProcess } from '../ticket.ts';
+import { JOINED, joinedDirectory, joinedFiles } from './joined-files.ts';
+
+export interface JoinSite {
+  readonly options: ProcessDriverOptions;
+  readonly machine: ProcessHost;
+  readonly digests: FileDigests;
+  readonly isStopping: (activation: string) => boolean;
+}
+
+export interface Spawned {
+  readonly identity: ProcessIdentity;
+  readonly pipes: Pipes;
+  readonly exit: Promise<Exit>;
+}
+
+/** Spawns a process in a group below the activation's. `files` are the activation's own. */
+export async function spawnJoined(request: JoinStart, files: ProcessFiles, site: JoinSite): Promise<Outcome<Spawned>> {
+  const { options, machine } = site;
+  const { activation } = request.activation;
+  const main = readTicket(files);
+  if (main === null || main === 'damaged' || main.target !== request.target) return closed(request, NOT_RUNNING);
+  if (main.controlGroup === null || machine.room === null) {
+    return refused(refusal('join-needs-control-group', `${request.target} runs without a control group.`));
+  }
+  const [program] = request.command.argv;
+  const argv = executedWords(request.command.argv, request.command.environment['PATH']);
+  if (!argv.ok) return argv;
+  const words = { ...request.command, argv: argv.value };
+  const marks = await marksOf(program, words, site.digests);
+  if (!marks.ok) return marks;
+  const limit = openFilesWords(request.launch.limits, machine.prlimit);
+  if (!limit.ok) return limit;
+  const unleased = await withoutLease(request, options);
+  if (unleased !== null) return closed(request, unleased);
+
+  const own = joinedFiles(files, request.name);
+  const group = { hierarchy: machine.room.hierarchy, path: join(main.controlGroup, JOINED, request.name) };
+  const ticket = { ...ticketFor(request, words, machine.from, group.path, null, null), ...marks.value };
+  await makeDirectory(joinedDirectory(files));
+  await placePrivate(own.ticket, `${JSON.stringify(ticket)}\n`);
+  await makeFifo(own.alive);
+
+  // I1: nothing is awaited from this look to the spawn. A tree that was seen empty has no main process, and whoever
+  // looks at the tree later sees the new process in it.
+  if (statusOf(main, files, machine.from) !== 'running') return closed(request, NOT_RUNNING);
+  if (site.isStopping(activation)) return closed(request, 'it is being stopped');
+  makeGroup(group.hierarchy, group.path);
+  const become = userWords(main.runs ?? null);
+  const born = await giveBirth({
+    words,
+    files: own,
+    log: request.log,
+    ...(request.stdio === undefined ? {} : { stdio: request.stdio }),
+    groups: [group, ...legacyGroups(machine.hierarchies, legacyName(options.fleet, activation))],
+    wrapper: [...limit.value, ...become],
+    aliveAt: ALIVE_DESCRIPTOR,
+  });
+  if (!born.ok) return born;
+  const child = born.value;
+  const exit = new Promise<Exit>((resolve) => void child.once('exit', (code, signal) => resolve({ code, signal })));
+  const pipes = { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) };
+  const identity = identify(child.pid, group.path, machine.from);
+  if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
+  await Promise.all([recordProcess(own, identity.value), whenExeced(child.pid, [limit.value, become], options.timers)]);
+  return ok({ identity: identity.value, pipes, exit });
+}
+
+/** Node discards the unread output of a child that exits. */
+const held = (output: Readable | null): Readable | null =>
+  output === null ? null : pipeline(output, new PassThrough(), () => {});
+
+/** Why the activation may not write; `null` if it may. A joined process never compares the row itself. */
+async function withoutLease({ state, activation }: JoinStart, { lease }: ProcessDriverOptions): Promise<string | null> {
+  if (state === null) return null;
+  if (lease === undefined) throw new TypeError('this driver was made without a lease');
+  const rows = await lease.read(state);
+  if (rows.kind === 'unknown') return `its lease row cannot be read: ${rows.because}`;
+  const holders = rows.kind === 'seen' ? Object.values(rows.value).map((row) => row.activation) : [];
+  const holds = holders.length > 0 && holders.every((holder) => holder === activation.activation);
+  return holds ? null : 'it does not hold the lease';
+}
+
+const NOT_RUNNING = 'its main process does not run';
+
+const closed = ({ name, activation }: JoinStart, because: string): Outcome<never> =>
+  refused(refusal('join-closed', `${name} cannot start in ${activation.activation}: ${because}.`));
