@@ -27,7 +27,7 @@ test('a target whose commits are selected by signed authorization, from the key 
   const admitted = await fleet.up('ghostlight');
   assert.equal(admitted.code, 0, JSON.stringify(admitted.outcome));
   assert.equal(admitted.outcome.revision, first);
-  assert.match((await fleet.idunn('history', 'ghostlight')).out, /authorization\.accepted/);
+  assert.match((await fleet.idunn('history', 'ghostlight')).out, /authorization .* accepted/);
   assert.match((await fleet.idunn('inspect', digest)).out, new RegExp(keyId));
   assert.match((await fleet.idunn('key', 'list')).out, /ghostlight\/authorizer\/1/);
   const plan = JSON.parse((await fleet.idunn('plan', 'ghostlight', '--json')).out) as {

@@ -64,6 +64,6 @@ test('the signer of a running service is replaced, whenever the daemon dies in b
       ({ length }) => length === 1,
     );
     assert.notEqual(left[0], old);
-    assert.match((await fleet.idunn('history', 'ghostlight', '-n', '500')).out, /signer\.rotated/);
+    assert.match((await fleet.idunn('history', 'ghostlight', '-n', '500')).out, /signer .* rotated/);
   });
 });

@@ -102,9 +102,10 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('history')
-    .description('show the history of the fleet, a target or a transaction')
+    .description('show what happened to the fleet, a target or a transaction: who asked, why, and the outcome')
     .argument('[subject]', 'a target or a transaction id')
-    .option('-n, --limit <entries>', 'show only the newest N entries', wholeNumber)
+    .option('-n, --limit <entries>', 'show only the newest N lines', wholeNumber)
+    .option('--full', 'show every entry, not one line for each thing that happened')
     .action(async (subject: string | undefined, _options, command: Command) => {
       const { history } = await import('./commands/history.ts');
       finish(await history(environment, subject, command.optsWithGlobals()));

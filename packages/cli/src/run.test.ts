@@ -119,11 +119,11 @@ test('an empty history is that of something known; what is not known is refused'
   const stopped = { ...history, entries: [FLEET_WIDE] };
   const inspected = { schema: 'idunn.inspect/v1', kind: 'target', id: 'almanac', value: {} };
   const { environment, err } = await stage(t, {
-    'GET /v1/history?subject=almanac': history,
+    'GET /v1/history?subject=almanac&limit=1000': history,
     'GET /v1/inspect/almanac': inspected,
-    'GET /v1/history?subject=nonsense': history,
-    'GET /v1/history?subject=almanak': stopped,
-    'GET /v1/history?subject=_fleet': stopped,
+    'GET /v1/history?subject=nonsense&limit=1000': history,
+    'GET /v1/history?subject=almanak&limit=1000': stopped,
+    'GET /v1/history?subject=_fleet&limit=1000': stopped,
   });
   assert.equal(await run(environment(['history', 'almanac'])), 0);
   assert.equal(await run(environment(['history', 'nonsense'])), 3);

@@ -21,7 +21,7 @@ export interface Client {
   plan(target: string, ref: string | null): Promise<Answer<PlanAnswer>>;
   command(request: CommandRequest): Promise<Answer<OperationReceiptAnswer>>;
   transaction(id: string): Promise<Answer<TransactionAnswer>>;
-  history(options: { subject?: string; limit?: number }): Promise<Answer<History>>;
+  history(options: { subject?: string; limit?: number; before?: number }): Promise<Answer<History>>;
   logs(target: string, options: { lines?: number; activation?: string }): Promise<Answer<LogLines>>;
   /** Lines as they are written, until `signal` aborts or the log ends. */
   followLogs(target: string, options: { lines?: number; signal: AbortSignal }): Promise<Answer<AsyncIterable<string>>>;

@@ -1,12 +1,34 @@
 import type { History, HistoryEntryAnswer } from '@idunn/client';
+import type { Happening } from './happenings.ts';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
-import { table } from './table.ts';
+import { fit, table } from './table.ts';
 
 /** Longest body that is shown on its line; --json has it whole. */
 const BODY_CHARACTERS = 160;
 
-/** The history for a person, oldest first, as it would be read aloud. */
+/** A long command is cut here; --full has more of it. */
+const WHAT_COLUMNS = 48;
+
+/** One line for each thing that happened, oldest first. */
+export function renderHappenings(happenings: readonly Happening[], style: Style): string[] {
+  if (happenings.length === 0) return ['Nothing has happened yet.'];
+  const rows = happenings.map(({ at, subject, what, who, outcome, why, transaction }) => [
+    style.dim(`${at.slice(0, 10)} ${at.slice(11, 19)}`),
+    subject,
+    style.bold(fit(printable(what), WHAT_COLUMNS)),
+    printable(who),
+    printable(outcome),
+    // The id is what inspect and cancel take; of what went well nobody needs it.
+    [printable(why), transaction === null || WELL.has(outcome) ? '' : style.dim(transaction)].join('  ').trim(),
+  ]);
+  const head = ['when (UTC)', 'target', 'what', 'who', 'outcome', 'why'].map((word) => style.dim(word));
+  return table([head, ...rows]).map((line) => line.trimEnd());
+}
+
+const WELL: ReadonlySet<string> = new Set(['admitted', 'restored', 'unchanged', 'done']);
+
+/** Every entry, oldest first. */
 export const renderHistory = ({ entries }: History, style: Style): string[] =>
   table(
     entries

@@ -37,6 +37,16 @@ test('the history of a transaction is picked out of its target’s, down to its 
   assert.deepEqual(await sequences(transactionView.id, 2), [1_199, 4]);
 });
 
+test('a reader goes on before a sequence', async () => {
+  for (const of of [{}, { subject: 'ghostlight' }, { subject: transactionView.id }]) {
+    const page = await readHistory(store, new FakeEngine(), { ...of, limit: 2, before: 5 });
+    assert.deepEqual(
+      page.map(({ sequence }) => sequence),
+      [4, 3],
+    );
+  }
+});
+
 test('of a target or the fleet the newest are told, and of nothing nothing', async () => {
   assert.deepEqual(await sequences('ghostlight', 2), [1_200, 1_199]);
   assert.deepEqual(await sequences(undefined, 1), [1_200]);

@@ -8,14 +8,15 @@ const PAGE_ENTRIES = 500;
 export async function readHistory(
   store: Pick<RecordStore, 'history'>,
   engine: Pick<EngineApi, 'transaction'>,
-  { subject, limit }: { subject?: string; limit: number },
+  { subject, limit, before }: { subject?: string; limit: number; before?: number },
 ): Promise<readonly HistoryEntry[]> {
-  if (subject === undefined) return store.history({ limit, newestFirst: true });
+  const newest = { limit, newestFirst: true, ...(before === undefined ? {} : { after: before }) };
+  if (subject === undefined) return store.history(newest);
   const transaction = await engine.transaction(subject);
   if (transaction === null) {
     // What stops the whole fleet stops this target: it is as much a part of its history.
     const both = await Promise.all(
-      [...new Set([subject, WHOLE_FLEET])].map((one) => store.history({ limit, newestFirst: true, subject: one })),
+      [...new Set([subject, WHOLE_FLEET])].map((one) => store.history({ ...newest, subject: one })),
     );
     return both
       .flat()
@@ -23,7 +24,7 @@ export async function readHistory(
       .slice(0, limit);
   }
   const found: HistoryEntry[] = [];
-  let after: number | undefined;
+  let after = before;
   for (;;) {
     const page = await store.history({
       subject: transaction.target,

@@ -57,7 +57,7 @@ export interface ApiParts {
     of: { readonly incarnation: string } | { readonly release: string },
   ): Promise<DeepReadonly<DossierAnswer> | null>;
   verify(target: string, options: { readonly source: boolean }, signal: AbortSignal): Promise<Outcome<Verify>>;
-  history(options: { subject?: string; limit: number }): Promise<readonly HistoryEntry[]>;
+  history(options: { subject?: string; limit: number; before?: number }): Promise<readonly HistoryEntry[]>;
   /** Open incidents, and with `all` those that are over, of one subject or of the fleet. */
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
   readonly logs: LogReader;

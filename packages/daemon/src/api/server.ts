@@ -96,15 +96,23 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
         : ok(transactionAnswerOf(view)),
     );
   });
-  server.get<{ Querystring: { subject?: string; limit?: string } }>('/v1/history', async (request, reply) => {
-    const limit = request.query.limit === undefined ? HISTORY_DEFAULT : Number(request.query.limit);
-    if (!Number.isInteger(limit) || limit < 1 || limit > HISTORY_LIMIT) {
-      return invalid(reply, `limit is a whole number from 1 to ${HISTORY_LIMIT}`);
-    }
-    const { subject } = request.query;
-    const entries = await parts.history(subject === undefined ? { limit } : { subject, limit });
-    return send(reply, ok(historyOf((await parts.version()).fleet, entries)));
-  });
+  server.get<{ Querystring: { subject?: string; limit?: string; before?: string } }>(
+    '/v1/history',
+    async (request, reply) => {
+      const limit = request.query.limit === undefined ? HISTORY_DEFAULT : Number(request.query.limit);
+      if (!Number.isInteger(limit) || limit < 1 || limit > HISTORY_LIMIT) {
+        return invalid(reply, `limit is a whole number from 1 to ${HISTORY_LIMIT}`);
+      }
+      const { subject, before } = request.query;
+      if (before !== undefined && !/^[1-9]\d{0,14}$/.test(before)) return invalid(reply, 'before is a sequence');
+      const entries = await parts.history({
+        limit,
+        ...(subject === undefined ? {} : { subject }),
+        ...(before === undefined ? {} : { before: Number(before) }),
+      });
+      return send(reply, ok(historyOf((await parts.version()).fleet, entries)));
+    },
+  );
   server.get<{ Params: { id: string } }>('/v1/inspect/:id', async (request, reply) =>
     send(reply, await inspect(parts, request.params.id)),
   );

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HistoryEntryAnswer } from '@idunn/client';
+import { run } from '../run.ts';
+import { stage } from '../testing/stage.ts';
+import { happeningsOf } from './happenings.ts';
+
+type Drafted = readonly [kind: string, body: HistoryEntryAnswer['body'], actor?: string];
+
+/** Newest first, as the daemon answers. */
+const entriesOf = (drafts: readonly Drafted[]): HistoryEntryAnswer[] =>
+  drafts
+    .map(([kind, body, actor = 'login:ada'], index) => ({
+      schema: 'idunn.history/v1' as const,
+      sequence: index + 1,
+      previous: `sha256:${'0'.repeat(64)}`,
+      digest: `sha256:${'1'.repeat(64)}`,
+      at: '2026-11-30T09:00:00.000Z',
+      atMs: 0,
+      subject: 'notes',
+      tenant: 'local',
+      kind,
+      actor,
+      body,
+    }))
+    .toReversed();
+
+const lines = (...drafts: readonly Drafted[]): string[] =>
+  happeningsOf(entriesOf(drafts)).map(({ what, who, outcome, why }) => [what, who, outcome, why].join('|'));
+
+const up: Drafted = ['command.accepted', { transaction: 'a', request: { kind: 'up', ref: null }, reason: 'hotfix' }];
+
+test('a transaction is one line with who, why and its outcome, whatever happens meanwhile', () => {
+  assert.deepEqual(
+    lines(
+      ['transaction.outcome', { transaction: 'older', outcome: 'admitted' }],
+      up,
+      ['command.accepted', { transaction: 'b', request: { kind: 'restart' } }, 'user:ci'],
+      ['command.accepted', { transaction: 'c', request: { kind: 'up', ref: 'next' } }],
+      ['transaction.phase', { transaction: 'a', phase: 'sealed' }],
+      [
+        'command.accepted',
+        { transaction: 'a', request: { kind: 'cancel', transaction: 'a' }, reason: 'no' },
+        'login:bo',
+      ],
+      [
+        'transaction.outcome',
+        { transaction: 'a', outcome: 'cancelled', revision: 'f'.repeat(40), refusal: { code: 'x' } },
+      ],
+      ['transaction.phase', { transaction: 'b', phase: 'warming' }],
+    ),
+    [
+      'deploy ffffffffffff|login:ada|cancelled: x|hotfix',
+      'restart|user:ci|in warming|',
+      'deploy next|login:ada|queued|',
+      'cancel|login:bo|accepted|no',
+    ],
+  );
+});
+
+test('restarts, commands, incidents, freezes and kinds that are new have a line each', () => {
+  assert.deepEqual(
+    lines(
+      ['continuity.waiting', {}, 'continuity'],
+      ['continuity.restart', { transaction: 'a', cause: 'died' }, 'continuity'],
+      ['incident.opened', { incident: 'i', code: 'crash-loop' }, 'idunn'],
+      ['transaction.outcome', { transaction: 'a', outcome: 'restored', refusal: null }],
+      ['incident.closed', { incident: 'i', code: 'crash-loop' }, 'idunn'],
+      ['exec.started', { run: 'e', command: ['echo', 'a b'], withLease: true, reason: 'a look' }],
+      ['exec.started', { run: 'f', command: [], withLease: false }],
+      ['exec.ended', { run: 'e', outcome: 'exited', exitCode: 3 }],
+      ['freeze.engaged', { reason: 'release day' }, 'ada'],
+      ['comet.sighted', { name: 'halley' }],
+    ),
+    [
+      'restart|continuity|restored|the process exited',
+      'incident crash-loop|idunn|closed|',
+      'exec --with-lease echo "a b"|login:ada|exit 3|a look',
+      'exec (shell)|login:ada|running|',
+      'freeze|ada|engaged|release day',
+      'comet halley|login:ada|sighted|',
+    ],
+  );
+});
+
+test('the command reads back to the beginning of what it shows', async (t) => {
+  const steps = Array.from({ length: 999 }, (): Drafted => ['transaction.progress', { transaction: 'a' }]);
+  const entries = entriesOf([up, ...steps, ['transaction.outcome', { transaction: 'a', outcome: 'aborted' }]]);
+  const view = { schema: 'idunn.history-view/v1', fleet: 'test' };
+  const { environment, out } = await stage(t, {
+    'GET /v1/history?limit=1000': { ...view, entries: entries.slice(0, 1_000) },
+    'GET /v1/history?limit=1000&before=2': { ...view, entries: entries.slice(1_000) },
+  });
+  assert.equal(await run(environment(['history'])), 0);
+  assert.equal(
+    out.join(''),
+    'when (UTC)           target  what    who        outcome  why\n' +
+      '2026-11-30 09:00:00  notes   deploy  login:ada  aborted  hotfix  a\n',
+  );
+});

@@ -1,0 +1,111 @@
+import type { HistoryEntryAnswer } from '@idunn/client';
+import { short } from './words.ts';
+
+/** One thing that happened, out of all the entries about it. */
+export interface Happening {
+  /** When it began. */
+  readonly at: string;
+  readonly subject: string;
+  readonly what: string;
+  readonly who: string;
+  readonly outcome: string;
+  readonly why: string;
+  readonly transaction: string | null;
+}
+
+type Body = Readonly<Record<string, unknown>>;
+type Entries = readonly [HistoryEntryAnswer, ...HistoryEntryAnswer[]];
+type Told = Partial<Happening> & Pick<Happening, 'what' | 'outcome'>;
+
+const objectIn = (value: unknown): Body => (typeof value === 'object' && value !== null ? (value as Body) : {});
+const bodyOf = (entry: HistoryEntryAnswer | undefined): Body => objectIn(entry?.body);
+const text = (value: unknown): string => (typeof value === 'string' || typeof value === 'number' ? String(value) : '');
+const words = (...all: readonly string[]): string => all.filter((word) => word !== '').join(' ');
+/** A refusal is entered whole, or by its code. */
+const codeIn = ({ refusal }: Body): string => text(refusal) || text(objectIn(refusal)['code']);
+const withCode = (outcome: string, code: string): string => (code === '' ? outcome : `${outcome}: ${code}`);
+
+/** Steps of something that has a line already. */
+const STEPS = /^(?:transaction\.|target\.admitted$|continuity\.waiting$)/;
+/** Entries that end what an earlier one began. */
+const ENDS = /^(?:exec\.ended|incident\.closed)$/;
+
+/** What happened, oldest first, out of entries that come newest first. What began before the entries is left out. */
+export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly Happening[] {
+  const groups = Map.groupBy(entries.toReversed(), keyOf);
+  return [...groups.values()].flatMap(([first, ...rest]) => {
+    if (first === undefined || STEPS.test(first.kind) || ENDS.test(first.kind)) return [];
+    const { at, subject, actor: who } = first;
+    return [{ at, subject, who, why: text(bodyOf(first)['reason']), transaction: null, ...tell([first, ...rest]) }];
+  });
+}
+
+/** Entries with one key are about one thing. */
+function keyOf(entry: HistoryEntryAnswer): string {
+  const { transaction, run, incident, request } = bodyOf(entry);
+  const begins = entry.kind === 'continuity.restart' || (entry.kind === 'command.accepted' && !isWithdrawal(request));
+  const id = begins || STEPS.test(entry.kind) ? transaction : (run ?? incident);
+  return typeof id === 'string' ? `${entry.subject} ${id}` : String(entry.sequence);
+}
+
+const isWithdrawal = (request: unknown): boolean => 'transaction' in objectIn(request);
+
+function tell(entries: Entries): Told {
+  const [first] = entries;
+  const body = bodyOf(first);
+  const last = entries.at(-1) ?? first;
+  switch (first.kind) {
+    case 'command.accepted':
+    case 'continuity.restart':
+      return transactionOf(entries);
+    case 'exec.started':
+      return { what: commandOf(body), outcome: last === first ? 'running' : exitOf(bodyOf(last)) };
+    case 'incident.opened':
+      return { what: `incident ${text(body['code'])}`, outcome: last === first ? 'open' : 'closed' };
+    case 'continuity.deferred':
+      return { what: 'restart', outcome: withCode('deferred', text(body['code'])) };
+    default: {
+      // Any NOUN.VERB has a line, also one that a newer daemon wrote.
+      const [noun = '', verb = ''] = last.kind.split('.');
+      const end = bodyOf(last);
+      const what = words(noun, NAMES.map((name) => short(text(body[name]))).find((name) => name !== '') ?? '');
+      return { what, outcome: withCode(text(end['outcome']) || verb, codeIn(end)) };
+    }
+  }
+}
+
+/** Fields that say which one of its kind a thing is. */
+const NAMES = ['name', 'job', 'commit'] as const;
+
+const CAUSES: Body = {
+  died: 'the process exited',
+  failed: 'the process failed',
+  rebooted: 'the machine rebooted',
+  stranded: 'it served without an admission',
+};
+
+function transactionOf(entries: Entries): Told {
+  const { request, cause, transaction: id } = bodyOf(entries[0]);
+  const transaction = text(id);
+  const kind = text(objectIn(request)['kind']) || 'restart';
+  if (isWithdrawal(request)) return { what: kind, outcome: 'accepted', transaction };
+  const end = bodyOf(entries.findLast((entry) => entry.kind === 'transaction.outcome'));
+  const phase = text(bodyOf(entries.findLast((entry) => entry.kind === 'transaction.phase'))['phase']);
+  const commit = text(end['revision']).slice(0, 12) || text(objectIn(request)['ref']).slice(0, 40);
+  return {
+    what: words(kind === 'up' ? 'deploy' : kind, commit),
+    outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
+    transaction,
+    ...(cause === undefined ? {} : { why: text(CAUSES[text(cause)] ?? cause) }),
+  };
+}
+
+function commandOf({ command, withLease }: Body): string {
+  const quoted = (Array.isArray(command) ? command : []).map((word) =>
+    /^[\w@%+=:,./-]+$/.test(text(word)) ? text(word) : JSON.stringify(word),
+  );
+  return words('exec', withLease === true ? '--with-lease' : '', words(...quoted) || '(shell)');
+}
+
+const exitOf = (end: Body): string =>
+  end['outcome'] === 'exited' ? `exit ${text(end['exitCode'])}` : withCode(text(end['outcome']), codeIn(end));
