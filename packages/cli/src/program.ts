@@ -12,6 +12,7 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
+import { downCommands } from './program-down.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
 
@@ -183,6 +184,7 @@ export function program(environment: Environment, finish: Finish): Command {
         finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
       });
   }
+  downCommands(idunn, environment, finish);
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
   idunn
     .command('incidents')

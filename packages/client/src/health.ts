@@ -29,4 +29,4 @@ function presentHealth(current: DeepReadonly<IncarnationStatus>, incident: boole
 }
 
 const neverOrDown = (target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth =>
-  target.desired === 'up' || target.lease !== null ? 'down' : 'never-run';
+  target.desired === 'up' || target.down !== undefined || target.lease !== null ? 'down' : 'never-run';

@@ -77,8 +77,8 @@ export class Operators {
     const engine = this.#engine();
     if (engine === null) return;
     const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local' };
-    if (order.kind === 'restart') {
-      const taken = await this.#asked(engine, { ...about, kind: 'restart', target: order.target });
+    if (order.kind === 'restart' || order.kind === 'down') {
+      const taken = await this.#asked(engine, { ...about, kind: order.kind, target: order.target });
       if (taken === null) return;
       if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
     } else {

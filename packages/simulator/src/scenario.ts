@@ -66,7 +66,7 @@ export interface Scenario {
   /** What operators ask for beside deployments. */
   readonly orders: readonly {
     readonly atMs: number;
-    readonly kind: 'cancel' | 'expire' | 'restart';
+    readonly kind: 'cancel' | 'expire' | 'restart' | 'down';
     readonly target: string;
   }[];
   readonly observerDown: readonly { readonly fromMs: number; readonly untilMs: number }[];

@@ -4,8 +4,10 @@ import { materialize, planDeployment, seal } from './candidate/preparing.ts';
 import { prepareHandover } from './candidate/warming.ts';
 import { decideHandover } from './handover/handover.ts';
 import { handoverContext } from './handover/progress.ts';
+import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
 import { beginRestart } from './operator/restarting.ts';
+import { takeToStop } from './operator/stop-everything.ts';
 import { takeOver } from './operator/takeover.ts';
 import { decideWithdrawn } from './operator/withdrawing.ts';
 import { clearAborted, drain } from './recovery/clearing.ts';
@@ -57,6 +59,8 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
       return decideBy(decideReturning(tx, e, state));
     case 'aborting':
       return fencedAfterAll(tx, e, state) ?? decideBy(clearAborted(tx, e, state));
+    case 'stopping':
+      return decideBy(decideStopping(tx, e, state));
     case 'complete':
       throw new Error('a complete transaction decides nothing');
   }
@@ -71,6 +75,8 @@ function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decisi
       return takeOver(tx, e, request.confirm);
     case 'restart':
       return beginRestart(tx, e);
+    case 'down':
+      return takeToStop(tx, e);
     case 'continuity':
       throw new Error('a restart of continuity begins with its launch');
   }

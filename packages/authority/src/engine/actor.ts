@@ -242,6 +242,8 @@ export class TargetActor {
     if (run.tx.ended || run.effects.busy) return;
     // An observer that is back is told first what stands, so that what disagrees shows before the graph changes (I4).
     if (isAtDoor(run.tx) && this.restarts.effects.busy) return;
+    // What continuity is still minting or publishing would outlast the stop.
+    if (run.tx.state.phase === 'stopping' && this.restarts.effects.busy) return;
     if (this.record === null) return;
     const evidence = await gather(this.#core, run, this.record.value, this.#firstWrites.shown);
     if (this.#core.stopped || this.#stale) return this.#again();

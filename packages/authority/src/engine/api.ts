@@ -16,6 +16,8 @@ export type Command = Requester & {
     | { readonly kind: 'takeover'; readonly confirm: string }
     /** What is admitted, as a new activation of the same sealed release. */
     | { readonly kind: 'restart' }
+    /** Drains and stops every process. Nothing restarts them until the next deployment. */
+    | { readonly kind: 'down' }
   );
 
 /** Ends another transaction: `cancel` before its fence, `expire` in a phase that lasts too long. */
@@ -55,7 +57,7 @@ export interface WaitNote {
 
 export interface TransactionView {
   readonly id: string;
-  readonly kind: 'deploy' | 'takeover' | 'restart' | 'continuity';
+  readonly kind: 'deploy' | 'takeover' | 'restart' | 'continuity' | 'down';
   readonly target: string;
   readonly actor: string;
   readonly tenant: string;
@@ -145,6 +147,13 @@ export interface TargetView {
     readonly processes: readonly { readonly pid: number }[];
     readonly admittedAt: string;
   } | null;
+  /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */
+  readonly down?: {
+    readonly actor: string;
+    readonly reason?: string;
+    readonly since: string;
+    readonly revision: string | null;
+  };
   readonly incarnations: readonly IncarnationView[];
   readonly lease: {
     readonly epoch: number;

@@ -1,6 +1,6 @@
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
 import type { Entered, Persist } from '../decisions/steps/decision.ts';
-import { DRAINING_LIMIT, RETAINED_LIMIT, type TargetRecord } from '../records/target.ts';
+import { DRAINING_LIMIT, onDuty, RETAINED_LIMIT, type TargetRecord } from '../records/target.ts';
 import { FREEZE_LOG_LIMIT, PHASE_LOG_LIMIT, type TransactionRecord } from '../records/transaction.ts';
 
 /** What a decision makes durable, worked out before anything is written. */
@@ -41,8 +41,14 @@ export function applyPersist(
     ended: tx.ended || ended,
   };
   const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
-  const moved = { ...target, ...decision.target, ...taken };
+  const moved = upAgain({ ...target, ...decision.target, ...taken });
   return { tx: next, target: dequeued(moved, tx.id, decision.leaves), history: historyOf(tx, next, decision, now) };
+}
+
+/** A target stops being down in the commit that puts a replica on duty. */
+function upAgain(target: TargetRecord): TargetRecord {
+  const { down, ...up } = target;
+  return down === undefined || onDuty(target) === null ? target : up;
 }
 
 function nextClock(

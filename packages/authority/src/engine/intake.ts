@@ -40,11 +40,12 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
   const { options, journal } = context;
   const known = await journal.read('operation', command.operationId);
   if (known !== null) return repeated(known, { ...command, request: requestOf(command) });
-  if (!options.targets().includes(command.target)) {
-    return refused(refusal('target-not-bound', `No binding of fleet ${options.fleet} names ${command.target}.`));
-  }
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const held = await journal.read('target', command.target);
+    // What runs can be stopped without its binding.
+    if (!options.targets().includes(command.target) && (held === null || command.kind !== 'down')) {
+      return refused(refusal('target-not-bound', `No binding of fleet ${options.fleet} names ${command.target}.`));
+    }
     const target = held?.value ?? blankTarget(command.target, options.machine);
     if (target.queue.length > Math.min(options.queueDepth?.() ?? QUEUE_LIMIT, QUEUE_LIMIT)) {
       return refused(
@@ -103,13 +104,13 @@ async function accept(
     put('receipts', command.target, next, held.receipts?.generation ?? 'absent'),
   ];
   if (dropped !== null) mutations.push(put('operation', dropped, null));
-  if (command.kind === 'up') {
+  if (command.kind === 'up' || command.kind === 'down') {
     mutations.push(
       put('desired', command.target, {
         schema: 'idunn.desired/v1',
         target: command.target,
-        desired: 'up',
-        ref: command.ref,
+        desired: command.kind,
+        ref: command.kind === 'up' ? command.ref : null,
         operation: command.operationId,
         ...by,
         at: now,
@@ -137,6 +138,8 @@ function requestOf(command: Command): Exclude<TransactionRecord['request'], { ki
       return { kind: 'takeover', confirm: command.confirm };
     case 'restart':
       return { kind: 'restart' };
+    case 'down':
+      return { kind: 'down' };
   }
 }
 

@@ -5,6 +5,8 @@ import type { Effect, EffectKind, EffectOf, EffectResult } from '../decisions/st
 import type { ChannelPort } from '../ports/channel-port.ts';
 import { type FleetPorts, type MachinePorts } from '../ports/engine-ports.ts';
 import type { LeasePort, LeaseRows } from '../ports/lease-port.ts';
+import { emptyRoute } from './empty-route.ts';
+import { Journal } from './journal.ts';
 import type { Library } from './library.ts';
 
 /** Lines of a dead candidate's log that come with its refusal. */
@@ -83,6 +85,14 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { route, incarnation, withinMs } = effect;
       const open = await (ports.route.drain?.(route, incarnation, withinMs) ?? ports.route.open(route, incarnation));
       return open.kind === 'absent' ? ok(0) : seenOr(open, null);
+    }
+    case 'empty-route': {
+      const { route } = await planOf(context, effect);
+      return route === null ? unfit(effect) : emptyRoute(ports.route, target, route);
+    }
+    case 'retire-spare': {
+      const spare = (await new Journal(ports.store).read('continuity', target))?.value.spare ?? null;
+      return spare === null ? ok('retired') : handle(context, { kind: 'retire', activation: spare.activation });
     }
     case 'confirm':
       return confirm(context, effect);

@@ -47,6 +47,7 @@ export function readingsOf(
   const { phase } = tx.state;
   if (phase === 'queued') return { reads: [], each: true };
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
+  if (phase === 'stopping') return { reads: ['rows', 'others'], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
   const stops = plan !== null && standsAlone(plan) && isToStart(tx);
   const more: readonly EvidenceSource[] = stops ? row.readsToStop : tx.request.kind === 'takeover' ? ['others'] : [];
@@ -277,6 +278,7 @@ function namedActivations(tx: TransactionRecord, target: TargetRecord): readonly
     case 'sealed':
     case 'expected-published':
     case 'draining':
+    case 'stopping':
     case 'complete':
       return incumbents;
   }

@@ -141,7 +141,7 @@ export class RestartController {
     for (let steps = 0; steps < STEPS_PER_TURN && !this.#core.stopped && !this.effects.busy; steps += 1) {
       const target = this.#host.record?.value ?? null;
       const replica = target === null ? null : onDuty(target);
-      if (target === null || replica === null) return this.#resting(null, []);
+      if (target === null || replica === null) return this.#offDuty();
       // Whoever owns the target moves its lease: it is read anew once it is free.
       if (target.takenBy !== null) this.#forgetLease();
       if (!this.#loaded) this.load(await this.#core.journal.read('continuity', this.#host.target));
@@ -151,6 +151,13 @@ export class RestartController {
       const decision = this.#core.decideContinuity(evidence);
       if (!(await this.#follow(decision, evidence))) return;
     }
+  }
+
+  /** Taking a target down deletes continuity's record, so it is read again when a replica is on duty. */
+  #offDuty(): void {
+    if (this.#record !== null) this.#loaded = false;
+    this.#record = null;
+    this.#resting(null, []);
   }
 
   /** Answers whether there is more to decide now. */

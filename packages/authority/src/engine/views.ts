@@ -7,6 +7,7 @@ import { processesOf } from '../ports/handle.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RouteMember } from '../ports/route-port.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
+import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { IncarnationView, StopView, TargetView } from './api.ts';
@@ -70,7 +71,8 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const now = moment(ports.clock);
   const admitted = record.admitted;
   const desired = await core.journal.read('desired', target);
-  const plan = admitted === null ? null : await core.library.plan(admitted.plan);
+  const served = admitted ?? record.down?.last ?? null;
+  const plan = served === null ? null : await core.library.plan(served.plan);
   const state = plan?.state ?? null;
   const contract = plan?.route ?? null;
   const head = record.queue[0];
@@ -106,6 +108,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
             processes: process?.kind === 'seen' ? processesOf(process.value) : [],
             admittedAt: isoAt(admitted.admittedAt),
           },
+    ...downOf(record),
     incarnations: incarnations(core, actor, admitted, process?.kind === 'absent', now),
     lease: rows === null ? null : leaseOf(rows),
     route:
@@ -121,7 +124,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
           }
         : null,
     static: null,
-    rollout: plan?.rollout ?? null,
+    rollout: admitted === null ? null : (plan?.rollout ?? null),
     asked:
       desired === null ? null : { actor: desired.value.actor, ref: desired.value.ref, since: isoAt(desired.value.at) },
     transaction:
@@ -153,6 +156,12 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
       ...unread.filter(({ code }) => !causes.has(code)).map((one) => ({ ...one, since: isoAt(now) })),
     ].map(({ code, detail, since }) => ({ code, subject: target, since, detail, remedy: catalogue[code].remedy })),
   };
+}
+
+function downOf({ down }: TargetRecord): Pick<TargetView, 'down'> {
+  if (down === undefined) return {};
+  const { last, at, tenant: _, ...by } = down;
+  return { down: { ...by, since: isoAt(at), revision: last?.revision ?? null } };
 }
 
 /** Whose second freeze counts: of the deployment at work, as it was planned, else of what is admitted (I8). */

@@ -20,15 +20,15 @@ export const PHASES = [
 
 export type Phase = (typeof PHASES)[number];
 
-/** The way back before the fence (`aborting`) and after it (`returning`), and the ends. */
-export type BackPhase = 'aborting' | 'returning';
+/** Phases that lead to no admission: the way back before the fence and after it, and the stop of every process. */
+export type BackPhase = 'aborting' | 'returning' | 'stopping';
 
 export const OUTCOMES = [
   'admitted',
   /** Continuity brought back what was admitted. */
   'restored',
   'unchanged',
-  /** A takeover was recorded. */
+  /** A command that admits nothing has done its work. */
   'done',
   'rejected',
   'aborted',

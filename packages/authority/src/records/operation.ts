@@ -12,6 +12,7 @@ export const operationSchema = z.strictObject({
     z.strictObject({ kind: z.literal('up'), ref: nameSchema.nullable() }),
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
     z.strictObject({ kind: z.literal('restart') }),
+    z.strictObject({ kind: z.literal('down') }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),
   ]),
   transaction: nameSchema,

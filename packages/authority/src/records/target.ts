@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Replica, replicaSchema } from './replica.ts';
+import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** Commands that may wait behind the one at work, per target. */
@@ -18,6 +18,9 @@ export const admittedSchema = z.strictObject({
 });
 export type Admitted = z.infer<typeof admittedSchema>;
 
+/** Who took the target down, and the release that served until then. */
+const downSchema = z.strictObject({ last: deployableSchema.nullable(), ...requesterShape, at: momentSchema });
+
 /** The engine's own word about one target. What is desired is the catalogue's. */
 export const targetSchema = z.strictObject({
   schema: z.literal('idunn.target/v1'),
@@ -27,6 +30,8 @@ export const targetSchema = z.strictObject({
   admitted: admittedSchema.nullable(),
   /** Holds the lease though it was never admitted: a deployment that neither finished nor could return left it. */
   stranded: replicaSchema.nullable(),
+  /** Present from `idunn down` until a replica is on duty again. */
+  down: downSchema.exactOptional(),
   /** A deployment from its handover intent on, or a restart from its begin; one compare-and-swap takes the target. */
   takenBy: nameSchema.nullable(),
   /** The restart that continuity has under way, until nothing is left of it or its process is admitted. */
@@ -62,3 +67,6 @@ export type DesiredRecord = z.infer<typeof desiredSchema>;
 
 /** The replica that continuity keeps alive: a stranded lease holder, else the admitted one. */
 export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => stranded ?? admitted;
+
+/** The release on duty, or the one that was on duty when the target was taken down. */
+export const lastServed = (target: TargetRecord): Deployable | null => onDuty(target) ?? target.down?.last ?? null;

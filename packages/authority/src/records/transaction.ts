@@ -44,6 +44,8 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
   /** Admitted; what was displaced leaves one by one. `fence-cleared` is the commit that entered here. */
   z.strictObject({ ...phase('draining'), admitted: replicaSchema, leaving: z.array(replicaSchema).max(8).readonly() }),
   z.strictObject({ ...phase('complete') }),
+  /** The target is taken, and all of its processes end. `plan`: of the release that served last, if one did. */
+  z.strictObject({ ...phase('stopping'), plan: digestSchema.exactOptional(), gone: z.boolean() }),
   z.strictObject({
     ...phase('aborting'),
     outcome: z.enum(['aborted', 'cancelled', 'expired']),
@@ -101,6 +103,7 @@ export const transactionSchema = z.strictObject({
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
     /** The operator's: the same release as a new activation. */
     z.strictObject({ kind: z.literal('restart') }),
+    z.strictObject({ kind: z.literal('down') }),
     /** Continuity's own. `stranded`: nothing is launched, and what serves without an admission is led to it. */
     z.strictObject({ kind: z.literal('continuity'), cause: z.enum(['died', 'failed', 'rebooted', 'stranded']) }),
   ]),

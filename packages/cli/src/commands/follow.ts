@@ -50,7 +50,7 @@ export async function followTransaction(
     options.timeout === undefined
       ? () => undefined
       : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
-  const reporter = reporterFor(kind, environment, target, transaction);
+  const reporter = reporterFor(kind, environment, target, transaction, taken.request.kind);
   let endGiveUp: (() => void) | null = null;
   try {
     for await (const followed of client.events({ transaction, signal: stop.signal })) {

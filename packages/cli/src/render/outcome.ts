@@ -1,12 +1,19 @@
-import type { OutcomeEvent } from '@idunn/client';
+import type { CommandRequest, OutcomeEvent } from '@idunn/client';
 import { renderRefusal } from './refusal.ts';
 import { type Style, signsOf } from './style.ts';
 import { duration, plural, short } from './words.ts';
 
 /** The end of a transaction: one sentence that says what is admitted now, then the reason if it did not go well. */
-export function renderOutcome(event: OutcomeEvent, style: Style): string[] {
+export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
   const reason = event.refusal === null ? [] : renderRefusal(event.refusal, style);
-  return [headline(event, style), ...reason];
+  return [(request === 'down' ? downHeadline(event, style) : null) ?? headline(event, style), ...reason];
+}
+
+function downHeadline({ outcome, target, durationMs }: OutcomeEvent, style: Style): string | null {
+  const start = `${style.good(`${signsOf(style).yes} ${outcome}:`)} ${style.bold(target)}`;
+  const back = `idunn up ${target} starts it again.`;
+  if (outcome === 'done') return `${start} is down after ${duration(durationMs)}, and its state is kept; ${back}`;
+  return outcome === 'unchanged' ? `${start} was down already; ${back}` : null;
 }
 
 function headline(event: OutcomeEvent, style: Style): string {

@@ -1,4 +1,5 @@
 import type {
+  CommandRequest,
   EventAnswer,
   Followed,
   OutcomeEvent,
@@ -20,6 +21,8 @@ export interface PhaseLine {
 export interface TransactionProgress {
   readonly target: string;
   readonly transaction: string;
+  /** The command that is followed, where it is known. */
+  readonly request?: CommandRequest['kind'];
   readonly ahead: number;
   readonly phases: readonly PhaseLine[];
   readonly wait: WaitNoteAnswer | null;

@@ -1,4 +1,4 @@
-import type { EventAnswer, Followed } from '@idunn/client';
+import type { CommandRequest, EventAnswer, Followed } from '@idunn/client';
 import type { Environment } from '../edge/environment.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
@@ -18,8 +18,14 @@ export interface Reporter {
 
 export type ReportKind = 'live' | 'plain' | 'json';
 
-export function reporterFor(kind: ReportKind, environment: Environment, target: string, transaction: string): Reporter {
-  const start = noProgress(target, transaction);
+export function reporterFor(
+  kind: ReportKind,
+  environment: Environment,
+  target: string,
+  transaction: string,
+  request?: CommandRequest['kind'],
+): Reporter {
+  const start = { ...noProgress(target, transaction), ...(request === undefined ? {} : { request }) };
   switch (kind) {
     case 'json':
       return jsonReporter(environment, start);
@@ -89,7 +95,8 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
       if (progress.step !== null && progress.step.step !== before.step?.step) {
         say([`      ${progress.step.step}: ${printable(progress.step.text)}`]);
       }
-      if (progress.outcome !== null && before.outcome === null) say(renderOutcome(progress.outcome, style));
+      if (progress.outcome !== null && before.outcome === null)
+        say(renderOutcome(progress.outcome, style, progress.request));
     },
     end() {
       cancelWait();
@@ -137,7 +144,7 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
         printLines(out, [fit(renderPhase(line, end, style), out.columns)]);
       }
       if (progress.outcome !== null && before.outcome === null) {
-        printLines(out, renderOutcome(progress.outcome, style));
+        printLines(out, renderOutcome(progress.outcome, style, progress.request));
       }
       draw();
     },

@@ -69,6 +69,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
         ]),
   ].join('  ');
   const branches = [
+    ...downLines(target, nowMs),
     ...askedLines(target, nowMs),
     ...transactionLines(target, style),
     ...target.queued.map(({ transaction, actor, since }) => `queued  ${transaction} by ${actor}, ${ago(since, nowMs)}`),
@@ -92,11 +93,18 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
 const stopText = ({ by, reason, since, clearedBy }: TargetStatus['freezes'][number], nowMs: number): string =>
   printable(`by ${by}, ${ago(since, nowMs)}: ${reason}; to clear it: ${clearedBy}`);
 
+function downLines({ target, down }: TargetStatus, nowMs: number): string[] {
+  if (down === undefined) return [];
+  const last = down.revision === null ? '' : `; it served ${short(down.revision)}`;
+  const why = down.reason === undefined ? '' : `: ${printable(down.reason)}`;
+  return [`down    by ${down.actor}, ${ago(down.since, nowMs)}${why}${last}; to start it: idunn up ${target}`];
+}
+
 /** Who asked for something last; a refused request counts, so that it need not be what runs. */
-function askedLines({ asked = null }: TargetStatus, nowMs: number): string[] {
-  if (asked === null) return [];
+function askedLines({ asked = null, desired, down }: TargetStatus, nowMs: number): string[] {
+  if (asked === null || (desired === 'down' && down !== undefined)) return [];
   return [
-    `asked   last by ${asked.actor}, ${ago(asked.since, nowMs)}: up${asked.ref === null ? '' : ` ${short(asked.ref)}`}`,
+    `asked   last by ${asked.actor}, ${ago(asked.since, nowMs)}: ${desired}${asked.ref === null ? '' : ` ${short(asked.ref)}`}`,
   ];
 }
 

@@ -29,6 +29,7 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable() }),
   z.strictObject({ ...asked, kind: z.literal('takeover'), confirm: z.string().min(1).max(255) }),
   z.strictObject({ ...asked, kind: z.literal('restart') }),
+  z.strictObject({ ...asked, kind: z.literal('down') }),
   /** Ends another transaction: before its fence, or in a phase that lasts too long. */
   z.strictObject({ ...withdrawn, kind: z.literal('cancel') }),
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),

@@ -40,7 +40,7 @@ export const outcomeName = z.enum([
   /** Continuity brought back what was admitted. */
   'restored',
   'unchanged',
-  /** A takeover was recorded. */
+  /** A command that admits nothing has done its work. */
   'done',
   'rejected',
   'aborted',

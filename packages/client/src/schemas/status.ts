@@ -67,6 +67,15 @@ export const targetStatus = z.object({
       admittedAt: instant,
     })
     .nullable(),
+  /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */
+  down: z.exactOptional(
+    z.object({
+      actor: z.string(),
+      reason: z.exactOptional(z.string()),
+      since: instant,
+      revision: z.string().nullable(),
+    }),
+  ),
   incarnations: z.array(incarnation),
   /** `null` where the target has no state under a lease. */
   lease: z

@@ -12,6 +12,7 @@ import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { invalid, readBody, send } from './answer.ts';
+import { endsObserver, observerNeeded } from './ending-observer.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
 import { inspect } from './inspect.ts';
@@ -70,6 +71,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const known = 'target' in body.value ? await knows(body.value.target) : ok('known');
     if (!known.ok) return send(reply, known);
     const command = { ...body.value, ...(await requesterOf(request)) };
+    if (endsObserver(command)) return send(reply, observerNeeded());
     const gone = new AbortController();
     reply.raw.on('close', () => gone.abort());
     const receipt =

@@ -248,6 +248,12 @@ export const authorityErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'observer-needed': {
+    reason: 'The observer cannot be taken down or removed by itself.',
+    remedy: 'Run idunn fleet down to stop the whole fleet, including its observer.',
+    blame: 'user',
+    retry: 'final',
+  },
   'continuity-held': {
     reason: 'The target is dead, and a hold suspends its restarts.',
     remedy: 'Ask the person who engaged the hold, or run the command that idunn status shows for the hold.',

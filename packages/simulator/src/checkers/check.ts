@@ -7,6 +7,7 @@ import { continuity } from './continuity.ts';
 import { crashProof } from './crash-proof.ts';
 import { cut } from './cut.ts';
 import { disclosed } from './disclosed.ts';
+import { staysDown } from './down.ts';
 import { endings } from './endings.ts';
 import { freezes } from './freezes.ts';
 import { gated } from './gated.ts';
@@ -46,6 +47,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...nothingLost(judged),
   ...commands(judged.world),
   ...endings(judged),
+  ...staysDown(judged),
   ...ownFaults(judged),
 ];
 

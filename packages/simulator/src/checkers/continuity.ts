@@ -3,6 +3,7 @@ import { DOOMED } from '../world/behaviour.ts';
 import type { Entry } from '../world/ledger.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
+import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgotten, forgottenDeeds, isHeld } from './restored.ts';
 
@@ -13,14 +14,17 @@ const LONGEST_STUCK_MS = 5_000 + 10_000;
 
 const targetOf = (incarnation: IncarnationKey): string => incarnation.slice(0, incarnation.lastIndexOf('@'));
 
-/** What each target was told to have admitted last. */
+/** What each target was told to have admitted last, unless it was taken down since. */
 export function admittedByTarget(world: World): ReadonlyMap<string, IncarnationKey> {
   const lost = forgottenDeeds(world);
-  const told = world.ledger
-    .of('told-admitted')
-    .filter((entry) => !lost.has(entry))
-    .flatMap(({ incarnation }) => (incarnation === null ? [] : [incarnation]));
-  return new Map(told.map((incarnation) => [targetOf(incarnation), incarnation]));
+  const admitted = new Map<string, IncarnationKey>();
+  for (const entry of world.ledger.entries) {
+    if (entry.kind === 'told-admitted' && entry.incarnation !== null && !lost.has(entry)) {
+      admitted.set(targetOf(entry.incarnation), entry.incarnation);
+    }
+    admitted.delete(stopIntent(entry)?.target ?? '');
+  }
+  return admitted;
 }
 
 /**
@@ -104,6 +108,7 @@ function longGaps(world: World, target: string): readonly Violation[] {
       if (entry.kind === 'started') living += 1;
       if (entry.kind === 'ended') living -= 1;
     }
+    if (stopIntent(entry)?.target === target) admitted = false;
     const waits = admitted && !held && living === 0;
     if (idleSince !== null && entry.atMs - idleSince > LONGEST_WAIT_MS) {
       found.push({

@@ -1,6 +1,7 @@
-import type { RecordOf, TransactionRecord } from '@idunn/authority';
+import type { RecordOf, TargetRecord, TransactionRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
+import { stopIntent } from './down.ts';
 import type { Violation } from './judged.ts';
 
 /** What was written down before it was done. */
@@ -17,13 +18,25 @@ export class Announced {
   /** Targets of which a launch that nobody is to follow gives the lease back. */
   readonly #emptied = new Set<string>();
 
-  take({ mutations, atMs }: Extract<Entry, { kind: 'durable' }>): void {
+  take(entry: Extract<Entry, { kind: 'durable' }>): void {
+    const { mutations, atMs } = entry;
+    const stopped = stopIntent(entry);
+    if (stopped !== null) this.#stop(stopped, atMs);
     for (const { key, next } of mutations) {
       if (next === null) continue;
       if (key.kind === 'activation') this.launches.add(key.id);
       if (key.kind === 'continuity') this.#spare(next as unknown as RecordOf<'continuity'>);
       if (key.kind === 'incarnation') this.incarnations.add(key.id);
       if (key.kind === 'transaction') this.#passage(next as unknown as TransactionRecord, atMs);
+    }
+  }
+
+  #stop({ target, admitted, stranded }: TargetRecord, atMs: number): void {
+    this.#emptied.add(target);
+    for (const replica of [admitted, stranded]) {
+      if (replica !== null && !this.displaces(replica.document.activation)) {
+        this.#predecessors.set(replica.document.activation, atMs);
+      }
     }
   }
 

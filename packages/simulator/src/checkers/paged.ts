@@ -1,4 +1,5 @@
 import { isOf } from './continuity.ts';
+import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgottenDeeds } from './restored.ts';
 
@@ -60,6 +61,7 @@ function untold({ world, scenario }: Judged, target: string): readonly Violation
       if (entry.kind === 'started') living += 1;
       if (entry.kind === 'ended') living -= 1;
     }
+    if (stopIntent(entry)?.target === target) admitted = false;
     const isDown = admitted && living === 0 && open.size === 0;
     downSinceMs = isDown && entry.kind !== 'crash' ? (downSinceMs ?? entry.atMs) : null;
     if (untoldMs <= UNTOLD_MS) return [];

@@ -50,7 +50,8 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   return persist({ ...state, leaving }, { clock: 'restart' });
 }
 
-function* awaitRequests(tx: TransactionRecord, e: DeployEvidence, { plan, incarnation }: Replica): Steps {
+/** Waits for the open requests of a replica that has left the route, at most for its drain time. */
+export function* awaitRequests(tx: TransactionRecord, e: DeployEvidence, { plan, incarnation }: Replica): Steps {
   const { route, drainMs } = planOf(e, plan);
   const untilMs = tx.clock.startedAt.monotonicMs + drainMs;
   if (route === null || isPast(e, untilMs)) return;

@@ -87,6 +87,10 @@ export interface EffectShapes {
   demote: { asks: { incarnation: IncarnationKey; activation: string }; answers: 'acknowledged' };
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
   retire: { asks: { activation: string }; answers: 'retired' };
+  /** Leaves the plan's route without members, and reads it back. */
+  'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
+  /** Retires the activation that continuity minted ahead, if there is one. */
+  'retire-spare': { asks: object; answers: 'retired' };
   autopsy: { asks: { activation: string; word: Correlation | null }; answers: Autopsy };
 }
 
@@ -120,6 +124,8 @@ export function effectKey(effect: Effect): string {
     case 'release-route':
     case 'hold-route':
     case 'observe-route':
+    case 'empty-route':
+    case 'retire-spare':
       return effect.kind;
     case 'publish-expected':
       return `${effect.kind} ${effect.subject.incarnation}`;

@@ -1,0 +1,61 @@
+import { deployableOf } from '../../records/replica.ts';
+import { requesterIn } from '../../records/requester.ts';
+import { lastServed, onDuty } from '../../records/target.ts';
+import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { swapOf } from '../handover/fence.ts';
+import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
+import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { BEST_EFFORT_ATTEMPTS, bestEffort, repeat, type Steps } from '../steps/steps.ts';
+import { stopEverything } from './stop-everything.ts';
+
+/** `stopping`: every process ends. That is recorded before anything that could find them again is deleted (I6). */
+export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps<Decision> {
+  if (!state.gone) {
+    yield* stopEverything(tx, e);
+    return persist({ ...state, gone: true });
+  }
+  yield* revokeLease(e);
+  yield* retireReplicas(e);
+  return stayDown(tx, e, state);
+}
+
+/**
+ * Lets the lease row name nobody, unless it names a stranger (I1). The holder is gone and the next handover moves the
+ * row anyway, so a store that is locked or unreadable does not block the stop.
+ */
+function* revokeLease(e: DeployEvidence): Steps {
+  const last = lastServed(e.target);
+  const row = e.rows.kind === 'seen' ? Object.values(e.rows.value).find((one) => one.activation !== null) : undefined;
+  if (last === null || row === undefined) return;
+  const { epoch, activation } = row;
+  const isReplica = incumbentsOf(e).some(({ document }) => document.activation === activation);
+  if (!isReplica && !(e.holder.issued && e.holder.found.kind === 'absent')) return;
+  const move = { from: { epoch, activation }, to: { epoch: epoch + 1, activation: null } };
+  const effect = { ...swapOf(last, planOf(e, last.plan), move), release: null, stateSchema: row.stateSchema };
+  if ((answerTo(e, effect)?.attempts ?? 0) >= BEST_EFFORT_ATTEMPTS) return;
+  yield repeat(e, effect, { what: 'the lease row to name nobody', untilMs: null });
+}
+
+/** Removes the observer's entries and the activation directories, which hold keys and secrets. */
+function* retireReplicas(e: DeployEvidence): Steps {
+  for (const { incarnation, document } of incumbentsOf(e)) {
+    yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to withdraw Expected');
+    yield* bestEffort(e, { kind: 'retire', activation: document.activation }, 'the activation directory to be removed');
+  }
+  yield* bestEffort(e, { kind: 'retire-spare' }, 'the spare activation to be removed');
+}
+
+/** With no replica on duty, continuity has nothing to restart, in this boot or any later one. */
+function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Decision {
+  const replica = onDuty(e.target);
+  if (replica === null && e.target.down !== undefined) {
+    return conclude(state, 'unchanged', resultAbout(e.target.down.last, null));
+  }
+  const last = replica === null ? null : deployableOf(replica);
+  const down = { last, ...requesterIn(tx), at: e.now };
+  return conclude(state, 'done', resultAbout(last, null), {
+    target: { admitted: null, stranded: null, down },
+    extra: [{ kind: 'continuity', id: tx.target, value: null }],
+  });
+}

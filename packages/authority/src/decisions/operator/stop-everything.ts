@@ -1,0 +1,72 @@
+import { describeLaunch } from '../../ports/handle.ts';
+import { launchOf } from '../../records/replica.ts';
+import { lastServed } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { endIsProvable } from '../checks/strategy.ts';
+import { awaitRequests, endProcess } from '../recovery/clearing.ts';
+import { nextLookMs } from '../steps/deadline.ts';
+import { type Decision, enter, persist, wait } from '../steps/decision.ts';
+import type { EffectOf } from '../steps/effects.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { ask, bestEffort, retryAfter, retryAtMs, retryForever, type Steps } from '../steps/steps.ts';
+
+/** The grace of an unrecorded launch, whose plan is unknown. */
+const UNRECORDED_GRACE_MS = 10_000;
+
+/**
+ * Takes the target in order to stop all of its processes. A restart is asked to give way first, so that a release which
+ * keeps failing can be stopped too. The commit that enters `stopping` is the intent (I6).
+ */
+export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Decision> {
+  const { takenBy, restart, awaitedBy, draining } = e.target;
+  const other = takenBy ?? restart ?? draining[0];
+  if (other !== undefined) {
+    if (awaitedBy !== tx.id) yield persist(tx.state, { target: { awaitedBy: tx.id } });
+    yield wait(`${other}, which is still at work on the target`, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+  }
+  const last = lastServed(e.target);
+  const plan = last === null ? {} : { plan: last.plan };
+  return enter({ phase: 'stopping', ...plan, gone: false }, { target: { takenBy: tx.id } });
+}
+
+/**
+ * Empties the route, lets open requests finish, and stops every launch of the target. Returns once each was seen gone.
+ * An unreachable proxy delays the end of this step, but not the stop.
+ */
+export function* stopEverything(tx: TransactionRecord, e: DeployEvidence): Steps {
+  const replicas = incumbentsOf(e);
+  const routed = replicas.find(({ plan }) => planOf(e, plan).route !== null);
+  const empty: EffectOf<'empty-route'> | null =
+    routed === undefined ? null : { kind: 'empty-route', plan: routed.plan };
+  const what = 'the proxy to empty the route';
+  if (empty !== null) yield* bestEffort(e, empty, what);
+  for (const replica of replicas) {
+    const isAsked = e.answers[`end-process ${replica.document.activation}`] !== undefined;
+    if (!isAsked) yield* awaitRequests(tx, e, replica);
+    yield* endProcess(e, launchOf(replica), planOf(e, replica.plan), { wholeTree: endIsProvable(e, replica) });
+  }
+  yield* stopUnrecorded(e);
+  if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
+}
+
+/** Records that were restored from a backup may not name everything that runs (I10). */
+function* stopUnrecorded(e: DeployEvidence): Steps {
+  const { others } = e;
+  const incident = 'fence-not-proven';
+  if (others.kind === 'unknown') {
+    yield wait(`the list of its processes: ${others.because}`, 'idunn doctor', { wakeAtMs: nextLookMs(e), incident });
+  }
+  for (const launch of others.kind === 'seen' ? others.value : []) {
+    const { activation } = launch;
+    const effect = { kind: 'end-process', activation, handle: null, graceMs: UNRECORDED_GRACE_MS } as const;
+    const answered = yield* ask(e, effect);
+    if (answered.outcome.ok && answered.outcome.value.kind !== 'unknown') continue;
+    const wakeAtMs = retryAtMs(answered);
+    yield retryAfter(e, effect, wait(`the end of ${describeLaunch(launch)}`, 'idunn doctor', { wakeAtMs, incident }));
+  }
+  for (const { effect } of Object.values(e.answers)) {
+    if (effect.kind !== 'end-process' || effect.handle !== null) continue;
+    yield* bestEffort(e, { kind: 'retire', activation: effect.activation }, 'the activation directory to be removed');
+  }
+}

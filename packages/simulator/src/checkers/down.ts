@@ -1,0 +1,54 @@
+import type { TargetRecord, TransactionRecord } from '@idunn/authority';
+import type { Entry } from '../world/ledger.ts';
+import type { World } from '../world/world.ts';
+import { mayLie, mayOvertake } from './calm.ts';
+import type { Judged, Violation } from './judged.ts';
+
+/** The target record that a durable write holds beside the intent to stop everything; `null` for any other entry. */
+export function stopIntent(entry: Entry): TargetRecord | null {
+  if (entry.kind !== 'durable') return null;
+  const next = (kind: string): unknown => entry.mutations.find(({ key }) => key.kind === kind)?.next ?? null;
+  const tx = next('transaction') as TransactionRecord | null;
+  const isIntent = tx?.state.phase === 'stopping' && !tx.state.gone && ENDS.has(tx.request.kind);
+  return isIntent ? (next('target') as TargetRecord | null) : null;
+}
+
+const ENDS: ReadonlySet<string> = new Set(['down']);
+
+/** Targets that were taken down and not deployed since, each with the place of that intent in the ledger. */
+function downSince({ ledger }: World): ReadonlyMap<string, number> {
+  const since = new Map<string, number>();
+  for (const [index, entry] of ledger.entries.entries()) {
+    const stopped = stopIntent(entry);
+    if (stopped !== null) since.set(stopped.target, index);
+    if (entry.kind !== 'durable') continue;
+    for (const { key, next } of entry.mutations) {
+      const tx = key.kind === 'transaction' ? (next as unknown as TransactionRecord | null) : null;
+      if (tx?.request.kind === 'up' && tx.state.phase === 'planned') since.delete(tx.target);
+    }
+  }
+  return since;
+}
+
+/** A target that was taken down stays down, and leaves no process or route member behind. */
+export function staysDown({ world, scenario, ended }: Judged): readonly Violation[] {
+  if (!ended || scenario.restored !== undefined || scenario.rival !== undefined) return [];
+  const isTrue = !mayLie(scenario) && !mayOvertake(scenario);
+  return [...downSince(world)].flatMap(([target, index]) => {
+    const isOwn = (id: string): boolean => world.activations.get(id)?.target === target;
+    const started = world.ledger.entries
+      .slice(index)
+      .flatMap((entry) => (entry.kind === 'started' && isOwn(entry.activation) ? [entry.activation] : []));
+    const living = [...world.processes.values()].filter(({ id, treeLives }) => treeLives && isOwn(id));
+    const members = world.route(target)?.members ?? [];
+    const details = [
+      ...started.map((id) => `${id} was started`),
+      ...living.map(({ id }) => `${id} lives`),
+      ...members.map(({ activation }) => `the route leads to ${activation}`),
+    ];
+    const atMs = world.time.nowMs;
+    return (isTrue ? details : []).map(
+      (detail): Violation => ({ of: 'leftover', atMs, detail: `${target} is down, and ${detail}` }),
+    );
+  });
+}

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from './run.ts';
+import { ALONE, CALM, GATED, type Scenario, scenarioOf } from './scenario.ts';
+import { dice } from './seed.ts';
+import { Simulation } from './simulation.ts';
+import type { TargetShape } from './world/sources.ts';
+import type { World } from './world/world.ts';
+
+const ROWS: TargetShape = { stores: 1, routed: true };
+
+const ordered = (kind: Scenario['orders'][number]['kind'], shape: TargetShape = ROWS): Scenario => ({
+  ...CALM,
+  seed: 1,
+  shapes: { app: shape },
+  deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],
+  orders: [{ atMs: 600, kind, target: 'app' }],
+});
+
+/** What the world still has of the target, beside its state. */
+const remains = (world: World): readonly string[] => [
+  ...[...world.activations.keys()].filter((id) => !world.spent.has(id)).map((id) => `the directory of ${id}`),
+  ...[...world.projections.keys()].map((key) => `the observer’s entry for ${key}`),
+  ...(world.named('app')?.activation ? ['a lease holder'] : []),
+];
+
+/** The scenario once for each crash point from its order on. */
+async function* withEachDeath(scenario: Scenario): AsyncGenerator<readonly [number, Simulation]> {
+  const calm = await run(scenario);
+  for (let crashAt = calm.begun[1] ?? 0; crashAt <= calm.points; crashAt += 1) {
+    yield [crashAt, new Simulation({ ...scenario, crashAt })];
+  }
+}
+
+for (const [what, shape] of [
+  ['with three stores', { stores: 3, routed: true }],
+  ['behind a gate', GATED],
+  ['without state or route', { stores: 0, routed: false }],
+] as const) {
+  test(`I6: a target ${what} goes down through a death at every write and effect, and leaves nothing`, async () => {
+    let deaths = 0;
+    for await (const [crashAt, simulation] of withEachDeath(ordered('down', shape))) {
+      const { violations, world, crashes } = await simulation.run();
+      deaths += crashes;
+      assert.deepEqual([crashAt, violations, remains(world)], [crashAt, [], []]);
+      const view = await simulation.ask((engine) => engine.target('app'));
+      assert.deepEqual([view?.admitted, view?.down?.actor, view?.incidents], [null, 'ops', []]);
+    }
+    assert.ok(deaths > 12, `${deaths} crash points`);
+  });
+}
+
+test('I9: a target stays down over a reboot, and the same build comes up again under a higher epoch', async () => {
+  for (const shape of [ROWS, GATED, ALONE]) {
+    const down = { ...ordered('down', shape), reboots: [{ atMs: 2_000 }] };
+    assert.deepEqual((await run(down)).violations, []);
+    const again = { target: 'app', atMs: 4_000, behaviour: 'good', revision: 1 } as const;
+    const kills = [{ target: 'app', atMs: 5_000 }];
+    const simulation = new Simulation({ ...down, deploys: [...down.deploys, again], kills });
+    const { violations, results, world } = await simulation.run();
+    assert.deepEqual([violations, results[1]?.outcome], [[], 'admitted']);
+    assert.ok((world.named('app')?.epoch ?? 0) >= 4, 'a grant, a revocation, a grant and a restart');
+    assert.equal((await simulation.ask((engine) => engine.target('app')))?.down, undefined);
+  }
+});
+
+test('a release that is restarted again and again can be taken down at any moment', async () => {
+  for (let atMs = 890; atMs < 1_000; atMs += 5) {
+    const orders = [{ atMs, kind: 'down', target: 'app' }] as const;
+    const { violations, world } = await run({ ...ordered('down'), orders, kills: [{ target: 'app', atMs: 900 }] });
+    assert.deepEqual([atMs, violations, remains(world)], [atMs, [], []]);
+  }
+});
+
+test('a target is taken down amid whatever else befalls it, and no invariant is broken', async () => {
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const { restored: _restored, rival: _rival, ...scenario } = scenarioOf(seed);
+    const order = { atMs: dice(seed).between(100, 9_000), kind: 'down', target: 'app' } as const;
+    const { violations } = await run({ ...scenario, orders: [...scenario.orders, order] });
+    assert.deepEqual([seed, violations], [seed, []]);
+  }
+});
