@@ -38,8 +38,8 @@ test('the history of a transaction is picked out of its target’s, down to its 
 });
 
 test('a reader goes on before a sequence', async () => {
-  for (const of of [{}, { subject: 'ghostlight' }, { subject: transactionView.id }]) {
-    const page = await readHistory(store, new FakeEngine(), { ...of, limit: 2, before: 5 });
+  for (const asked of [{}, { subject: 'ghostlight' }, { subject: transactionView.id }]) {
+    const page = await readHistory(store, new FakeEngine(), { ...asked, limit: 2, before: 5 });
     assert.deepEqual(
       page.map(({ sequence }) => sequence),
       [4, 3],
