@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Correlation, ObserverEvent } from '@idunn/authority';
+import { observerPortContract } from '@idunn/authority/testing';
 import { absent, type Outcome, ok, type RecordStore, type RecordValue, seen } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import type { IncarnationKey } from '@idunn/readiness';
@@ -44,6 +45,11 @@ async function publish(port: Pick<BootstrapCorrelator, 'publishExpected' | 'publ
   assert.ok((await port.publishExpected(one.key, one.expected)).ok);
   assert.ok((await port.publishActivation(one.activation, one.observed)).ok);
 }
+
+observerPortContract('the daemon’s own correlation', async () => {
+  const observer = await correlator(new FakeTime(), memory());
+  return { ...odin, observer, speak: async () => observer.hear(odin.says(1)) };
+});
 
 const receiptIn = (port: Pick<BootstrapCorrelator, 'read'>, key: IncarnationKey): string | null => {
   const word = port.read(key);

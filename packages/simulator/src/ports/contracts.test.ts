@@ -2,7 +2,17 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { MintRequest, WorkloadHandle } from '@idunn/authority';
-import { channelPortContract, minted, must, routePortContract, workloadPortContract } from '@idunn/authority/testing';
+import {
+  channelPortContract,
+  freezePortContract,
+  minted,
+  must,
+  mustSee,
+  observerPortContract,
+  releasePortContract,
+  routePortContract,
+  workloadPortContract,
+} from '@idunn/authority/testing';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
 import { dice } from '../seed.ts';
 import { VirtualTime } from '../virtual-time.ts';
@@ -10,8 +20,11 @@ import { Clients } from '../world/clients.ts';
 import { OUR_FLEET, planFor, refOf, sealedFor } from '../world/sources.ts';
 import { World } from '../world/world.ts';
 import { fakeChannel } from './channel.ts';
+import { fakeFreeze } from './freeze.ts';
 import { fakeLease } from './lease.ts';
 import { Life } from './life.ts';
+import { fakeObserver } from './observer.ts';
+import { fakeRelease } from './release.ts';
 import { fakeRoute } from './route.ts';
 import { fakeWorkload } from './workload.ts';
 
@@ -102,6 +115,48 @@ routePortContract(NAME, async (t) => {
     },
     async sendEndless() {
       processOf(members[0]).open += 1;
+    },
+  };
+});
+
+freezePortContract(NAME, async (t) => {
+  const { world, life } = simulated(t, 0);
+  return {
+    freeze: fakeFreeze(world, life),
+    async set(kind, target, to) {
+      const stops = kind === 'freeze' ? world.frozen : world.held;
+      if (to === 'clear') stops.delete(target);
+      else stops.set(target, to);
+    },
+  };
+});
+
+releasePortContract(NAME, async (t) => {
+  const { world, life } = simulated(t, 0);
+  const sources = { shapeOf: () => ({ stores: 0, routed: true }), schemaOf: () => 'v1', headOf: () => assert.fail() };
+  let commits = 0;
+  return {
+    release: fakeRelease(world, life, sources),
+    target: 'game',
+    commit: async (build) => refOf(build === 'fails' ? 'build-fails' : 'good', ++commits),
+  };
+});
+
+observerPortContract(NAME, async (t) => {
+  const { world, life, request, daemon, begun, processOf } = simulated(t, 0);
+  const [workload, asked] = [daemon(), request()];
+  const handle = must(await workload.start(await minted(workload, asked)));
+  await begun(handle);
+  return {
+    observer: fakeObserver(world, life),
+    expected: asked.expected,
+    activation: processOf(handle).activation,
+    observed: mustSee(await workload.observe(handle, asked.expected.release)),
+    // A simulated program has spoken since it began.
+    speak: async () => undefined,
+    async cut() {
+      world.observerUp = false;
+      world.listeners.link('down');
     },
   };
 });
