@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Repository, readRepository, repositoryOf } from './lib/repository.ts';
 
-/** Pid, boot id and control group all lie in a handle's `identity`. `ports/handle.ts` answers questions about it. */
+/** Pid, boot id and control group all lie in a handle's `identity`. `ports/handle.ts` passes questions on to it. */
 const opening = ({ files }: Repository): readonly string[] =>
   [...files.values()]
     .filter(({ path, role }) => role === 'product' && /^packages\/authority\/src\/(?:decisions|engine)\//.test(path))
@@ -18,4 +18,31 @@ test('each way to open a handle is seen', () => {
   for (const text of ['handle.identity.pid;', 'const { identity } = handle;', "handle.driver === 'process';"]) {
     assert.deepEqual(opening(repositoryOf(new Map([[path, text]]))), [path]);
   }
+});
+
+/** The file of the questions, and the drivers that make identities of their own. */
+const MAY_OPEN =
+  /^packages\/(?:readiness\/src\/model\/identity\.ts|drivers\/src\/(?:process|bubblewrap|helper)\/|simulator\/)/;
+const FIELD = '(?:kind|pid|startTime|bootId|controlGroup|pidNamespace)';
+const OPENS = new RegExp(
+  `\\bidentity(?:\\??\\.${FIELD}\\b|: \\{[^}]*\\b${FIELD}\\b)|\\b${FIELD}\\b[^{}]*\\} = [\\w.?]*\\bidentity;`,
+);
+
+const openingIdentities = ({ files }: Repository): readonly string[] =>
+  [...files.values()]
+    .filter(({ path, role }) => role === 'product' && path.startsWith('packages/') && !MAY_OPEN.test(path))
+    .filter(({ code }) => OPENS.test(code))
+    .map(({ path }) => path);
+
+test('only its driver opens an identity; all others ask readiness/src/model/identity.ts', () => {
+  assert.deepEqual(openingIdentities(readRepository()), []);
+});
+
+test('each way to open an identity is seen, and a question is not', () => {
+  const path = 'packages/observer/src/one.ts';
+  const found = (text: string) => openingIdentities(repositoryOf(new Map([[path, text]])));
+  for (const text of ['a.identity?.pid;', 'const { bootId } = a.identity;', 'const { identity: { pid } } = a;']) {
+    assert.deepEqual(found(text), [path]);
+  }
+  assert.deepEqual(found('const { pid } = mainProcess(a.identity);'), []);
 });

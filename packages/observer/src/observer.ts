@@ -21,6 +21,7 @@ import {
   type ObserverRequest,
   type PresenceTrail,
   type PublicationChange,
+  startedInBoot,
   type VerifiedPresence,
   verifyPresence,
 } from '@idunn/readiness';
@@ -103,7 +104,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     if (before !== undefined) drop(before, same);
     if (record === null || current === null) return;
     // An activation of another boot is void: its process is gone, and so is its trail (I5).
-    if (current.observed.identity.bootId !== clock.bootId) return;
+    if (!startedInBoot(current.observed.identity, clock.bootId)) return;
     if (signer === undefined) return ports.log(`${key}: its signer ${record.expected.signer} is no longer enrolled`);
     const { activation, publicKey } = current.activation;
     const heard: Heard = {

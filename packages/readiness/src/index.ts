@@ -25,6 +25,16 @@ export {
 } from './link/messages.ts';
 export { deriveExpected, incarnationKey, type PlanFacts, type SealedFacts } from './model/derive-expected.ts';
 export type * from './model/expected.ts';
+export {
+  isSameRuntime,
+  mainProcess,
+  type ProcessIdentity,
+  processIdentitySchema,
+  provesAllProcessesGone,
+  type RuntimeIdentity,
+  reportedPid,
+  startedInBoot,
+} from './model/identity.ts';
 export type * from './model/presence.ts';
 export {
   activationSchema,

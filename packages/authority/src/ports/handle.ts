@@ -1,5 +1,12 @@
 import type { Digest } from '@idunn/kernel';
-import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
+import {
+  startedInBoot as identityIsOfBoot,
+  provesAllProcessesGone as identityProvesGone,
+  isSameRuntime,
+  mainProcess,
+  type ObservedRuntime,
+  type ProcessIdentity,
+} from '@idunn/readiness';
 
 /** Names one started program. It is plain JSON: the engine stores it, and a later daemon hands it to the driver. */
 export interface DriverHandle<Driver extends string = string, Identity = { readonly kind: string }> {
@@ -24,25 +31,26 @@ export interface RunningLaunch {
   readonly pid: number | null;
 }
 
-// Decisions and the engine pass handles on unopened, and ask only these questions. A new driver adds its answers here.
+// Decisions and the engine pass handles on unopened, and ask only these questions.
 
-/** The driver's capability as it was at this start, which an earlier daemon may have made. */
-export const provesAllProcessesGone = ({ identity }: WorkloadHandle): boolean => identity.controlGroup !== null;
+export const provesAllProcessesGone = ({ identity }: WorkloadHandle): boolean => identityProvesGone(identity);
 
-export const startedInBoot = ({ identity }: WorkloadHandle, bootId: string): boolean => identity.bootId === bootId;
+export const startedInBoot = ({ identity }: WorkloadHandle, bootId: string): boolean =>
+  identityIsOfBoot(identity, bootId);
 
 /** Whether the lease driver means this program when it names who locks a store. */
-export const isLockHolder = ({ identity }: WorkloadHandle, holder: unknown): boolean => identity.pid === holder;
+export const isLockHolder = ({ identity }: WorkloadHandle, holder: unknown): boolean =>
+  mainProcess(identity).pid === holder;
 
 /** Says how the observed process differs from the started one; `null` if they are the same. */
 export function identityMismatch({ activation, identity }: WorkloadHandle, seen: ObservedRuntime): string | null {
-  const { pid, startTime, bootId } = seen.identity;
-  if (pid === identity.pid && startTime === identity.startTime && bootId === identity.bootId) return null;
-  return `Observed: process ${pid}, begun at ${startTime}; ${activation} was started as ${identity.pid}.`;
+  if (isSameRuntime(identity, seen.identity)) return null;
+  const { pid, startTime } = mainProcess(seen.identity);
+  return `Observed: process ${pid}, begun at ${startTime}; ${activation} was started as ${mainProcess(identity).pid}.`;
 }
 
 /** What `status` shows. */
-export const processesOf = ({ identity }: ObservedRuntime) => [{ pid: identity.pid }];
+export const processesOf = ({ identity }: ObservedRuntime) => [{ pid: mainProcess(identity).pid }];
 
 export const describeLaunch = ({ activation, pid }: RunningLaunch): string =>
   `${activation}, which ${pid === null ? 'may still run' : `runs as process ${pid}`}`;

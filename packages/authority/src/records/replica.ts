@@ -1,8 +1,10 @@
-import { activationSchema as activationDocumentSchema, observedRuntimeSchema } from '@idunn/readiness';
+import {
+  activationSchema as activationDocumentSchema,
+  observedRuntimeSchema,
+  processIdentitySchema,
+} from '@idunn/readiness';
 import { z } from 'zod';
 import { digestSchema, epochSchema, incarnationSchema, nameSchema } from './words.ts';
-
-const [processIdentitySchema] = observedRuntimeSchema.shape.identity.options;
 
 export const handleSchema = z.discriminatedUnion('driver', [
   z.strictObject({

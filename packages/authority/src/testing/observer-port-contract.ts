@@ -14,7 +14,7 @@ export interface ObserverHarness {
   /** Makes the program say that it is active. */
   speak(): Promise<void>;
   /** Ends the observer. Left out where it runs inside the daemon. */
-  cut?(): Promise<void>;
+  readonly cut?: () => Promise<void>;
 }
 
 /** What the engine relies on of everything that correlates Expected and Present. */
@@ -52,10 +52,12 @@ export function observerPortContract(name: string, make: (t: TestContext) => Pro
       assert.equal(codeOf(await observer.demote(key, 'another-activation')), 'activation-not-current');
       assert.equal(mustSee(observer.read(key)).ready?.receipt, ready.receipt);
 
-      for (const _repeat of [1, 2]) must(await observer.demote(key, activation.activation));
+      must(await observer.demote(key, activation.activation));
+      must(await observer.demote(key, activation.activation));
       assert.partialDeepStrictEqual(mustSee(observer.read(key)), bare);
       assert.equal(codeOf(await observer.publishActivation(activation, observed)), 'activation-past');
-      for (const _repeat of [1, 2]) must(await observer.withdraw(key));
+      must(await observer.withdraw(key));
+      must(await observer.withdraw(key));
       assert.deepEqual(observer.read(key), absent);
     });
 

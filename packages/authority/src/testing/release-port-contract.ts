@@ -9,7 +9,7 @@ export interface ReleaseHarness {
   readonly release: ReleasePort;
   readonly target: string;
   /** Adds a commit whose build succeeds or fails, and answers a ref that names it. */
-  commit(build: 'succeeds' | 'fails'): Promise<string>;
+  readonly commit: (build: 'succeeds' | 'fails') => Promise<string>;
 }
 
 const silent = (): void => undefined;

@@ -1,5 +1,6 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { DeepReadonly, DossierAnswer } from '@idunn/client';
+import { mainProcess } from '@idunn/readiness';
 import { releaseDirectory } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
@@ -27,7 +28,7 @@ async function processAnswer(
   workload: Pick<WorkloadPort, 'observe'>,
   hasSocket: boolean,
 ): Promise<NonNullable<DossierAnswer['process']>> {
-  const { pid, startTime, controlGroup } = handle.identity;
+  const { pid, startTime, controlGroup } = mainProcess(handle.identity);
   const seen = await workload.observe(handle, release);
   const runtime = seen.kind === 'seen' ? seen.value : null;
   return {

@@ -1,5 +1,5 @@
 import type { Evidence } from '@idunn/kernel';
-import type { ObservedRuntime } from '@idunn/readiness';
+import { mainProcess, type ObservedRuntime } from '@idunn/readiness';
 import type { AuditCheck } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
@@ -18,7 +18,7 @@ export function runtimeChecks(
   if (body === null) return [];
   const check = 'process';
   if (observed.kind === 'unknown') return [{ check, verdict: 'unknown', detail: observed.because }];
-  const { pid } = body.handle.identity;
+  const { pid } = mainProcess(body.handle.identity);
   if (observed.kind === 'absent') {
     return [{ check, verdict: 'differs', detail: `exactly this process, pid ${pid}, is gone` }];
   }
@@ -26,8 +26,9 @@ export function runtimeChecks(
   if (gate !== undefined) {
     return [{ check, verdict: 'differs', detail: `pid ${pid} is a launcher that waits; the program does not run` }];
   }
+  const found = mainProcess(identity);
   return [
-    { check, verdict: 'ok', detail: `pid ${identity.pid}, the one that was admitted, start ${identity.startTime}` },
+    { check, verdict: 'ok', detail: `pid ${found.pid}, the one that was admitted, start ${found.startTime}` },
     same('executable', executable, release.executableDigest, 'was sealed'),
     body.handle.argv === undefined
       ? { check: 'argv', verdict: 'unknown', detail: 'how it was launched is not on record' }

@@ -16,7 +16,7 @@ import {
   type VerificationKey,
   verificationKey,
 } from '@idunn/kernel';
-import type { Activation, Presence } from '@idunn/readiness';
+import { type Activation, isSameRuntime, mainProcess, type Presence } from '@idunn/readiness';
 import type { z } from 'zod';
 import { PresenceEar } from '../channel/presence-ear.ts';
 import { hungAt } from '../helper/hung.ts';
@@ -256,7 +256,7 @@ class Attendants implements AttendantDriver {
 
   async #attend(line: Line): Promise<Outcome<unknown>> {
     const { activation, identity } = line.handle;
-    const { pid, startTime } = identity;
+    const { pid, startTime } = mainProcess(identity);
     const directory = this.#options.activationDirectory(activation);
     const answer = await this.#link.call('attend', { activation, directory, pid, startTime }, ANSWER_MS);
     if (answer.kind === 'value') {
@@ -313,7 +313,7 @@ class Attendants implements AttendantDriver {
 }
 
 const isSame = (one: WorkloadHandle | undefined, other: WorkloadHandle): boolean =>
-  one?.identity.pid === other.identity.pid && one.identity.startTime === other.identity.startTime;
+  one !== undefined && isSameRuntime(one.identity, other.identity);
 
 function read<T>(schema: z.ZodType<T>, answer: HelperAnswer<unknown>): Evidence<T> {
   if (answer.kind !== 'value') {

@@ -1,7 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Timers } from '@idunn/kernel';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import { z } from 'zod';
 import { identify, ownStandpoint, type Standpoint, signal, vital } from '../process/identity.ts';
 
@@ -26,10 +26,10 @@ const record = z.strictObject({
  * namespace. The end of bubblewrap itself says nothing.
  */
 export class InitProcess {
-  readonly #identity: RuntimeIdentity;
+  readonly #identity: ProcessIdentity;
   readonly #from: Standpoint;
 
-  private constructor(identity: RuntimeIdentity, from: Standpoint) {
+  private constructor(identity: ProcessIdentity, from: Standpoint) {
     this.#identity = identity;
     this.#from = from;
   }

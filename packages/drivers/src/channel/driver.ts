@@ -17,7 +17,14 @@ import {
   type VerificationKey,
   verificationKey,
 } from '@idunn/kernel';
-import type { Activation, Presence, RuntimeIdentity } from '@idunn/readiness';
+import {
+  type Activation,
+  isSameRuntime,
+  mainProcess,
+  type Presence,
+  type ProcessIdentity,
+  reportedPid,
+} from '@idunn/readiness';
 import { ownStandpoint, type Standpoint } from '../process/identity.ts';
 import type { OthersEnded } from '../process/others.ts';
 import { ChannelConnection } from './connection.ts';
@@ -80,8 +87,8 @@ class Channels implements ChannelDriver {
   open(handle: WorkloadHandle): Promise<Outcome<'open'>> {
     const running = this.#opening.get(handle.activation);
     if (running !== undefined) return running.outcome;
-    if (isSame(this.#lines.get(handle.activation)?.handle.identity, handle.identity))
-      return Promise.resolve(ok('open'));
+    const open = this.#lines.get(handle.activation)?.handle;
+    if (open !== undefined && isSameRuntime(open.identity, handle.identity)) return Promise.resolve(ok('open'));
     const opening = { abandoned: false, outcome: Promise.resolve<Outcome<'open'>>(ok('open')) };
     opening.outcome = this.#open(handle, () => opening.abandoned).finally(() =>
       this.#opening.delete(handle.activation),
@@ -169,7 +176,7 @@ class Channels implements ChannelDriver {
     const key = verificationKey(minted.value.publicKey);
     const path = this.#options.socketPath(handle.activation);
     const { timers } = this.#options;
-    const reaching = { identity: handle.identity, path, from: this.#from, timers, abandoned };
+    const reaching = { main: mainProcess(handle.identity), path, from: this.#from, timers, abandoned };
     const socket = await reach(reaching, this.#options.openWithinMs ?? OPEN_WITHIN_MS);
     if (!socket.ok) return socket;
     const { audience, authorityKey } = this.#options;
@@ -195,7 +202,7 @@ class Channels implements ChannelDriver {
   /** Both keys, this connection's challenges, the very process, and no second one (I5). */
   async #prove(line: Line): Promise<Outcome<'open'>> {
     const { handle, connection } = line;
-    const { pid } = handle.identity;
+    const pid = reportedPid(handle.identity);
     const requestId = this.#options.ids.fresh('hello');
     const challenge = randomBytes(32).toString('hex');
     const [{ ended, left }, proof] = await Promise.all([
@@ -250,10 +257,7 @@ class Channels implements ChannelDriver {
 
 const named = ({ target, activation }: WorkloadHandle) => ({ target, activation });
 
-const pidsOf = (identities: readonly RuntimeIdentity[]): string => identities.map(({ pid }) => pid).join(', ');
-
-const isSame = (one: RuntimeIdentity | undefined, other: RuntimeIdentity): boolean =>
-  one !== undefined && one.pid === other.pid && one.startTime === other.startTime && one.bootId === other.bootId;
+const pidsOf = (processes: readonly ProcessIdentity[]): string => processes.map(({ pid }) => pid).join(', ');
 
 const whyNot = (connection: ChannelConnection | undefined): string =>
   connection?.open === true ? 'the program did not answer in time' : 'the connection to the program is closed';

@@ -1,6 +1,13 @@
 import type { WorkloadHandle } from '@idunn/authority';
 import { type Header, type Outcome, ok, refusal, refused, type VerificationKey, verificationKey } from '@idunn/kernel';
-import { NO_TRAIL, type Presence, type PresenceTrail, type VerifiedPresence, verifyPresence } from '@idunn/readiness';
+import {
+  NO_TRAIL,
+  type Presence,
+  type PresenceTrail,
+  reportedPid,
+  type VerifiedPresence,
+  verifyPresence,
+} from '@idunn/readiness';
 import { keepNewest } from '../keep-newest.ts';
 
 export interface PresenceEarOptions {
@@ -30,7 +37,7 @@ export class PresenceEar {
     const verified = this.#verify(handle, activationKey, envelope);
     if (!verified.ok) return verified;
     const { presence, trail } = verified.value;
-    if (presence.pid !== handle.identity.pid) {
+    if (presence.pid !== reportedPid(handle.identity)) {
       return refused(refusal('envelope-wrong-subject', `It speaks for process ${presence.pid}.`));
     }
     keepNewest(this.#trails, handle.activation, trail, REMEMBERED);

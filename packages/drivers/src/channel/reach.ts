@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { connectPinned, peerOf } from '@idunn/kernel/ownership';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import { type Standpoint, vital } from '../process/identity.ts';
 import { listenerOwner } from './listener.ts';
 
@@ -13,7 +13,7 @@ const BOUND_LOOK_MS = 2;
 const SLOW_LOOK_MS = 250;
 
 export interface Reaching {
-  readonly identity: RuntimeIdentity;
+  readonly main: ProcessIdentity;
   readonly path: string;
   readonly from: Standpoint;
   readonly timers: Timers;
@@ -44,29 +44,29 @@ export async function reach(reaching: Reaching, withinMs: number): Promise<Outco
   }
 }
 
-function checkAlive({ identity, from }: Reaching): Outcome<'alive'> {
-  const alive = vital(identity, from);
+function checkAlive({ main, from }: Reaching): Outcome<'alive'> {
+  const alive = vital(main, from);
   if (alive.kind === 'seen') return ok('alive');
-  const why = alive.kind === 'unknown' ? alive.because : `process ${identity.pid} is gone`;
+  const why = alive.kind === 'unknown' ? alive.because : `process ${main.pid} is gone`;
   return refused(refusal('channel-process-gone', `The channel cannot be opened: ${why}.`));
 }
 
 /** The kernel says who listens on this very connection. The names in /proc/net/unix are anybody's to choose. */
 async function checkListener(reaching: Reaching, socket: Socket): Promise<Outcome<Socket>> {
-  const { identity, path } = reaching;
+  const { main, path } = reaching;
   const peer = peerOf(socket);
-  const isOwn = peer === null ? (await listenerOwner(identity.pid, path)) === 'own' : peer.pid === identity.pid;
+  const isOwn = peer === null ? (await listenerOwner(main.pid, path)) === 'own' : peer.pid === main.pid;
   const alive = checkAlive(reaching);
   if (alive.ok && isOwn) return ok(socket);
   socket.destroy();
   if (!alive.ok) return alive;
   return refused(
-    refusal('channel-foreign-listener', `A process other than ${identity.pid} listens on its socket ${path}.`),
+    refusal('channel-foreign-listener', `A process other than ${main.pid} listens on its socket ${path}.`),
   );
 }
 
-const notListening = ({ identity, path }: Reaching): Outcome<never> =>
-  refused(refusal('channel-not-listening', `Process ${identity.pid} does not listen on ${path}.`));
+const notListening = ({ main, path }: Reaching): Outcome<never> =>
+  refused(refusal('channel-not-listening', `Process ${main.pid} does not listen on ${path}.`));
 
 /** `null` when the program does not accept just now. */
 function connected(path: string): Promise<Socket | null> {

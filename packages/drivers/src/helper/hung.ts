@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import type { Clock } from '@idunn/kernel';
 import { type PeerCredentials, peerOf } from '@idunn/kernel/ownership';
-import type { RuntimeIdentity } from '@idunn/readiness';
+import type { ProcessIdentity } from '@idunn/readiness';
 import { listenerOwner } from '../channel/listener.ts';
 import { identify, ownStandpoint, signal } from '../process/identity.ts';
 import { processIds } from '../process/proc.ts';
@@ -9,9 +9,9 @@ import { processIds } from '../process/proc.ts';
 /** Who hangs on a control socket, and how it is ended. */
 export interface Hung {
   /** Whoever listens there; `null` where that cannot be seen. */
-  find(): Promise<RuntimeIdentity | null>;
+  find(): Promise<ProcessIdentity | null>;
   /** Kills exactly that process (F12). Left out where only a person may: it carries what others hold. */
-  readonly end?: (one: RuntimeIdentity) => void;
+  readonly end?: (one: ProcessIdentity) => void;
 }
 
 export const hungAt = (controlSocket: string, clock: Clock): Required<Hung> => ({

@@ -1,4 +1,5 @@
 import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '../model/expected.ts';
+import { reportedPid } from '../model/identity.ts';
 import type { Disagreement, DisagreementCode, Presence } from '../model/presence.ts';
 
 /** One incarnation's three sources, none of which fills in for another (I4). */
@@ -35,7 +36,7 @@ function incarnation({ key, expected, activation, presence }: CorrelationSources
 
 /** A process that speaks with the right keys and is not the one that the driver started is another process (I2, I4). */
 function runtimeIdentity({ observed, presence }: CorrelationSources): Disagreement[] {
-  const { pid } = observed.identity;
+  const pid = reportedPid(observed.identity);
   if (presence.pid === pid) return [];
   return [
     disagreement('runtime-identity-mismatch', `the presence says pid ${presence.pid}, the driver observed ${pid}`),

@@ -1,4 +1,5 @@
 import type { Digest } from '@idunn/kernel';
+import type { RuntimeIdentity } from './identity.ts';
 
 /** `target@sha256:…`, the digest of the Expected document. */
 export type IncarnationKey = `${string}@sha256:${string}`;
@@ -57,17 +58,4 @@ export interface ObservedRuntime<Identity = RuntimeIdentity> {
    * entry are the launcher's own. Absent once the program itself runs, and for every start without a gate.
    */
   readonly gate?: 'waiting';
-}
-
-/** A union tagged by `kind`, with one member for each workload driver. */
-export type RuntimeIdentity = ProcessIdentity;
-
-export interface ProcessIdentity {
-  readonly kind: 'linux-process';
-  readonly pid: number;
-  /** Field 22 of /proc/PID/stat, in clock ticks since boot, as decimal text. */
-  readonly startTime: string;
-  readonly bootId: string;
-  readonly controlGroup: string | null;
-  readonly pidNamespace: string;
 }

@@ -1,6 +1,7 @@
 import { headerSchema } from '@idunn/kernel';
 import { z } from 'zod';
 import type { Activation, Expected, ObservedRuntime } from './expected.ts';
+import { runtimeIdentitySchema } from './identity.ts';
 import type { Presence, PresentStatement, ReadyReceipt } from './presence.ts';
 import {
   capabilities,
@@ -50,16 +51,7 @@ export const activationSchema = z.strictObject({
 }) satisfies z.ZodType<Activation>;
 
 export const observedRuntimeSchema = z.strictObject({
-  identity: z.discriminatedUnion('kind', [
-    z.strictObject({
-      kind: z.literal('linux-process'),
-      pid: z.int().positive(),
-      startTime: z.string().regex(/^[0-9]{1,20}$/),
-      bootId: z.string().min(1).max(64),
-      controlGroup: z.string().max(4096).nullable(),
-      pidNamespace: z.string().min(1).max(64),
-    }),
-  ]),
+  identity: runtimeIdentitySchema,
   executable: digest,
   argv: digest,
   entry: z.strictObject({ device: z.string().max(64), inode: z.string().max(64), digest }).nullable(),

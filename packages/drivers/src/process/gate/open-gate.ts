@@ -64,7 +64,7 @@ async function tell(handle: ProcessHandle, epoch: number, site: GateSite): Promi
   const { identity, activation } = handle;
   const { files, from, timers } = site;
   const reached = await reach(
-    { identity, path: files.gate, from, timers, abandoned: () => existsSync(files.opened) },
+    { main: identity, path: files.gate, from, timers, abandoned: () => existsSync(files.opened) },
     GATE_MS,
   );
   if (!reached.ok) return reached;

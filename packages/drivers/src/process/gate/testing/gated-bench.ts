@@ -79,7 +79,7 @@ export class GatedBench extends Bench {
     const { gate } = processFiles(this.options.roots.runtime, activation);
     const { timers, clock } = this.options;
     const from = ownStandpoint(clock.bootId);
-    const socket = must(await reach({ identity, path: gate, from, timers, abandoned: () => false }, 10_000));
+    const socket = must(await reach({ main: identity, path: gate, from, timers, abandoned: () => false }, 10_000));
     await new Promise<void>((resolve) => {
       socket.write(`${JSON.stringify({ activation, epoch })}\n`, () => resolve());
     });

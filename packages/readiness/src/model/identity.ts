@@ -1,0 +1,43 @@
+import { z } from 'zod';
+
+export interface ProcessIdentity {
+  readonly kind: 'linux-process';
+  readonly pid: number;
+  /** Field 22 of /proc/PID/stat, in clock ticks since boot, as decimal text. */
+  readonly startTime: string;
+  readonly bootId: string;
+  readonly controlGroup: string | null;
+  readonly pidNamespace: string;
+}
+
+export const processIdentitySchema = z.strictObject({
+  kind: z.literal('linux-process'),
+  pid: z.int().positive(),
+  startTime: z.string().regex(/^[0-9]{1,20}$/),
+  bootId: z.string().min(1).max(64),
+  controlGroup: z.string().max(4096).nullable(),
+  pidNamespace: z.string().min(1).max(64),
+});
+
+/** Tells one run of a program from every other. A union tagged by `kind`, with one member for each workload driver. */
+export type RuntimeIdentity = ProcessIdentity;
+
+export const runtimeIdentitySchema = z.discriminatedUnion('kind', [
+  processIdentitySchema,
+]) satisfies z.ZodType<RuntimeIdentity>;
+
+// Only its driver opens an identity. Everybody else asks these questions, and a new driver adds its answers here.
+
+export const isSameRuntime = (one: RuntimeIdentity, other: RuntimeIdentity): boolean =>
+  one.pid === other.pid && one.startTime === other.startTime && one.bootId === other.bootId;
+
+export const startedInBoot = (identity: RuntimeIdentity, bootId: string): boolean => identity.bootId === bootId;
+
+/** The driver's capability as it was at this start, which an earlier daemon may have made. */
+export const provesAllProcessesGone = (identity: RuntimeIdentity): boolean => identity.controlGroup !== null;
+
+/** The pid that the program names in its presence and in its proof on the channel. */
+export const reportedPid = (identity: RuntimeIdentity): number => identity.pid;
+
+/** The program's main process as its machine sees it. It owns the program's sockets and locks; `status` shows it. */
+export const mainProcess = (identity: RuntimeIdentity): ProcessIdentity => identity;
