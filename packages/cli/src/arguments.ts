@@ -69,3 +69,13 @@ export const stores = (text: string, before: readonly Store[] = []): readonly St
   }
   return [...before, store];
 };
+
+export const processName = matching(NAME, 'A process or job name has up to 63 characters: a-z, 0-9 and -.');
+
+export const regularExpression = (text: string): RegExp => {
+  try {
+    return new RegExp(text);
+  } catch (error) {
+    throw new InvalidArgumentError(`${error instanceof Error ? error.message : 'Expected a regular expression'}.`);
+  }
+};

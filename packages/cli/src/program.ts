@@ -4,6 +4,8 @@ import {
   digestName,
   momentName,
   portNumber,
+  processName,
+  regularExpression,
   standingName,
   stores,
   subjectName,
@@ -113,10 +115,14 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('logs')
-    .description('show the log of a target’s most recent process')
+    .description('show the logs of a target’s most recent launch')
     .argument('<target>', 'a target', targetName)
     .option('-f, --follow', 'keep printing new lines')
     .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
+    .option('--since <when>', 'show every launch from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
+    .option('--grep <pattern>', 'show only lines that match a regular expression', regularExpression)
+    .option('--process <name>', 'show only one process or job; the service itself is main', processName)
+    .option('--previous', 'show the launch before the most recent, such as one that crashed')
     .option('--raw', 'keep colours and other control characters')
     .action(async (target: string, _options, command: Command) => {
       const { logs } = await import('./commands/logs.ts');

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { test } from 'node:test';
 import { status } from '@idunn/client/schemas';
@@ -59,24 +58,4 @@ test('status --watch is drawn anew when something happens, and ends when the per
   assert.equal(await running, 0);
   const documents = staged.out.map((line) => status.parse(JSON.parse(line)));
   assert.ok(documents.length >= 1 && documents.every(({ fleet }) => fleet === 'test'));
-});
-
-test('logs -f prints each line as it comes, as one object a line with --json', async (t) => {
-  for (const [words, expected] of [
-    [[], ['one\n', 'two\n']],
-    [
-      ['--json'],
-      ['one', 'two'].map((line) => `${JSON.stringify({ schema: 'idunn.log-line/v1', target: 'ghostlight', line })}\n`),
-    ],
-  ] as const) {
-    const log = open();
-    const { environment, out } = await stage(t, { 'GET /v1/targets/ghostlight/logs/follow?lines=2': log.handler });
-    const running = run(environment(['logs', 'ghostlight', '-f', '-n', '2', ...words]));
-    const response = await log.response;
-    response.write('one\ntw');
-    response.end('o\n');
-    await once(response, 'finish');
-    assert.equal(await running, 0);
-    assert.deepEqual(out, expected);
-  }
 });

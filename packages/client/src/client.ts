@@ -2,7 +2,17 @@ import type { Answer } from './answer.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BuildAnswer, ExportedBuild } from './schemas/build.ts';
 import type { AuthorizationRequest, CommandRequest } from './schemas/command.ts';
-import type { Doctor, FleetAnswer, Inspect, KeyAnswer, Keys, LogLines, Version } from './schemas/daemon.ts';
+import type {
+  Doctor,
+  FleetAnswer,
+  Inspect,
+  KeyAnswer,
+  Keys,
+  LogEnd,
+  LogLine,
+  LogLines,
+  Version,
+} from './schemas/daemon.ts';
 import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
@@ -11,6 +21,17 @@ import type { Status } from './schemas/status.ts';
 import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
 import { askJson, askText, open } from './transport/request.ts';
+
+export type LogQuery = {
+  readonly activation?: string;
+  readonly previous?: boolean;
+  readonly process?: string;
+  /** ISO 8601. */
+  readonly since?: string;
+  /** Of each process. */
+  readonly lines?: number;
+  readonly follow?: boolean;
+};
 
 /** The daemon's API. Every answer is a value or a refusal; nothing here throws for what a person can meet. */
 export interface Client {
@@ -25,6 +46,8 @@ export interface Client {
   logs(target: string, options: { lines?: number; activation?: string }): Promise<Answer<LogLines>>;
   /** Lines as they are written, until `signal` aborts or the log ends. */
   followLogs(target: string, options: { lines?: number; signal: AbortSignal }): Promise<Answer<AsyncIterable<string>>>;
+  /** Lines with their process and time. One `LogEnd` follows those that were there. */
+  readLogs(target: string, options: LogQuery, signal: AbortSignal): Promise<Answer<AsyncIterable<LogLine | LogEnd>>>;
   events(request: Omit<FollowRequest, 'socket'>): AsyncGenerator<Followed>;
   inspect(id: string): Promise<Answer<Inspect>>;
   /** Re-checks what is admitted from its bytes; with `source`, from the commit on. Takes as long as reading them. */
@@ -62,7 +85,13 @@ export function createClient(socket: string): Client {
     transaction: (id) => get(`/v1/transactions/${encodeURIComponent(id)}`),
     history: (options) => get(`/v1/history${query(options)}`),
     logs: (target, options) => get(`/v1/targets/${encodeURIComponent(target)}/logs${query(options)}`),
-    followLogs: (target, options) => followLogs(socket, target, options),
+    followLogs: (target, { lines, signal }) =>
+      streamLines(socket, `/v1/targets/${encodeURIComponent(target)}/logs/follow${query({ lines })}`, signal),
+    async readLogs(target, options, signal) {
+      const path = `/v1/targets/${encodeURIComponent(target)}/logs/entries${query(options)}`;
+      const lines = await streamLines(socket, path, signal);
+      return lines.ok ? { ok: true, value: parsed<LogLine | LogEnd>(lines.value) } : lines;
+    },
     events: (request) => follow({ ...request, socket }),
     inspect: (id) => get(`/v1/inspect/${encodeURIComponent(id)}`),
     verify: (target, { source }) => get(`/v1/verify/${encodeURIComponent(target)}?source=${source}`),
@@ -87,12 +116,11 @@ function query(options: Readonly<Record<string, string | number | boolean | unde
   return words.length === 0 ? '' : `?${new URLSearchParams(words).toString()}`;
 }
 
-async function followLogs(
-  socket: string,
-  target: string,
-  { lines, signal }: { lines?: number; signal: AbortSignal },
-): Promise<Answer<AsyncIterable<string>>> {
-  const path = `/v1/targets/${encodeURIComponent(target)}/logs/follow${query({ lines })}`;
+async function* parsed<T>(lines: AsyncIterable<string>): AsyncGenerator<T> {
+  for await (const line of lines) yield JSON.parse(line) as T;
+}
+
+async function streamLines(socket: string, path: string, signal: AbortSignal): Promise<Answer<AsyncIterable<string>>> {
   const opened = await open({ socket, method: 'GET', path, signal });
   if (!opened.ok) return opened;
   if (opened.value.statusCode === 200) return { ok: true, value: linesOf(opened.value, signal) };

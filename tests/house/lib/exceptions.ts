@@ -60,6 +60,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/user/tree.ts`, rule: 'write', because: 'gives and removes trees that programs wrote' },
   { path: `${drivers}/process/launch.ts`, rule: 'write', because: 'opens the log that a program appends to' },
   { path: `${drivers}/activations/log-file.ts`, rule: 'write', because: 'rotates logs' },
+  { path: `${drivers}/activations/log-times.ts`, rule: 'write', because: 'notes when logs were written' },
   {
     path: `${drivers}/user/door.ts`,
     rule: 'write',

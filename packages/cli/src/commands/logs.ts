@@ -1,44 +1,91 @@
+import type { LogEnd, LogLine, LogLines, LogQuery } from '@idunn/client';
 import { type CommonOptions, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { printable, printJson } from '../render/print.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
+import { pastInstantMs } from '../when.ts';
 
 export interface LogsOptions extends CommonOptions {
   readonly lines?: number;
   readonly follow?: boolean;
   readonly raw?: boolean;
+  readonly since?: string;
+  readonly grep?: RegExp;
+  readonly process?: string;
+  readonly previous?: boolean;
 }
 
-/** `idunn logs TARGET [-f]`: of the activation that was launched last. */
-export async function logs(
-  environment: Environment,
-  target: string,
-  { lines, follow, raw, ...options }: LogsOptions,
-): Promise<number> {
+const LINES_DEFAULT = 100;
+/** A line that may be older than `--since` by less than this is not worth a note. */
+const PRECISION_MS = 1_000;
+
+/** `idunn logs TARGET`. The pattern is matched here: after redaction (F30), and where it cannot stall the daemon. */
+export async function logs(environment: Environment, target: string, options: LogsOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
-  const asked = lines === undefined ? {} : { lines };
-  const print = (line: string): void =>
-    environment.out.write(`${raw === true ? line : printable(line.replace(/\r$/, ''))}\n`);
-  if (follow !== true) {
-    const answer = await client.logs(target, asked);
-    if (!answer.ok) return refuse(environment, json, withSuggestion(answer.refusal));
-    if (json) printJson(environment, answer.value);
-    else answer.value.lines.forEach(print);
-    return EXIT.done;
-  }
+  const { follow = false, grep, process, previous, since } = options;
+  const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
+  const lines = options.lines ?? (since === undefined && grep === undefined ? LINES_DEFAULT : null);
+  const query: LogQuery = {
+    ...(process === undefined ? {} : { process }),
+    ...(previous === undefined ? {} : { previous }),
+    ...(sinceMs === null ? {} : { since: new Date(sinceMs).toISOString() }),
+    ...(lines === null || grep !== undefined ? {} : { lines }),
+    ...(follow ? { follow } : {}),
+  };
   const stop = new AbortController();
-  const forget = environment.onInterrupt(() => stop.abort());
-  const followed = await client.followLogs(target, { ...asked, signal: stop.signal });
-  if (!followed.ok) {
+  const forget = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
+  try {
+    const read = await client.readLogs(target, query, stop.signal);
+    if (!read.ok) return refuse(environment, json, withSuggestion(read.refusal));
+    const print = printer(environment, options);
+    for await (const entry of chosen(read.value, grep, lines)) print(entry, sinceMs);
+    return EXIT.done;
+  } finally {
     forget();
-    return refuse(environment, json, withSuggestion(followed.refusal));
   }
-  for await (const line of followed.value) {
-    if (json) printJson(environment, { schema: 'idunn.log-line/v1', target, line });
-    else print(line);
+}
+
+/** The lines that match; of those before the end marker, only the last `lines`. */
+async function* chosen(
+  entries: AsyncIterable<LogLine | LogEnd>,
+  grep: RegExp | undefined,
+  lines: number | null,
+): AsyncGenerator<LogLine | LogEnd> {
+  let limit = lines;
+  const last: LogLine[] = [];
+  for await (const entry of entries) {
+    if (entry.schema === 'idunn.log-end/v1') {
+      limit = null;
+      yield* [...last, entry];
+    } else if (grep?.test(entry.line.replace(/\r$/, '')) === false) continue;
+    else if (limit === null) yield entry;
+    else if (last.push(entry) > limit) last.shift();
   }
-  forget();
-  return EXIT.done;
+}
+
+function printer(
+  environment: Environment,
+  { json = false, follow = false, raw = false, process }: LogsOptions,
+): (entry: LogLine | LogEnd, sinceMs: number | null) => void {
+  const entries: LogLine[] = [];
+  const launches = new Set<string>();
+  let doubtful = 0;
+  const note = (text: string): void => printLines(environment.err, json ? [] : [text]);
+  return (entry, sinceMs) => {
+    if (entry.schema === 'idunn.log-end/v1') {
+      if (doubtful > 0) note(`${doubtful} of these lines may be older than --since: their time is known only roughly.`);
+      const document: LogLines = { ...entry, schema: 'idunn.log/v1', lines: entries.map(({ line }) => line), entries };
+      if (json && !follow) printJson(environment, document);
+      return;
+    }
+    if (sinceMs !== null && Date.parse(entry.writtenAfter) < sinceMs - PRECISION_MS) doubtful += 1;
+    if (launches.size > 0 && !launches.has(entry.activation)) note(`--- launch ${entry.activation}`);
+    launches.add(entry.activation);
+    const name = process === undefined && entry.process !== 'main' ? `${entry.process} | ` : '';
+    if (!json) environment.out.write(`${name}${raw ? entry.line : printable(entry.line.replace(/\r$/, ''))}\n`);
+    else if (follow) printJson(environment, entry);
+    else entries.push(entry);
+  };
 }

@@ -34,11 +34,26 @@ export const fleet = z.object({
   faults: z.array(fault),
 });
 
+export const logLine = z.object({
+  schema: z.literal('idunn.log-line/v1'),
+  target: z.string(),
+  line: z.string(),
+  activation: z.string(),
+  process: z.string(),
+  /** All that is known of when the line was written. */
+  writtenAfter: instant,
+  writtenBefore: instant,
+});
+
+/** Stands after the lines that were there; `activation` is the newest launch that they were taken from. */
+export const logEnd = z.object({ schema: z.literal('idunn.log-end/v1'), target: z.string(), activation: z.string() });
+
 export const logLines = z.object({
   schema: z.literal('idunn.log/v1'),
   target: z.string(),
   activation: z.string(),
   lines: z.array(z.string()),
+  entries: z.array(logLine).optional(),
 });
 
 export const inspect = z.object({
@@ -80,6 +95,8 @@ export const keys = z.object({
 
 export type Version = z.infer<typeof version>;
 export type FleetAnswer = z.infer<typeof fleet>;
+export type LogLine = z.infer<typeof logLine>;
+export type LogEnd = z.infer<typeof logEnd>;
 export type LogLines = z.infer<typeof logLines>;
 export type Inspect = z.infer<typeof inspect>;
 /** What `value` of an `Inspect` holds, by its `kind`. */

@@ -19,22 +19,37 @@ import type {
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
 
-export interface FollowedLog {
+/** The log of one process of one launch. The main process is called `main`. */
+export interface LogName {
   readonly activation: string;
-  readonly lines: number;
-  /** With the launches after it. */
-  readonly goesOn: boolean;
+  readonly process: string;
 }
 
-/** The log of one activation, with everything that was bound as a secret taken out (F30). */
+export interface LogRequest {
+  /** The logs whose lines so far are wanted. */
+  readonly logs: readonly LogName[];
+  /** Of each, at most so many lines from the end. */
+  readonly lines: number | null;
+  /** Only lines that may have been written at this time or later. */
+  readonly sinceMs: number | null;
+  /** The logs, also later ones, whose new lines are wanted; `null`: the reading ends with what is there. */
+  readonly follows: ((log: LogName) => boolean) | null;
+}
+
+/** A line that was ended between two times of the wall clock. */
+export interface TimedLine extends LogName {
+  readonly line: string;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The logs of targets, with everything that was bound as a secret taken out (F30). */
 export interface LogReader {
   tail(target: string, activation: string, lines: number): Promise<readonly string[]>;
-  /** Lines as they are written, after the last `lines`; ends when `signal` aborts. */
-  follow(target: string, asked: FollowedLog, signal: AbortSignal): AsyncIterable<string>;
-  /** Whether a log of that activation is kept. */
-  has(target: string, activation: string): Promise<boolean>;
-  /** The activation that was launched last, living or not; `null` when there never was one. */
-  newest(target: string): Promise<string | null>;
+  /** Every log that is kept, in the order of the launches. */
+  list(target: string): Promise<readonly LogName[]>;
+  /** The lines so far in the order of their times, then `end`, then what is followed until `signal` aborts. */
+  read(target: string, asked: LogRequest, signal: AbortSignal): AsyncIterable<TimedLine | 'end'>;
 }
 
 /** What the API speaks for. Composition fills it; tests fill it with fakes. */

@@ -1,13 +1,115 @@
+import { watch } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LogReader } from '../api/parts.ts';
-import { begunIn, followLog, type LogSource, sizeOf } from './follow-log.ts';
+import { spansIn, timesOf } from '@idunn/drivers';
+import type { LogName, LogReader, LogRequest, TimedLine } from '../api/parts.ts';
+import { absent, bytesOf, LogCursor, type Start, statsOf } from './log-cursor.ts';
 
-/** Reads the logs under `<logs>/<target>`, one file for each activation. */
+/** What the workload driver offers about an activation's logs. */
+export interface LogSource {
+  logTail(target: string, activation: string, lines: number): Promise<readonly string[]>;
+  redact(activation: string, text: string): Promise<string>;
+}
+
+/** Reads the logs under `<logs>/<target>`, one file for each process of each activation. */
 export function logReader(logs: string, source: LogSource): LogReader {
   return {
     tail: (target, activation, lines) => source.logTail(target, activation, lines),
-    has: async (target, activation) => (await sizeOf(source.logPath(target, activation))) !== null,
-    newest: async (target) => (await begunIn(join(logs, target))).at(-1) ?? null,
-    follow: (target, asked, signal) => followLog(source, target, asked, signal),
+    list: (target) => listLogs(join(logs, target)),
+    read: (target, asked, signal) => readLogs(join(logs, target), source, asked, signal),
+  };
+}
+
+function nameOf(file: string): LogName | null {
+  const [, activation, process = 'main'] = /^([^@]+)(?:@(.+))?\.log$/.exec(file) ?? [];
+  return activation === undefined ? null : { activation, process };
+}
+
+const fileOf = ({ activation, process }: LogName): string =>
+  process === 'main' ? `${activation}.log` : `${activation}@${process}.log`;
+
+const filesIn = async (directory: string): Promise<readonly string[]> => (await readdir(directory).catch(absent)) ?? [];
+
+async function listLogs(directory: string): Promise<readonly LogName[]> {
+  const names = (await filesIn(directory)).flatMap((file) => nameOf(file) ?? []);
+  const begun = new Map<string, number>();
+  for (const name of names) {
+    const path = join(directory, fileOf(name));
+    // A log is written anew when its secrets are taken out, so the file may be younger than the log.
+    const [first] = spansIn((await bytesOf(timesOf(path), 0, 64)) ?? '');
+    const atMs = first?.fromMs ?? (await statsOf(path))?.birthtimeMs ?? 0;
+    begun.set(name.activation, Math.min(atMs, begun.get(name.activation) ?? atMs));
+  }
+  return names.toSorted((a, b) => (begun.get(a.activation) ?? 0) - (begun.get(b.activation) ?? 0));
+}
+
+async function* readLogs(
+  directory: string,
+  source: LogSource,
+  { logs, lines, sinceMs, follows }: LogRequest,
+  signal: AbortSignal,
+): AsyncGenerator<TimedLine | 'end'> {
+  const changed = follows === null ? null : changes(directory, signal);
+  const cursors = new Map<string, LogCursor>();
+  const begin = (name: LogName, start: Start): LogCursor => {
+    const redact = (text: string): Promise<string> => source.redact(name.activation, text);
+    const cursor = new LogCursor(name, join(directory, fileOf(name)), redact, start, follows !== null);
+    cursors.set(fileOf(name), cursor);
+    return cursor;
+  };
+  for (const name of logs) begin(name, { lines, sinceMs });
+  // An earlier launch may still write: the incumbent does, after a candidate has failed.
+  for (const file of follows === null ? [] : await filesIn(directory)) {
+    const name = nameOf(file);
+    if (name !== null && !cursors.has(file) && follows?.(name) === true) begin(name, { lines: 0, sinceMs: null });
+  }
+  yield* merged([...cursors.values()]);
+  yield 'end';
+  if (changed === null) return;
+  for (let files = await changed(); files !== null; files = await changed()) {
+    const names = files.flatMap((file) => nameOf(file) ?? []).filter((name) => follows?.(name));
+    yield* merged(names.map((name) => cursors.get(fileOf(name)) ?? begin(name, { lines: null, sinceMs: null })));
+  }
+}
+
+/** The lines of several logs to their ends, each time the one that is known to be there first. */
+async function* merged(cursors: readonly LogCursor[]): AsyncGenerator<TimedLine> {
+  const waiting = new Map<LogCursor, TimedLine[]>();
+  const fill = async (cursor: LogCursor): Promise<void> => {
+    const lines = await cursor.next();
+    if (lines.length === 0) waiting.delete(cursor);
+    else waiting.set(cursor, lines.toReversed());
+  };
+  const timeOf = (lines: readonly TimedLine[]): number => lines.at(-1)?.toMs ?? 0;
+  for (const cursor of cursors) await fill(cursor);
+  while (waiting.size > 0) {
+    const [cursor, lines] = [...waiting].reduce((one, other) => (timeOf(other[1]) < timeOf(one[1]) ? other : one));
+    yield* lines.splice(-1);
+    if (lines.length === 0) await fill(cursor);
+  }
+}
+
+/** Answers the files of a directory that changed since the last answer; `null` when `signal` aborted. */
+function changes(directory: string, signal: AbortSignal): () => Promise<readonly string[] | null> {
+  const dirty = new Set<string>();
+  let failure: Error | null = null;
+  let wake: (() => void) | null = null;
+  const watcher = watch(directory, { signal }, (_event, file) => {
+    if (file !== null) dirty.add(file);
+    wake?.();
+  });
+  watcher.on('error', (error) => {
+    failure = error;
+    wake?.();
+  });
+  signal.addEventListener('abort', () => wake?.(), { once: true });
+  return async () => {
+    if (dirty.size === 0 && failure === null && !signal.aborted) await new Promise<void>((resolve) => (wake = resolve));
+    wake = null;
+    if (signal.aborted) return null;
+    if (failure !== null) throw failure;
+    const files = [...dirty];
+    dirty.clear();
+    return files;
   };
 }

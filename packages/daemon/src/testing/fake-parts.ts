@@ -197,12 +197,19 @@ export function fakeParts(engine: EngineApi): ApiParts {
     incidents: () => Promise.resolve([]),
     logs: {
       tail: () => Promise.resolve(['one', 'two']),
-      has: (_target, activation) => Promise.resolve(activation !== 'act-9'),
-      newest: (target) => Promise.resolve(target === 'ghostlight' ? 'act-1' : null),
-      async *follow(_target, { activation }) {
-        if (activation === 'act-broken') throw new Error('the log cannot be read');
-        yield 'one';
-        yield 'two';
+      list: (target) =>
+        Promise.resolve(
+          (target === 'ghostlight' ? ['act-broken', 'act-1'] : []).map((activation) => ({
+            activation,
+            process: 'main',
+          })),
+        ),
+      async *read(_target, { logs }) {
+        for (const log of logs) {
+          if (log.activation === 'act-broken') throw new Error('the log cannot be read');
+          for (const line of ['one', 'two']) yield { ...log, line, fromMs: 0, toMs: 1 };
+        }
+        yield 'end';
       },
     },
     requester: () => Promise.resolve('operator'),

@@ -1,3 +1,4 @@
 export { createWorkloadDriver, type WorkloadDriver } from './driver.ts';
 export type { ObserverEndpoint } from './launch-document.ts';
+export { type LogSpan, spanAfter, spansIn, spansOf, timesOf } from './log-times.ts';
 export type { WorkloadDriverOptions } from './options.ts';

@@ -14,6 +14,7 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isErrno } from '../errors.ts';
 import { namesIn } from '../files.ts';
+import { spansOf, timesOf, writeSpans } from './log-times.ts';
 import { textsOf } from './secret-texts.ts';
 
 /** How much of a log is looked at for its last lines, in bytes. */
@@ -41,26 +42,37 @@ const WHOLE_UP_TO = 4;
 /**
  * Rotates a log that is over its size while the program goes on appending through its own descriptor: copied aside,
  * then truncated in the same breath as the last bytes were copied. Of a flood its last whole lines are kept.
+ * Answers whether it did.
  */
-export function rotateIfLarge(log: string, limits: LogLimits): void {
-  const size = statSync(log, { throwIfNoEntry: false })?.size ?? 0;
-  if (size <= limits.bytes) return;
+export function rotateIfLarge(log: string, limits: LogLimits): boolean {
+  const stats = statSync(log, { throwIfNoEntry: false });
+  if (stats === undefined || stats.size <= limits.bytes) return false;
+  const { size } = stats;
+  const spans = spansOf(log, stats);
   const kept = logFiles(log, limits.files);
   for (let index = kept.length - 1; index > 1; index--) {
     renameIfThere(kept[index - 1] as string, kept[index] as string);
+    renameIfThere(timesOf(kept[index - 1] as string), timesOf(kept[index] as string));
   }
   const descriptor = openSync(log, 'r+');
   try {
     const [, first] = kept;
     const most = WHOLE_UP_TO * limits.bytes;
-    if (first !== undefined && size > most) {
-      const from = wholeLineAfter(descriptor, size - limits.bytes, size);
-      if (from !== null) copyFrom(descriptor, first, { flags: 'w', from, most });
-    } else if (first !== undefined) {
+    const from = size > most ? wholeLineAfter(descriptor, size - limits.bytes, size) : 0;
+    const isCopied = first !== undefined && from !== null;
+    if (isCopied && from > 0) copyFrom(descriptor, first, { flags: 'w', from, most });
+    else if (isCopied) {
       copyFileSync(log, first, constants.COPYFILE_FICLONE);
       copyFrom(descriptor, first, { flags: 'a', from: statSync(first).size, most });
     }
     ftruncateSync(descriptor, 0);
+    // Only now: a full disk must not keep the log from being emptied.
+    writeSpans(log, [{ ...spans[0], toMs: Math.floor(stats.mtimeMs) }]);
+    if (isCopied) {
+      const shifted = spans.map((span) => ({ ...span, end: span.end - from }));
+      writeSpans(first, [spans[0], ...shifted.filter(({ end }) => end > 0)]);
+    }
+    return true;
   } finally {
     closeSync(descriptor);
   }

@@ -1,9 +1,10 @@
-import { type FSWatcher, watch } from 'node:fs';
+import { type FSWatcher, statSync, watch } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
 import type { Timers } from '@idunn/kernel';
 import { isErrno } from '../errors.ts';
 import { unlinkIfThere } from '../files.ts';
 import { type LogLimits, logFiles, type Redactor, rotateIfLarge } from './log-file.ts';
+import { type LogSpan, notedSpans, noteSpan, writeSpans } from './log-times.ts';
 
 const LOOK_MS = 250;
 
@@ -11,11 +12,13 @@ interface Kept {
   readonly limits: LogLimits;
   watcher: FSWatcher | null;
   withdraw: () => void;
+  /** The last span that was noted; `null`: it is to be read from the file. */
+  noted: LogSpan | null;
 }
 
 /**
  * Keeps the logs of running programs within their size. A silent log costs nothing; a busy one is looked at once in
- * `lookMs`, so it may grow over its limit by what is written meanwhile.
+ * `lookMs`, so it may grow over its limit by what is written meanwhile. Each look notes when that was written.
  */
 export class LogKeeper {
   readonly #timers: Timers;
@@ -29,7 +32,7 @@ export class LogKeeper {
 
   keep(log: string, limits: LogLimits): void {
     if (this.#kept.has(log)) return;
-    const kept: Kept = { limits, watcher: null, withdraw: () => {} };
+    const kept: Kept = { limits, watcher: null, withdraw: () => {}, noted: null };
     this.#kept.set(log, kept);
     this.#look(log, kept);
   }
@@ -46,6 +49,7 @@ export class LogKeeper {
     this.drop(log);
     try {
       rotateIfLarge(log, limits);
+      noteSpan(log, null);
     } catch (error) {
       // On a full disk there is no room to copy: the log stays as it is.
       if (!isErrno(error, 'ENOSPC') && !isErrno(error, 'ENOENT')) throw error;
@@ -57,15 +61,17 @@ export class LogKeeper {
   }
 
   /** Watches first and looks then, so that no write falls between. */
-  #look(log: string, kept: Kept): void {
-    const lookLater = (): void => {
+  #look(log: string, kept: Kept, fromMs?: number): void {
+    const lookLater = (writtenMs?: number): void => {
       kept.watcher?.close();
       kept.withdraw();
-      kept.withdraw = this.#timers.after(this.#lookMs, () => this.#look(log, kept));
+      kept.withdraw = this.#timers.after(this.#lookMs, () => this.#look(log, kept, writtenMs));
     };
+    const { noted } = kept;
+    kept.noted = null;
     try {
-      kept.watcher = watch(log, lookLater).on('error', lookLater);
-      rotateIfLarge(log, kept.limits);
+      kept.watcher = watch(log, () => lookLater(writtenAt(log))).on('error', () => lookLater());
+      kept.noted = noteSpan(log, rotateIfLarge(log, kept.limits) ? null : noted, fromMs);
     } catch (error) {
       // The operator took the log away: there is nothing to keep small. A full disk is tried again.
       if (isErrno(error, 'ENOENT')) this.drop(log);
@@ -74,7 +80,17 @@ export class LogKeeper {
   }
 }
 
-const CHUNK_BYTES = 262_144;
+function writtenAt(log: string): number | undefined {
+  try {
+    return statSync(log).mtimeMs;
+  } catch {
+    // The next look meets the same fault.
+    return undefined;
+  }
+}
+
+/** Small, because the part of a chunk before each span’s end is redacted once more. */
+const CHUNK_BYTES = 32_768;
 
 /** Takes the secrets out of the kept logs of an ended program, before the secrets themselves are removed. */
 export async function scrubLogs(log: string, files: number, redactor: Redactor): Promise<void> {
@@ -87,27 +103,38 @@ async function scrub(file: string, redactor: Redactor): Promise<void> {
   if (source === null) return;
   const draft = `${file}.draft`;
   const target = await open(draft, 'w', 0o600);
+  const spans = notedSpans(file);
+  /** A secret and what replaces it differ in length, so the spans end elsewhere. */
+  const moved: LogSpan[] = [];
   let changed = false;
   try {
     let held = '';
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-    for (;;) {
+    for (let position = 0, written = 0; ; ) {
       const { bytesRead } = await source.read(chunk, 0, chunk.length);
       const text = held + chunk.toString('latin1', 0, bytesRead);
       const clean = redactor.redact(text);
       changed ||= clean !== text;
+      const ending = spans.slice(moved.length).filter(({ end }) => end <= position + bytesRead);
+      for (const span of ending) {
+        const before = text.slice(0, held.length + span.end - position);
+        moved.push({ ...span, end: written + (clean === text ? before : redactor.redact(before)).length });
+      }
       // A secret may reach into the next chunk: so much is held back.
       const ready = bytesRead === 0 ? clean.length : Math.max(0, clean.length - redactor.longest);
       await target.write(Buffer.from(clean.slice(0, ready), 'latin1'));
       held = clean.slice(ready);
+      position += bytesRead;
+      written += ready;
       if (bytesRead === 0) break;
     }
   } finally {
     await source.close();
     await target.close();
   }
-  if (changed) await rename(draft, file);
-  else await unlinkIfThere(draft);
+  if (!changed) return unlinkIfThere(draft);
+  if (moved.length > 0) writeSpans(file, moved);
+  await rename(draft, file);
 }
 
 async function openIfThere(file: string) {

@@ -7,7 +7,7 @@ import { unlinkIfThere } from '../files.ts';
 export const KEPT_LOGS = 50;
 
 /** The log of any process of an activation, or a rotated forerunner of one. */
-const LOG_NAME = /^(?<activation>[^@]+)(?:@.+)?\.log(?:\.\d+)?$/;
+const LOG_NAME = /^(?<activation>[^@]+)(?:@.+)?\.log(?:\.\d+)?(?:\.times(?:\.draft)?)?$/;
 
 /**
  * Deletes the logs in a target's directory that were written to longest ago, beyond the limit; those of activations

@@ -101,8 +101,8 @@ export const daemonErrors = entries({
     retry: 'final',
   },
   'log-absent': {
-    reason: 'The target has no log, because it was never started.',
-    remedy: 'Run idunn up with the target.',
+    reason: 'No such log is kept: the target, process or job was never started, or not as often.',
+    remedy: 'Run idunn up with the target if it never ran; otherwise run idunn logs without --process or --previous.',
     blame: 'user',
     retry: 'retryable',
   },

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { chooseLogs, type LogChoice } from './choose-logs.ts';
+
+const KEPT = ['a main', 'a nightly', 'b main', 'b worker', 'c main', 'c worker'].map((text) => {
+  const [activation = '', process = ''] = text.split(' ');
+  return { activation, process };
+});
+
+function chosen(choice: LogChoice): string {
+  const outcome = chooseLogs('shop', KEPT, choice);
+  if (!outcome.ok) return outcome.refusal.reason;
+  return outcome.value.logs.map(({ activation, process }) => `${activation} ${process}`).join(', ');
+}
+
+test('the newest launch is shown, the one before it on request, and all since a time', () => {
+  assert.equal(chosen({}), 'c main, c worker');
+  assert.equal(chosen({ previous: true, since: 1 }), 'b main, b worker');
+  assert.equal(chosen({ since: 1, process: 'main' }), 'a main, b main, c main');
+});
+
+test('a job is found in the last launch in which it ran', () => {
+  assert.equal(chosen({ process: 'nightly' }), 'a nightly');
+  assert.match(chosen({ process: 'nightly', previous: true }), /only one launch/);
+  assert.match(chosen({ process: 'web' }), /no log of web, only of main, nightly, worker/);
+});
+
+test('later launches are followed unless one launch was asked for', () => {
+  const follows = (choice: LogChoice): boolean | undefined => {
+    const outcome = chooseLogs('shop', KEPT, { ...choice, follow: true });
+    return outcome.ok ? outcome.value.follows?.({ activation: 'd', process: 'main' }) : undefined;
+  };
+  assert.deepEqual([{}, { previous: true }, { process: 'worker' }].map(follows), [true, false, false]);
+});

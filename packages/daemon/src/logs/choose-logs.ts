@@ -1,0 +1,43 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { LogName, LogRequest } from '../api/parts.ts';
+
+export interface LogChoice {
+  readonly activation?: string | undefined;
+  readonly previous?: boolean | undefined;
+  readonly process?: string | undefined;
+  readonly since?: number | undefined;
+  readonly lines?: number | undefined;
+  readonly follow?: boolean | undefined;
+}
+
+/**
+ * Of the launches in which the process ran: the one that is named, else all since a time, else the newest. `kept` is in
+ * the order of the launches. `activation` is the newest of those chosen.
+ */
+export function chooseLogs(
+  target: string,
+  kept: readonly LogName[],
+  { activation: named, previous = false, process, since, lines, follow = false }: LogChoice,
+): Outcome<LogRequest & { readonly activation: string }> {
+  const none = (reason: string): Outcome<never> => refused(refusal('log-absent', reason));
+  if (kept.length === 0) return none(`nothing of ${target} was ever started`);
+  const isOfProcess = (log: LogName): boolean => process === undefined || log.process === process;
+  const launches = [...new Set(kept.filter(isOfProcess).map((log) => log.activation))];
+  if (launches.length === 0) {
+    const names = [...new Set(kept.map((log) => log.process))].toSorted().join(', ');
+    return none(`${target} has no log of ${process}, only of ${names}`);
+  }
+  const activation = named ?? launches.at(previous ? -2 : -1);
+  if (activation === undefined) return none(`the log of only one launch of ${target} is kept`);
+  if (!launches.includes(activation)) return none(`no log of ${activation} is kept for ${target}`);
+  const isOfOne = (log: LogName): boolean => isOfProcess(log) && log.activation === activation;
+  const isPinned = named !== undefined || previous;
+  const followed = isPinned ? isOfOne : isOfProcess;
+  return ok({
+    activation,
+    logs: kept.filter(isPinned || since === undefined ? isOfOne : isOfProcess),
+    lines: lines ?? null,
+    sinceMs: since ?? null,
+    follows: follow ? followed : null,
+  });
+}
