@@ -6,6 +6,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   readiness: 'Expected, Present and Ready',
   authority: 'Transactions, leases and routes',
   drivers: 'Drivers',
+  backup: 'Backups and restores',
   router: 'The built-in router',
   attendant: 'The attendant',
   workload: 'Workloads',

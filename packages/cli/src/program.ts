@@ -14,6 +14,7 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
+import { backupCommands } from './program-backup.ts';
 import { downCommands } from './program-down.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
@@ -208,6 +209,7 @@ export function program(environment: Environment, finish: Finish): Command {
       const { doctor } = await import('./commands/doctor.ts');
       finish(await doctor(environment, command.optsWithGlobals()));
     });
+  backupCommands(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);

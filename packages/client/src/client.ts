@@ -1,5 +1,6 @@
 import type { Answer } from './answer.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
+import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
 import type { BuildAnswer, ExportedBuild } from './schemas/build.ts';
 import type { AuthorizationRequest, CommandRequest } from './schemas/command.ts';
 import type {
@@ -62,6 +63,11 @@ export interface Client {
   authorizations(target: string): Promise<Answer<Authorizations>>;
   /** Submits a signed release authorization, a DSSE envelope. */
   authorize(target: string, envelope: AuthorizationRequest['envelope']): Promise<Answer<AuthorizationAnswer>>;
+  /** Takes a backup. It answers once the file was read back whole. */
+  backup(request: BackupRequest): Promise<Answer<BackupAnswer>>;
+  backups(target: string): Promise<Answer<Backups>>;
+  /** Checks a file as a restore of the target would. */
+  verifyBackup(target: string, file: string): Promise<Answer<BackupAnswer>>;
   /** A build that is sealed in the fleet or was taken in. */
   build(build: string): Promise<Answer<BuildAnswer>>;
   exportBuild(build: string): Promise<Answer<ExportedBuild>>;
@@ -102,6 +108,9 @@ export function createClient(socket: string): Client {
     rotateKey: (target, reason) => post('/v1/keys/rotate', { target, reason }),
     authorizations: (target) => get(`/v1/targets/${encodeURIComponent(target)}/authorizations`),
     authorize: (target, envelope) => post('/v1/authorizations', { target, envelope }),
+    backup: (request) => post('/v1/backups', request),
+    backups: (target) => get(`/v1/targets/${encodeURIComponent(target)}/backups`),
+    verifyBackup: (target, file) => post('/v1/backups/verify', { target, file }),
     build: (build) => get(`/v1/builds/${encodeURIComponent(build)}`),
     exportBuild: (build) => post(`/v1/builds/${encodeURIComponent(build)}/export`, {}),
     takeBuild: (target, directory) => post('/v1/builds', { target, directory }),

@@ -14,6 +14,7 @@ import { uidOf } from '@idunn/release';
 import { EventLog } from './api/event-log.ts';
 import { apiServer } from './api/server.ts';
 import { attendWatched } from './attendant/attending.ts';
+import { composeBackups } from './backups/parts.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { metricsOf } from './metrics.ts';
@@ -68,7 +69,9 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
     },
     log: (text) => ground.log.info({ part: 'notify' }, text),
   });
+  const backups = composeBackups(ground, drivers, engine);
   engine.subscribe((event) => {
+    if (event.event === 'outcome' && event.outcome === 'admitted') backups.scheduler.look();
     notifiers.hear(event);
     events.append(event);
     metrics.hear(event);
@@ -78,7 +81,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
     if (event.event !== 'progress') ground.log.info({ event }, event.event);
   });
   const server = apiServer(
-    apiParts(ground, drivers, engine, () => metrics.text()),
+    { ...apiParts(ground, drivers, engine, () => metrics.text()), backups: backups.parts },
     events,
     ground.log,
   );
@@ -90,6 +93,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
       ground.log.info({ part: 'engine', tookMs }, 'took up what runs');
       attending.begin();
       notifiers.start();
+      backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
       if (!listening.ok) return listening;
       const observer = await engine.target(OBSERVER_TARGET);
@@ -101,6 +105,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
       keeper.stop();
       notifiers.stop();
       self.stop();
+      await Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
       await server.close();
       await engine.stop();
       drivers.channel.closeAll();

@@ -2,10 +2,12 @@ import { join } from 'node:path';
 import { attendantBuild, attendantProgram, rehearserProgram } from '@idunn/attendant';
 import {
   type AttendantDriver,
+  type BackupDriver,
   type BootstrapCorrelator,
   barTo,
   type ChannelDriver,
   createAttendantDriver,
+  createBackupDriver,
   createBootstrapCorrelator,
   createBubblewrapRunner,
   createChannelDriver,
@@ -59,6 +61,7 @@ export interface Drivers {
   /** The lease connection of programs that do not speak for themselves. */
   readonly attendant: AttendantDriver;
   readonly lease: SqliteLease;
+  readonly backup: BackupDriver;
   readonly router: RouterDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
@@ -192,6 +195,12 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     timers,
   });
   void endRehearsals(workload, (text) => ground.log.warn({ part: 'rehearsals' }, text));
+  const backup = createBackupDriver({
+    scratch: machine.user.uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
+    lease,
+    timers,
+    log: (text) => ground.log.warn({ part: 'backups' }, text),
+  });
   const router = createRouterDriver({
     fleet: id,
     controlSocket: join(directories.runtime, 'router.sock'),
@@ -263,6 +272,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     channel,
     attendant,
     lease,
+    backup,
     router,
     link,
     bootstrap,

@@ -31,7 +31,7 @@ export function apiParts(
   drivers: Drivers,
   engine: EngineApi,
   metrics: () => Promise<string>,
-): ApiParts {
+): Omit<ApiParts, 'backups'> {
   const { machine, fleet, store, keyring, directories, authority } = ground;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const helpers = async (): Promise<Version['helpers']> => {

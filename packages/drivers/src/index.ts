@@ -2,6 +2,7 @@
 
 export * from './activations/index.ts';
 export * from './attendant/index.ts';
+export * from './backup/index.ts';
 export * from './bubblewrap/index.ts';
 export * from './channel/index.ts';
 export * from './git/index.ts';

@@ -1,6 +1,7 @@
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { Disagreement, IncarnationKey, PresenceState } from '@idunn/readiness';
 import type { RolloutContract } from '@idunn/release';
+import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase } from '../model/phase.ts';
 import type { Requester } from '../records/requester.ts';
 
@@ -241,6 +242,8 @@ export interface EngineApi {
   untold(): readonly IncidentEvent[];
   /** The notifiers were told that an incident opened, or closed, and need not be again. */
   noteTold(incident: string, state: IncidentEvent['state']): void;
+  /** All that is amiss with a target's scheduled backups now. Incidents of the codes `unsure` stay as they are. */
+  reportBackups(target: string, causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>): void;
   subscribe(listener: (event: EngineEvent) => void): () => void;
   /** Stops acting after the step at hand; nothing that runs is stopped. */
   stop(): Promise<void>;

@@ -248,6 +248,8 @@ export function createEngine(
 
     noteTold: (incident, state) => core.incidents.told(incident, state),
 
+    reportBackups: (target, causes, unsure) => core.incidents.report(target, causes, 'backups', unsure),
+
     subscribe(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);

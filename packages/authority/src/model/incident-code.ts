@@ -5,6 +5,8 @@ export const INCIDENT_CODES = [
   'admitted-process-lost',
   'admitted-unjudged',
   'attendant-unreachable',
+  'backup-failed',
+  'backup-overdue',
   'claim-unreadable',
   'continuity-held',
   'engine-fault',

@@ -18,6 +18,7 @@ import type {
 } from '@idunn/client';
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
+import type { BackupParts } from './backup-routes.ts';
 
 /** The log of one process of one launch. The main process is called `main`. */
 export interface LogName {
@@ -75,6 +76,7 @@ export interface ApiParts {
   history(options: { subject?: string; limit: number; before?: number }): Promise<readonly HistoryEntry[]>;
   /** Open incidents, and with `all` those that are over, of one subject or of the fleet. */
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
+  readonly backups: BackupParts;
   readonly logs: LogReader;
   /** What was read last of the programs that are attended, by target. */
   attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;

@@ -12,6 +12,7 @@ import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { invalid, readBody, send } from './answer.ts';
+import { backupRoutes } from './backup-routes.ts';
 import { endsObserver, observerNeeded } from './ending-observer.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
@@ -185,6 +186,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     void reply.type('text/plain; version=0.0.4');
     return send(reply, ok(await parts.metrics()));
   });
+  backupRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);
   eventsRoute(server, parts.engine, events);
   return server;

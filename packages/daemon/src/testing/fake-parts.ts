@@ -119,6 +119,7 @@ export class FakeEngine implements EngineApi {
   incidents = (): ReturnType<EngineApi['incidents']> => [];
   untold = (): ReturnType<EngineApi['untold']> => [];
   noteTold = (): void => undefined;
+  reportBackups = (): void => undefined;
 
   subscribe(listener: (event: EngineEvent) => void): () => void {
     this.#listeners.add(listener);
@@ -211,6 +212,11 @@ export function fakeParts(engine: EngineApi): ApiParts {
         }
         yield 'end';
       },
+    },
+    backups: {
+      take: ({ target }) => Promise.resolve(refused(refusal('nothing-to-back-up', `${target} keeps no state`))),
+      check: (_target, file) => Promise.resolve(refused(refusal('backup-unreadable', `${file} does not exist`))),
+      list: () => Promise.resolve(refused(refusal('backup-unreadable', 'no directory here'))),
     },
     requester: () => Promise.resolve('operator'),
     attended: () => Promise.resolve({}),

@@ -1,5 +1,6 @@
 import { attendantErrors } from './attendant.ts';
 import { authorityErrors } from './authority.ts';
+import { backupErrors } from './backup.ts';
 import { daemonErrors } from './daemon.ts';
 import { driversErrors } from './drivers.ts';
 import type { CatalogueEntry } from './entry.ts';
@@ -17,6 +18,7 @@ export const catalogueByRoom = {
   readiness: readinessErrors,
   authority: authorityErrors,
   drivers: driversErrors,
+  backup: backupErrors,
   router: routerErrors,
   attendant: attendantErrors,
   workload: workloadErrors,
@@ -30,6 +32,7 @@ const parts = {
   ...readinessErrors,
   ...authorityErrors,
   ...driversErrors,
+  ...backupErrors,
   ...routerErrors,
   ...attendantErrors,
   ...workloadErrors,

@@ -166,7 +166,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'roots.*': ['[endpoint]', '[roots]\ncache = "/c"\n[endpoint]'],
   'state.transition': ['root = "/srv/ghostlight"', 'root = "/s"\ntransition = "migrate"'],
   'state.irreversible_cut': ['root = "/srv/ghostlight"', 'root = "/s"\nirreversible_cut = "permit"'],
-  'state.backup_root': ['root = "/srv/ghostlight"', 'root = "/s"\nbackup_root = "/b"'],
   'state.group': ['root = "/srv/ghostlight"', 'root = "/s"\ngroup = "g"'],
   'workload.driver': ['[endpoint]', '[workload]\ndriver = "systemd"\n[endpoint]'],
   'workload.unit_namespace': ['[endpoint]', '[workload]\nunit_namespace = "idunn-"\n[endpoint]'],

@@ -13,6 +13,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkEndpoint(document, binding),
     ...checkRoute(document, binding),
     ...checkRollout(document, binding),
+    ...checkBackups(document, binding),
   ];
 }
 
@@ -141,4 +142,18 @@ function checkEndpoint(document: Document, { endpoint, route, rollout }: Section
     );
   }
   return faults;
+}
+
+function checkBackups(document: Document, { state }: Sections<BindingShape>): ConfigFault[] {
+  if (state === undefined) return [];
+  const not = (field: string, message: string): ConfigFault =>
+    faultAt(document, ['state', field], 'invalid-value', `state.${field}: ${message}`);
+  const idle = (['backup_time_zone', 'backup_keep'] as const).filter(
+    (field) => state[field] !== undefined && state.backup_schedule === undefined,
+  );
+  const isInside = `${state.backup_root}/`.startsWith(`${state.root}/`);
+  return [
+    ...idle.map((field) => not(field, 'it is for scheduled backups, and there is no backup_schedule')),
+    ...(isInside ? [not('backup_root', 'it lies in the state root, and would be lost with it')] : []),
+  ];
 }

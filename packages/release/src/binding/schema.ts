@@ -2,6 +2,7 @@ import { z } from 'zod';
 import {
   absolutePath,
   contractName,
+  cronExpression,
   durationMs,
   environmentName,
   HOUR_MS,
@@ -16,6 +17,7 @@ import {
   ref,
   relativePath,
   target,
+  timeZone,
   word,
 } from '../configuration/fields.ts';
 
@@ -109,6 +111,9 @@ const state = z.strictObject({
   transition: z.enum(['none', 'migrate', 'fresh-root']).default('none'),
   irreversible_cut: z.enum(['refuse', 'permit']).default('refuse'),
   backup_root: absolutePath.optional(),
+  backup_schedule: cronExpression.optional(),
+  backup_time_zone: timeZone.unwrap().optional(),
+  backup_keep: z.int().min(1).max(1_000).optional(),
   /** Beside the workload's own users; the number has to be the name's. */
   group: z.strictObject({ name: accountName, gid: groupId }).optional(),
 });

@@ -11,7 +11,6 @@ export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['roots', '*'], feature: 'roots of one target (the directories of fleet.toml hold for all)' },
   { at: ['state', 'transition'], when: isNot('none'), feature: 'state transitions' },
   { at: ['state', 'irreversible_cut'], when: isNot('refuse'), feature: 'irreversible cuts' },
-  { at: ['state', 'backup_root'], feature: 'backup roots' },
   { at: ['workload', 'driver'], when: isNot('process'), feature: 'workload drivers other than "process"' },
   { at: ['workload', 'unit_namespace'], feature: 'unit namespaces' },
   { at: ['workload', 'release_root'], feature: 'static releases' },

@@ -7,6 +7,7 @@ import { redactorFor, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-keeper.ts';
 import type { Ports } from '../../activations/ports.ts';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
+import { makeCopy } from '../../copy/make-copy.ts';
 import { carriersOf } from '../carriers.ts';
 import { findProcess } from '../find.ts';
 import type { ProcessDriverOptions } from '../options.ts';
@@ -14,7 +15,6 @@ import { endAll } from '../others.ts';
 import { clearGroups, groupOf, handleOf, type ProcessHost, startProgram } from '../start.ts';
 import { stopTree } from '../stop.ts';
 import { keptToCopy } from './exposure.ts';
-import { makeCopy } from './make-copy.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
 import { readResult } from './result.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
@@ -81,7 +81,8 @@ export class Rehearsals {
     const kept = sandbox.ok ? sandbox : await keptToCopy(request, sandbox.refusal.reason);
     if (!kept.ok) return kept;
     const { timers } = this.#site.options;
-    const copied = await makeCopy(request, place.copy, { activation: place.id, timers, signal });
+    const wanted = { state: request.state, launch: request.launch, limitBytes: rehearsal.copyLimitBytes };
+    const copied = await makeCopy(wanted, place.copy, { activation: place.id, timers, signal });
     if (signal.aborted) return failed(request, WITHDRAWN);
     const named = `The state of ${target}`;
     switch (copied.kind) {

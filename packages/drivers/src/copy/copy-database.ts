@@ -1,6 +1,6 @@
 import { backup, type DatabaseSync } from 'node:sqlite';
 import { resultCodeOf } from '@idunn/kernel';
-import { openDatabase } from '../../no-follow.ts';
+import { openDatabase } from '../no-follow.ts';
 import { catchLogged, catchRolledBack, isLogged } from './catch-bytes.ts';
 import type { SourceFile } from './source-file.ts';
 

@@ -11,8 +11,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { systemTimers } from '@idunn/kernel';
-import { isErrno } from '../../errors.ts';
-import { JOURNAL_MAGIC } from '../../no-follow.ts';
+import { isErrno } from '../errors.ts';
+import { JOURNAL_MAGIC } from '../no-follow.ts';
 import { beside, pinSource, type SourceFile } from './source-file.ts';
 
 /** A database in rollback mode is caught between two transactions: tried so often, with this pause. */
@@ -131,7 +131,8 @@ function beginOf(from: SourceFile, bytes: number): Buffer | null {
   }
 }
 
-function stampOf(file: SourceFile): string {
+/** Differs after any change of the file. */
+export function stampOf(file: SourceFile): string {
   const status = lstatSync(file.name, { bigint: true, throwIfNoEntry: false });
   return status === undefined ? 'missing' : [status.ino, status.size, status.mtimeNs, status.ctimeNs].join(':');
 }

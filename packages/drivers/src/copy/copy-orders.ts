@@ -1,5 +1,5 @@
 import type { StateStore } from '@idunn/release';
-import type { RunsAs } from '../../user/words.ts';
+import type { RunsAs } from '../user/words.ts';
 
 /** What the copier is told, in its environment's place on stdin: one JSON text, then silence until it has ended. */
 export interface CopyOrders {
@@ -9,6 +9,8 @@ export interface CopyOrders {
   readonly to: string;
   readonly stores: readonly StateStore[];
   readonly limitBytes: number;
+  /** The copy is to be kept, and no program runs on it: its databases are checked, and all its links stay. */
+  readonly isKept?: boolean;
   /**
    * Where the program has users of its own: the one that owns the state, whom the copier becomes before it reads. Or
    * `root`, for a state that no user can read; the copier then reads nothing but what it has pinned.
@@ -17,7 +19,8 @@ export interface CopyOrders {
 }
 
 export type CopyAnswer =
-  | { readonly kind: 'copied'; readonly bytes: number }
+  /** `flaws` names the first files of directories that are not copied faithfully; absent if there is none. */
+  | { readonly kind: 'copied'; readonly bytes: number; readonly flaws?: readonly string[] }
   /** Measured before anything was written. */
   | { readonly kind: 'too-large'; readonly bytes: number }
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }

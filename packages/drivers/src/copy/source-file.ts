@@ -1,6 +1,6 @@
 import { readlinkSync } from 'node:fs';
 import type { SyncPinned } from '@idunn/kernel/ownership';
-import { pinFile } from '../../no-follow.ts';
+import { pinFile } from '../no-follow.ts';
 
 /** A file of a living state, whose program may put anything in its place. */
 export interface SourceFile {

@@ -1,36 +1,43 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Timers } from '@idunn/kernel';
-import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 
-/** A copy that takes longer is given up, in milliseconds. */
-const COPY_MS = 600_000;
+/** By default, work that takes longer is given up, in milliseconds. */
+const LIMIT_MS = 600_000;
 /** Of what it says, so much is listened to, in characters. */
-const SAID_LIMIT = 65_536;
-
-const copierFile = import.meta.url.endsWith('.ts') ? './copier.ts' : './copier.js';
-const COPIER = fileURLToPath(new URL(copierFile, import.meta.url));
-const ARGV = import.meta.url.endsWith('.ts') ? ['--conditions=source', COPIER] : [COPIER];
+const SAID_LIMIT = 262_144;
 
 export interface CopySite {
-  /** Whose copy it is: in the copier's environment, so that a later daemon finds it. */
+  /** Whose copy it is: in the program's environment, so that a later daemon finds it. */
   readonly activation: string;
   readonly timers: Timers;
   readonly signal: AbortSignal;
+  readonly limitMs?: number;
 }
 
-/** Has a state copied by a process of its own; never throws for what the disk, the state or that process does. */
-export function runCopier(orders: CopyOrders, { activation, timers, signal }: CopySite): Promise<CopyAnswer> {
+export interface Failed {
+  readonly kind: 'failed';
+  readonly because: string;
+}
+
+/** Runs one of our programs, with JSON on both sides. Never throws for what the disk or that process does. */
+export function runProgram<Answer>(program: URL, orders: object, site: CopySite): Promise<Answer | Failed> {
+  const { activation, timers, signal, limitMs = LIMIT_MS } = site;
+  const file = fileURLToPath(program);
   return new Promise((resolve) => {
     let said = '';
     let complained = '';
-    const child = spawn(process.execPath, ['--no-warnings', ...ARGV], {
+    const conditions = file.endsWith('.ts') ? ['--conditions=source'] : [];
+    const child = spawn(process.execPath, ['--no-warnings', ...conditions, file], {
       cwd: '/',
       env: { IDUNN_ACTIVATION: activation },
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     const stop = (): void => void child.kill('SIGKILL');
-    const withdraw = timers.after(COPY_MS, stop);
+    const withdraw = timers.after(limitMs, () => {
+      complained = `it took more than ${limitMs / 60_000} minutes`;
+      stop();
+    });
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -45,15 +52,16 @@ export function runCopier(orders: CopyOrders, { activation, timers, signal }: Co
     child.on('close', () => {
       withdraw();
       signal.removeEventListener('abort', stop);
-      resolve(answerIn(said) ?? { kind: 'failed', because: complained.trim() || 'the copier exited without a result' });
+      const because = complained.trim() || 'its process exited without a result';
+      resolve((answerIn(said) as Answer | null) ?? { kind: 'failed', because });
     });
     child.stdin.on('error', () => {}).end(JSON.stringify(orders));
   });
 }
 
-function answerIn(text: string): CopyAnswer | null {
+function answerIn(text: string): unknown {
   try {
-    return JSON.parse(text) as CopyAnswer;
+    return JSON.parse(text);
   } catch {
     return null;
   }

@@ -29,7 +29,7 @@ import { runCopier } from './run-copier.ts';
 const db: StateStore = { id: 'db', kind: 'sqlite', path: 'data/app.db' };
 const files: StateStore = { id: 'uploads', kind: 'files', path: 'uploads' };
 
-class RehearsalPaths {
+class Place {
   readonly from: string;
   readonly #root: string;
   readonly #programs: ChildProcess[] = [];
@@ -91,7 +91,7 @@ for (const [mode, locking] of [
 ] as const) {
   const held = locking === 'exclusive' ? ' that its program holds alone' : '';
   test(`I7: a database in ${mode} mode${held} is copied at one moment, its writer never refused a lock`, async (t) => {
-    const place = new RehearsalPaths(t);
+    const place = new Place(t);
     const writer = await place.writer(mode, 'go', locking);
     const moments: number[] = [];
     for (let turn = 0; turn < 4; turn++) {
@@ -106,7 +106,7 @@ for (const [mode, locking] of [
 
 test('I7: a database inside a directory is copied at one moment too, with nothing of its log', async (t) => {
   for (const mode of ['wal', 'delete']) {
-    const place = new RehearsalPaths(t);
+    const place = new Place(t);
     const writer = await place.writer(mode);
     for (let turn = 0; turn < 4; turn++) {
       const { to, answer } = await place.copy([{ id: 'all', kind: 'files', path: 'data' }]);
@@ -120,7 +120,7 @@ test('I7: a database inside a directory is copied at one moment too, with nothin
 
 test('I6: what a killed writer left half-written is rolled back in the copy, and only there', async (t) => {
   for (const alive of [true, false]) {
-    const place = new RehearsalPaths(t);
+    const place = new Place(t);
     const writer = await place.writer('delete', 'hold');
     if (!alive) await end(writer);
     const before = readFileSync(`${place.file}-journal`);
@@ -132,7 +132,7 @@ test('I6: what a killed writer left half-written is rolled back in the copy, and
 });
 
 test('a copy of a WAL database leaves its log and its index as they are, though nobody has it open', async (t) => {
-  const place = new RehearsalPaths(t);
+  const place = new Place(t);
   await end(await place.writer('wal'));
   const before = readFileSync(`${place.file}-wal`);
   assert.equal((await place.copy()).answer.kind, 'copied');
@@ -140,7 +140,7 @@ test('a copy of a WAL database leaves its log and its index as they are, though 
 });
 
 test('I1: the lease row of a copy names nobody, and belongs to no state', async (t) => {
-  const place = new RehearsalPaths(t);
+  const place = new Place(t);
   const database = new DatabaseSync(place.file);
   database.exec(`CREATE TABLE idunn_lease (id, state_id TEXT, epoch, activation, release, state_schema);
     INSERT INTO idunn_lease VALUES (1, 'game', 7, 'act-a', 'r', 'v1')`);
@@ -153,12 +153,12 @@ test('I1: the lease row of a copy names nobody, and belongs to no state', async 
 });
 
 test('files are copied with their modes; no link is followed, and none leads out of the copy', async (t) => {
-  const place = new RehearsalPaths(t);
+  const place = new Place(t);
   const root = join(place.from, 'uploads');
   mkdirSync(join(root, 'deep/er'), { recursive: true });
   writeFileSync(join(root, 'deep/er/a.txt'), 'a', { mode: 0o640 });
   symlinkSync('deep/er/a.txt', join(root, 'inside'));
-  symlinkSync('../../data', join(root, 'outside'));
+  symlinkSync('../data', join(root, 'outside'));
   symlinkSync('/etc/passwd', join(root, 'absolute'));
   symlinkSync('/', join(root, 'deep/all'));
   const { to, answer } = await place.copy([files, { ...files, id: 'none', path: 'none' }]);
@@ -170,7 +170,7 @@ test('files are copied with their modes; no link is followed, and none leads out
 });
 
 test('F28: a copy that would pass its limit, or fill the disk, is not begun', async (t) => {
-  const place = new RehearsalPaths(t);
+  const place = new Place(t);
   mkdirSync(join(place.from, 'uploads'));
   writeFileSync(join(place.from, 'uploads/a'), 'x'.repeat(10_000));
   const large = await place.copy([files], 9_999);
@@ -183,14 +183,14 @@ test('F28: a copy that would pass its limit, or fill the disk, is not begun', as
 });
 
 test('a state without a store yet is copied as nothing', async (t) => {
-  const place = new RehearsalPaths(t);
+  const place = new Place(t);
   const { to, answer } = await place.copy([db, files]);
   assert.deepEqual(answer, { kind: 'copied', bytes: 0 });
   assert.deepEqual(readdirSync(to), ['data']);
 });
 
 test('no store, and nothing beside a database, is read through a link', async (t) => {
-  const place = new RehearsalPaths(t);
+  const place = new Place(t);
   symlinkSync('data', join(place.from, 'uploads'));
   writeFileSync(join(place.from, 'secret'), 'secret');
   writeFileSync(place.file, 'SQLite format 3\0 and no database');
@@ -203,7 +203,7 @@ test('no store, and nothing beside a database, is read through a link', async (t
 test('the copier reads with its user’s rights, and as root no hard link', {
   skip: process.getuid?.() !== 0,
 }, async (t) => {
-  const place = new RehearsalPaths(t);
+  const place = new Place(t);
   const [stores, as] = [[{ ...files, path: 'data' }], { uid: 64_901, gid: 64_800, stateGid: null }];
   chmodSync(join(place.from, '..'), 0o777);
   assert.equal(statSync((await place.copy(stores, 1e9, { as })).to).uid, as.uid);

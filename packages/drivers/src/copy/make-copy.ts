@@ -1,23 +1,29 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { RehearsalRequest } from '@idunn/authority';
-import { makeDirectory } from '../../files.ts';
-import { chooseUser } from '../../user/choose.ts';
-import { giveTo, letPass, takeBack } from '../../user/give.ts';
-import { removeTree } from '../../user/tree.ts';
-import type { CopyAnswer } from './copy-orders.ts';
-import { type CopySite, runCopier } from './run-copier.ts';
+import type { LaunchContract, StateContract } from '@idunn/release';
+import { makeDirectory } from '../files.ts';
+import { chooseUser } from '../user/choose.ts';
+import { giveTo, letPass, takeBack } from '../user/give.ts';
+import { removeTree } from '../user/tree.ts';
+import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
+import { runCopier } from './run-copier.ts';
+import type { CopySite } from './run-program.ts';
+
+export interface CopyRequest extends Pick<CopyOrders, 'limitBytes' | 'isKept'> {
+  readonly state: StateContract;
+  readonly launch: LaunchContract;
+}
 
 /**
  * Has the state copied with the rights of the user that owns it. Root copies only what no user of the target can read:
  * before the first grant, and while the program is down. The directory above the copy is ours alone afterwards.
  */
 export async function makeCopy(
-  { state, launch, rehearsal }: RehearsalRequest,
+  { state, launch, ...how }: CopyRequest,
   to: string,
   site: CopySite,
 ): Promise<CopyAnswer> {
-  const orders = { from: state.root, to, stores: state.stores, limitBytes: rehearsal.copyLimitBytes };
+  const orders = { from: state.root, to, stores: state.stores, ...how };
   const above = dirname(to);
   await makeDirectory(above);
   const runs = chooseUser(launch, state, []);

@@ -1,0 +1,48 @@
+import type { BackupAnswer, Backups } from '@idunn/client';
+import { printable } from './print.ts';
+import { type Style, signsOf } from './style.ts';
+import { table } from './table.ts';
+import { bytes, plural, short } from './words.ts';
+
+const timeOf = (instant: string): string => `${instant.slice(0, 19).replace('T', ' ')} UTC`;
+
+export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
+  const { target, takenAt, file, stores, stateSchema, flaws } = backup;
+  const good = style.good(`${signsOf(style).yes} ${what}:`);
+  return [
+    `${good} the state of ${style.bold(printable(target))} as of ${timeOf(takenAt)}`,
+    ...table([
+      ['  file', `${printable(file)} (${bytes(backup.bytes)})`],
+      ['  stores', `${printable(stores.map(({ path }) => path).join(', '))} (${bytes(backup.contentBytes)})`],
+      ['  schema', printable(`${stateSchema}, under commit ${short(backup.revision)}`)],
+      ...flaws.map((flaw) => [`  ${style.note('note')}`, printable(flaw)]),
+    ]),
+  ];
+}
+
+export function renderBackups({ target, directory, schedule, backups, unreadable }: Backups, style: Style): string[] {
+  const rows = backups.map((one) =>
+    [
+      timeOf(one.takenAt),
+      one.kind,
+      bytes(one.bytes),
+      one.stateSchema,
+      one.actor,
+      one.reason === null ? one.file : `${one.file}  (${one.reason})`,
+    ].map(printable),
+  );
+  const head = ['taken', 'kind', 'size', 'schema', 'by', 'file'].map((word) => style.dim(word));
+  const none = `${target} has no backup in ${printable(directory)}; idunn backup ${target} takes one.`;
+  return [
+    ...(rows.length === 0 ? [none] : table([head, ...rows])),
+    ...unreadable.map(({ file, because }) => `${style.bad('unreadable:')} ${printable(`${file}: ${because}`)}`),
+    schedule === null
+      ? 'No backups are scheduled; state.backup_schedule in the binding does that.'
+      : scheduled(schedule),
+  ];
+}
+
+function scheduled({ cron, timeZone, keep, nextAt }: NonNullable<Backups['schedule']>): string {
+  const next = nextAt === null ? '' : ` The next is at ${timeOf(nextAt)}.`;
+  return `Scheduled at "${cron}" (${timeZone}), keeping ${plural(keep, 'scheduled backup')}.${next}`;
+}

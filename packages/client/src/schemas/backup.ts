@@ -1,0 +1,48 @@
+import { z } from 'zod';
+import { name, reasonShape } from './command.ts';
+import { digest, instant } from './common.ts';
+
+/** An absolute path of the daemon's machine. */
+const path = z.string().startsWith('/').max(4_096);
+
+/** `to` is a new file, or a directory for one. Without it the backup goes to the target's backup directory. */
+export const backupRequest = z.strictObject({ target: name, to: z.exactOptional(path), ...reasonShape });
+export const checkBackupRequest = z.strictObject({ target: name, file: path });
+
+/** One backup file, and what its manifest says. */
+export const backup = z.object({
+  schema: z.literal('idunn.backup/v1'),
+  file: z.string(),
+  bytes: z.int(),
+  fleet: z.string(),
+  target: z.string(),
+  /** `replaced`: the copy that a restore keeps of the state that it replaces. */
+  kind: z.enum(['manual', 'scheduled', 'replaced']),
+  takenAt: instant,
+  actor: z.string(),
+  reason: z.string().nullable(),
+  revision: z.string(),
+  stateId: z.string(),
+  stateSchema: z.string(),
+  epoch: z.int(),
+  stores: z.array(z.object({ id: z.string(), kind: z.string(), path: z.string() })),
+  /** The first things in the state root that are missing from the backup or not copied faithfully. */
+  flaws: z.array(z.string()),
+  entries: z.int(),
+  contentBytes: z.int(),
+  digest,
+});
+
+export const backups = z.object({
+  schema: z.literal('idunn.backups/v1'),
+  target: z.string(),
+  directory: z.string(),
+  schedule: z.object({ cron: z.string(), timeZone: z.string(), keep: z.int(), nextAt: instant.nullable() }).nullable(),
+  /** Newest first. */
+  backups: z.array(backup),
+  unreadable: z.array(z.object({ file: z.string(), because: z.string() })),
+});
+
+export type BackupRequest = z.infer<typeof backupRequest>;
+export type BackupAnswer = z.infer<typeof backup>;
+export type Backups = z.infer<typeof backups>;

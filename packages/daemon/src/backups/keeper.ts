@@ -1,0 +1,122 @@
+import { mkdir, stat, unlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { askedEntry, keyOf, type RecordOf, type Requester } from '@idunn/authority';
+import { type BackupFile, type BackupListing, type BackupManifest, fileNameOf, listBackups } from '@idunn/drivers';
+import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Plan, StateContract } from '@idunn/release';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import { type BackupSettings, backupSettings } from './settings.ts';
+
+export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
+
+export interface BackupOrder {
+  readonly target: string;
+  readonly kind: 'manual' | 'scheduled';
+  readonly by: Requester;
+  /** A new file, or a directory for one. */
+  readonly to?: string | undefined;
+}
+
+type StatefulPlan = Plan & { readonly state: StateContract };
+
+/** Takes, lists, checks and prunes the backups of a fleet's targets, and writes what it does into the history. */
+export class BackupKeeper {
+  readonly #ground: Ground;
+  readonly #drivers: Pick<Drivers, 'backup' | 'release'>;
+
+  constructor(ground: Ground, drivers: Pick<Drivers, 'backup' | 'release'>) {
+    this.#ground = ground;
+    this.#drivers = drivers;
+  }
+
+  settingsOf(target: string): BackupSettings {
+    const { directories, fleet } = this.#ground;
+    return backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding);
+  }
+
+  /** The plan of the release that served last; `null` if none did. */
+  async servedPlan(target: string): Promise<Plan | null> {
+    const { store } = this.#ground;
+    const record = (await store.get(keyOf('target', target)))?.value as RecordOf<'target'> | undefined;
+    const digest = (record?.stranded ?? record?.admitted ?? record?.down?.last)?.plan;
+    if (digest === undefined) return null;
+    return ((await store.get(keyOf('plan', digest)))?.value as RecordOf<'plan'> | undefined)?.plan ?? null;
+  }
+
+  async take(
+    order: BackupOrder,
+    signal: AbortSignal,
+    settings = this.settingsOf(order.target),
+  ): Promise<Outcome<BackupFile>> {
+    const { target, kind, by, to } = order;
+    const { clock, ids } = this.#ground.machine;
+    const plan = await this.#planOf(target, signal);
+    if (!plan.ok) return plan;
+    const { fleet, source, state, launch } = plan.value;
+    const takenAt = new Date(clock.wallMs()).toISOString();
+    const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, revision: source.commit };
+    // If it cannot be made, the driver says so when it writes there.
+    if (to === undefined && settings.isOwn)
+      await mkdir(settings.directory, { recursive: true, mode: 0o700 }).catch(() => {});
+    const isFile = to !== undefined && !to.endsWith('/') && (await stat(to).catch(() => null))?.isDirectory() !== true;
+    const file = isFile ? to : join(to ?? settings.directory, fileNameOf(about));
+    const taken = await this.#drivers.backup.take({ id: ids.fresh('backup'), state, launch, file, about }, signal);
+    if (!taken.ok) return taken;
+    const { bytes, manifest } = taken.value;
+    await this.#record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
+    return taken;
+  }
+
+  async check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
+    const plan = await this.#planOf(target, signal);
+    if (!plan.ok) return plan;
+    const id = this.#ground.machine.ids.fresh('check');
+    return this.#drivers.backup.check({ id, file, state: plan.value.state }, signal);
+  }
+
+  async list(target: string, { directory }: BackupSettings): Promise<Outcome<BackupListing>> {
+    return listBackups(directory, target).then(ok, (error: unknown) =>
+      refused(refusal('backup-unreadable', `${directory} cannot be read: ${String(error)}.`)),
+    );
+  }
+
+  /** This fleet's scheduled backups of a target, newest first. Several fleets may share a directory. */
+  async scheduled(target: string, settings: BackupSettings): Promise<readonly BackupFile[]> {
+    const isOurs = (manifest: BackupManifest): boolean =>
+      manifest.kind === 'scheduled' &&
+      manifest.fleet === this.#ground.fleet.last.fleet.id &&
+      manifest.target === target;
+    const listed = await this.list(target, settings);
+    return listed.ok ? listed.value.backups.filter(({ manifest }) => isOurs(manifest)) : [];
+  }
+
+  /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim. */
+  async prune(target: string, settings: BackupSettings, newest: string): Promise<void> {
+    const older = (await this.scheduled(target, settings)).filter(({ file }) => file !== newest);
+    for (const { file } of older.slice(settings.keep - 1)) {
+      await unlink(file);
+      await this.#record(IDUNN, 'backup.deleted', target, { file });
+    }
+  }
+
+  /** A target that never served here has the state that its next deployment would have. */
+  async #planOf(target: string, signal: AbortSignal): Promise<Outcome<StatefulPlan>> {
+    const served = await this.servedPlan(target);
+    const planned = served === null ? await this.#drivers.release.plan({ target }, signal) : ok({ plan: served });
+    if (!planned.ok) return planned;
+    const { plan } = planned.value;
+    const { state } = plan;
+    return state === null
+      ? refused(refusal('nothing-to-back-up', `${target} keeps no state.`))
+      : ok({ ...plan, state });
+  }
+
+  async #record(by: Requester, kind: string, subject: string, body: { readonly [name: string]: Json }): Promise<void> {
+    const { store, machine } = this.#ground;
+    await store.commit({
+      mutations: [],
+      history: [askedEntry(by, { kind, subject, atMs: machine.clock.wallMs(), body })],
+    });
+  }
+}

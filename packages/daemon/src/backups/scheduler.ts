@@ -1,0 +1,140 @@
+import type { EngineApi, IncidentCode } from '@idunn/authority';
+import type { Clock, Timers } from '@idunn/kernel';
+import { nextTime, type Schedule } from '@idunn/release';
+import { type BackupKeeper, IDUNN } from './keeper.ts';
+import type { BackupSettings } from './settings.ts';
+
+/** Timers are monotonic, so the wall clock is read again after this time at the latest. */
+const LOOK_AGAIN_MS = 60_000;
+export const RETRY_MS = 300_000;
+export const OVERDUE_MS = 3_600_000;
+const CODES: ReadonlySet<IncidentCode> = new Set(['backup-failed', 'backup-overdue']);
+
+export interface SchedulerMeans {
+  readonly keeper: Pick<BackupKeeper, 'settingsOf' | 'servedPlan' | 'scheduled' | 'take' | 'prune'>;
+  /** Targets that have a binding file, and whether it is free of faults. */
+  readonly targets: () => ReadonlyMap<string, boolean>;
+  readonly report: EngineApi['reportBackups'];
+  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly timers: Timers;
+  readonly log: (text: string) => void;
+}
+
+/** What is known of one target's schedule. The files are the only durable record of it. */
+interface Watched {
+  readonly settings: BackupSettings & { readonly schedule: Schedule };
+  /** When the next backup is due, by the wall clock; `unread` until the directory was read. */
+  dueMs: number | 'unread';
+  failure: { readonly because: string; readonly retryMs: number } | null;
+}
+
+/** Takes scheduled backups, one at a time in the fleet. Missed times are made up for by one backup. */
+export class BackupScheduler {
+  readonly #means: SchedulerMeans;
+  readonly #watched = new Map<string, Watched>();
+  readonly #stop = new AbortController();
+  #cancelTimer: (() => void) | null = null;
+  #working: Promise<void> | null = null;
+
+  constructor(means: SchedulerMeans) {
+    this.#means = means;
+  }
+
+  /** Takes up changed bindings and begins what is due. It never waits, so a disk that hangs still opens an incident. */
+  look(): void {
+    if (this.#stop.signal.aborted) return;
+    this.#follow();
+    this.#working ??= this.#work().finally(() => {
+      this.#working = null;
+      this.#rest();
+    });
+    this.#rest();
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    this.#cancelTimer?.();
+    await this.#working;
+  }
+
+  #follow(): void {
+    const targets = this.#means.targets();
+    for (const target of new Set([...targets.keys(), ...this.#watched.keys()])) {
+      // A typing mistake in a binding must not end its backups.
+      if (targets.get(target) === false) continue;
+      const { schedule, ...rest } = this.#means.keeper.settingsOf(target);
+      if (schedule === null) {
+        if (this.#watched.delete(target)) this.#means.report(target, new Map());
+      } else if (JSON.stringify({ ...rest, schedule }) !== JSON.stringify(this.#watched.get(target)?.settings)) {
+        this.#watched.set(target, { settings: { ...rest, schedule }, dueMs: 'unread', failure: null });
+      }
+    }
+  }
+
+  async #work(): Promise<void> {
+    for (const [target, watched] of this.#watched) {
+      try {
+        if (watched.dueMs === 'unread') await this.#read(target, watched);
+        if (attemptMs(watched) <= this.#means.clock.wallMs()) await this.#take(target, watched);
+      } catch (fault) {
+        this.#failed(target, watched, String(fault));
+      }
+    }
+  }
+
+  /** Nothing is due before a release with state has served. Then the first backup is due at once. */
+  async #read(target: string, watched: Watched): Promise<void> {
+    const { keeper, clock } = this.#means;
+    if (((await keeper.servedPlan(target))?.state ?? null) === null) return;
+    const nowMs = clock.wallMs();
+    // Set first, so that a directory which never answers makes the backup overdue.
+    watched.dueMs = nowMs;
+    const backups = await keeper.scheduled(target, watched.settings);
+    const lastMs = backups.map(({ manifest }) => Date.parse(manifest.takenAt)).find((atMs) => atMs <= nowMs);
+    if (lastMs !== undefined) watched.dueMs = after(watched, lastMs);
+  }
+
+  async #take(target: string, watched: Watched): Promise<void> {
+    const { keeper, clock } = this.#means;
+    const { signal } = this.#stop;
+    if (signal.aborted) return;
+    const taken = await keeper.take({ target, kind: 'scheduled', by: IDUNN }, signal, watched.settings);
+    if (!taken.ok) return this.#failed(target, watched, taken.refusal.reason);
+    watched.dueMs = after(watched, clock.wallMs());
+    watched.failure = null;
+    await keeper.prune(target, watched.settings, taken.value.file);
+  }
+
+  #failed(target: string, watched: Watched, because: string): void {
+    const nowMs = this.#means.clock.wallMs();
+    watched.failure = { because, retryMs: Math.min(nowMs + RETRY_MS, after(watched, nowMs)) };
+    this.#means.log(`the scheduled backup of ${target} failed: ${because}`);
+  }
+
+  /** Reports what is amiss, and sets the timer. */
+  #rest(): void {
+    if (this.#stop.signal.aborted) return;
+    const { clock, timers, report } = this.#means;
+    const nowMs = clock.wallMs();
+    let wakeMs = nowMs + LOOK_AGAIN_MS;
+    for (const [target, watched] of this.#watched) {
+      const { dueMs, failure } = watched;
+      const causes = new Map<IncidentCode, string>(failure === null ? [] : [['backup-failed', failure.because]]);
+      if (dueMs !== 'unread' && nowMs > dueMs + OVERDUE_MS) {
+        causes.set('backup-overdue', `The backup of ${target} was due at ${new Date(dueMs).toISOString()}.`);
+      }
+      // What an earlier daemon reported stays open until a backup has succeeded (I10).
+      const isOpen = dueMs === 'unread' ? this.#working !== null : dueMs <= nowMs;
+      report(target, causes, isOpen ? CODES : undefined);
+      if (this.#working === null) wakeMs = Math.min(wakeMs, attemptMs(watched));
+    }
+    this.#cancelTimer?.();
+    this.#cancelTimer = timers.after(Math.max(1, wakeMs - nowMs), () => this.look());
+  }
+}
+
+const after = ({ settings }: Watched, atMs: number): number =>
+  nextTime(settings.schedule, atMs) ?? Number.POSITIVE_INFINITY;
+
+const attemptMs = ({ dueMs, failure }: Watched): number =>
+  dueMs === 'unread' ? Number.POSITIVE_INFINITY : Math.max(dueMs, failure?.retryMs ?? 0);

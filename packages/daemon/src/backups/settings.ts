@@ -1,0 +1,24 @@
+import { join } from 'node:path';
+import type { Binding, Directories, Schedule } from '@idunn/release';
+
+/** Scheduled backups that are kept if the binding does not say. */
+const KEEP = 7;
+
+/** Where and when a target is backed up. This is no part of a plan, so a change needs no deployment. */
+export interface BackupSettings {
+  readonly directory: string;
+  /** Idunn makes only its own directory. A bound one that is missing may be a disk that is not mounted. */
+  readonly isOwn: boolean;
+  readonly schedule: Schedule | null;
+  readonly keep: number;
+}
+
+export function backupSettings(directories: Directories, target: string, binding?: Binding): BackupSettings {
+  const { backup_root: root, backup_schedule: cron, backup_time_zone: zone, backup_keep: keep } = binding?.state ?? {};
+  return {
+    directory: root ?? join(directories.state, 'backups', target),
+    isOwn: root === undefined,
+    schedule: cron === undefined ? null : { cron, timeZone: zone ?? 'UTC' },
+    keep: keep ?? KEEP,
+  };
+}

@@ -1,0 +1,57 @@
+import type { Outcome, Timers } from '@idunn/kernel';
+import { messageOf } from '../errors.ts';
+import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import type { BackupFile } from './directory.ts';
+import { Scratch } from './scratch.ts';
+import { type BackupRequest, takeBackup } from './take.ts';
+import { type VerifyRequest, verifyBackup } from './verify.ts';
+
+export interface BackupOptions {
+  /** Where states are copied and unpacked. Under root, the users of workloads must be able to pass to it. */
+  readonly scratch: string;
+  readonly lease: SqliteLease;
+  readonly timers: Timers;
+  readonly log: (text: string) => void;
+}
+
+export interface BackupDriver {
+  take(request: BackupRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Checks a file as a restore would, and keeps nothing of it. */
+  check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** Gives up the copies that are under way, and waits until they are cleared away. */
+  close(): Promise<void>;
+}
+
+/** Makes the driver, which first removes what a dead daemon left unfinished. */
+export function createBackupDriver({ scratch: root, lease, timers, log }: BackupOptions): BackupDriver {
+  const scratch = new Scratch(root, timers);
+  const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
+  const closed = new AbortController();
+  const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
+  const turns = new Map<string, Promise<unknown>>();
+
+  /** One piece of work at a time for each state, so that no backup copies half of a restore. */
+  async function inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T> {
+    const turn = (turns.get(stateRoot) ?? swept).then(work);
+    const settled = turn.catch(() => {});
+    turns.set(stateRoot, settled);
+    await settled;
+    if (turns.get(stateRoot) === settled) turns.delete(stateRoot);
+    return turn;
+  }
+
+  return {
+    take: (request, signal) =>
+      inTurn(request.state.root, () => takeBackup({ scratch, lease }, request, orClosed(signal))),
+    async check(request, signal) {
+      await swept;
+      const verified = await verifyBackup(scratch, request, orClosed(signal));
+      await scratch.end(request.id);
+      return verified;
+    },
+    async close() {
+      closed.abort();
+      await Promise.all(turns.values());
+    },
+  };
+}

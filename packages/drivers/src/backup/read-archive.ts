@@ -1,0 +1,95 @@
+import { createReadStream } from 'node:fs';
+import { dirname } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
+import { extract, type Header } from 'tar-stream';
+import {
+  type ArchiveEntry,
+  type BackupManifest,
+  ContentDigest,
+  isInside,
+  MANIFEST,
+  MANIFEST_LIMIT_BYTES,
+  manifestSchema,
+  STATE,
+} from './manifest.ts';
+
+/** Where the content of a backup goes. */
+export interface Sink {
+  /** Called before any entry. False ends the reading. */
+  begin(manifest: BackupManifest): boolean;
+  /** Takes the chunks to their end. The entry's directory has come before it. */
+  entry(entry: ArchiveEntry, mtime: Date, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+}
+
+/** Reads everything and keeps nothing. */
+export const NOWHERE: Sink = {
+  begin: () => true,
+  async entry(_entry, _mtime, chunks) {
+    for await (const chunk of chunks) void chunk;
+  },
+};
+
+/** The manifest alone, which says nothing about the rest of the file. Throws if there is none. */
+export const readManifest = (file: string): Promise<BackupManifest> =>
+  readArchive(file, { ...NOWHERE, begin: () => false });
+
+/** Reads a backup and compares its content with its manifest. Throws with the first thing that is wrong. */
+export async function readArchive(file: string, sink: Sink): Promise<BackupManifest> {
+  const tar = extract();
+  const reading = pipeline(createReadStream(file), createGunzip({ chunkSize: 131_072 }), tar);
+  // The loop below hears of a failure too.
+  reading.catch(() => {});
+  const content = new ContentDigest();
+  const directories = new Set(['.']);
+  let manifest: BackupManifest | null = null;
+  try {
+    for await (const stream of tar) {
+      const chunks = stream as AsyncIterable<Uint8Array>;
+      if (manifest === null) {
+        manifest = await manifestIn(stream.header, chunks);
+        if (!sink.begin(manifest)) return manifest;
+        continue;
+      }
+      const entry = entryOf(stream.header);
+      // So nothing is ever written through a link.
+      if (!directories.has(dirname(entry.path))) throw new Error(`${entry.path} lies in no directory of the backup`);
+      if (entry.type === 'directory') directories.add(entry.path);
+      content.begin(entry);
+      if (content.contentBytes > manifest.contentBytes || content.entries > manifest.entries) {
+        throw new Error('it holds more than its manifest says');
+      }
+      await sink.entry(entry, stream.header.mtime, digested(chunks, content));
+    }
+    await reading;
+  } finally {
+    tar.destroy();
+  }
+  if (manifest === null) throw new Error('it is empty');
+  if (content.end().digest !== manifest.digest)
+    throw new Error('its content has another digest than its manifest says');
+  return manifest;
+}
+
+async function manifestIn({ name, size }: Header, chunks: AsyncIterable<Uint8Array>): Promise<BackupManifest> {
+  if (name !== MANIFEST || size > MANIFEST_LIMIT_BYTES) throw new Error(`it does not begin with ${MANIFEST}`);
+  const parsed = manifestSchema.safeParse(JSON.parse(await text(chunks)));
+  if (!parsed.success) throw new Error(`its ${MANIFEST} is not an idunn.backup-manifest/v1`);
+  return parsed.data;
+}
+
+function entryOf({ name, type, mode, size, linkname }: Header): ArchiveEntry {
+  const path = name.slice(STATE.length + 1).replace(/\/$/, '');
+  if (!name.startsWith(`${STATE}/`) || !isInside(path)) throw new Error(`${name} lies outside ${STATE}/`);
+  if (type !== 'file' && type !== 'directory' && type !== 'symlink') throw new Error(`${name} is a ${type}`);
+  const aim = type === 'symlink' ? (linkname ?? '') : null;
+  return { path, type, mode: mode & 0o777, size: type === 'file' ? size : 0, linkname: aim };
+}
+
+async function* digested(chunks: AsyncIterable<Uint8Array>, content: ContentDigest): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    content.take(chunk);
+    yield chunk;
+  }
+}

@@ -1,0 +1,74 @@
+import { constants, createReadStream, readlinkSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import { type Pack, pack } from 'tar-stream';
+import { pinSource } from '../copy/source-file.ts';
+import { walk } from '../copy/walk.ts';
+import { pinDirectory } from '../no-follow.ts';
+import {
+  type ArchiveEntry,
+  type BackupFacts,
+  type BackupManifest,
+  ContentDigest,
+  MANIFEST,
+  STATE,
+} from './manifest.ts';
+
+/** A restore waits for the copy of what it replaces, so speed counts more than size. */
+const GZIP = { level: 1, chunkSize: 131_072 };
+
+interface Source {
+  readonly entry: ArchiveEntry;
+  readonly mtime: Date;
+  /** Readable until the next source is asked for. */
+  readonly file: string | null;
+}
+
+/** Packs a private copy of a state into an empty file, and makes that durable. */
+export async function writeArchive(copy: string, to: string, facts: BackupFacts): Promise<void> {
+  const content = new ContentDigest();
+  for (const { entry, file } of sourcesIn(copy)) {
+    content.begin(entry);
+    if (file !== null) for await (const chunk of createReadStream(file)) content.take(chunk as Buffer);
+  }
+  const tar = pack();
+  await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
+  const feeding = feed(tar, copy, { ...facts, ...content.end() }).catch((error: Error) => tar.destroy(error));
+  await pipeline(tar as AsyncIterable<Uint8Array>, createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) =>
+    archive.writeFile(chunks),
+  );
+  await feeding;
+  await archive.sync();
+}
+
+async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<void> {
+  const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
+  tar.entry(about, `${JSON.stringify(manifest, null, 2)}\n`);
+  for (const { entry, mtime, file } of sourcesIn(copy)) {
+    const { path, linkname, ...rest } = entry;
+    const header = { ...rest, name: `${STATE}/${path}`, mtime, ...(linkname === null ? {} : { linkname }) };
+    await new Promise<void>((resolve, reject) => {
+      const sink = tar.entry(header, (error) => (error ? reject(error) : resolve()));
+      if (file !== null) createReadStream(file).on('error', reject).pipe(sink);
+    });
+  }
+  tar.finalize();
+}
+
+/** Root may pack what a workload's user has copied, so everything is pinned and no link is followed. */
+function* sourcesIn(copy: string): Generator<Source> {
+  using top = pinDirectory(copy, '.');
+  if (top === null) throw new Error(`${copy} has gone`);
+  for (const { name, path, status } of walk(top)) {
+    if (path === '.') continue;
+    using file = status.isFile() ? pinSource({ name, isForeign: true }) : null;
+    const linkname = status.isSymbolicLink() ? readlinkSync(name) : null;
+    const type = status.isDirectory() ? 'directory' : linkname === null ? 'file' : 'symlink';
+    if (type === 'file' && file === null) throw new Error(`${path} is not a regular file`);
+    // The tar library writes its default in the place of a mode of 0.
+    const mode = status.mode & 0o777 || 0o400;
+    const entry = { path, type, mode, size: file?.status.size ?? 0, linkname } as const;
+    yield { entry, mtime: status.mtime, file: file?.path ?? null };
+  }
+}

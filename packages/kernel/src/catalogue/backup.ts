@@ -1,0 +1,58 @@
+import { entries } from './entry.ts';
+
+export const backupErrors = entries({
+  'nothing-to-back-up': {
+    reason: 'The target has no state, or none of its stores exists yet.',
+    remedy: 'A backup holds the stores under [state] in the recipe; idunn plan shows them.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'backup-unwritable': {
+    reason: 'The backup file cannot be created.',
+    remedy: 'Name a new file outside the state root with --to. Its directory, like state.backup_root, must exist.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'backup-no-space': {
+    reason: 'The disk has no room for a copy of the state.',
+    remedy: 'Make room on the disk that is named, and run the command again.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'backup-failed': {
+    reason: 'A backup could not be taken. Older backups are untouched.',
+    remedy: 'Remove the cause and run idunn backup. A scheduled backup is tried again within five minutes.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'backup-overdue': {
+    reason: 'A scheduled backup is more than an hour late.',
+    remedy: 'Check that the disks of the state and of state.backup_root answer; idunn backup --list shows the newest.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'backup-unreadable': {
+    reason: 'A backup file or its directory cannot be read.',
+    remedy: 'Name a file on the daemon’s machine; idunn backup --list shows those of a target.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'backup-damaged': {
+    reason: 'The file is not a backup, or its content is not what was backed up.',
+    remedy: 'Copy the file again, or use another one from idunn backup --list.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'backup-foreign': {
+    reason: 'The backup holds the state of another target.',
+    remedy: 'Use a backup of this target. A target that was renamed keeps its old name as state.id in its binding.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'backup-not-accepted': {
+    reason: 'The build does not accept the schema or the stores of the backup.',
+    remedy: 'Deploy a build that opens it first.',
+    blame: 'user',
+    retry: 'final',
+  },
+});
