@@ -45,7 +45,7 @@ export const SUITES = [
     alone: true,
     tests: [{ folder: 'tests/package', job: 'file', only: ['libraries'] }],
   },
-  { name: 'types', budgetS: 60, programs: [['tsc', '-p', 'tsconfig.tests.json']] },
+  { name: 'types', budgetS: 60, programs: [['tsc', '-b', 'tsconfig.tests.json']] },
   {
     name: 'lint',
     budgetS: 60,
