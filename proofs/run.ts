@@ -13,6 +13,7 @@ const { values, positionals } = parseArgs({
 const DEAREST_FIRST = [
   'deploy-under-load',
   'bad-candidates',
+  'rollback',
   'hostile-repo',
   'restart',
   'readopt',

@@ -61,9 +61,10 @@ test('codes are in kebab case, reasons and remedies are whole sentences', () => 
 const PROGRAMS = [
   'packages/cli/src/program-backup.ts',
   'packages/cli/src/program.ts',
+  'packages/cli/src/program-release.ts',
   'packages/cli/src/program-ladder.ts',
 ];
-const GROUPS: ReadonlySet<string> = new Set(['key', 'ladder', 'bundle']);
+const GROUPS: ReadonlySet<string> = new Set(['key', 'release', 'ladder', 'bundle']);
 
 test('F11: every command that a text of the product names is one that the program has', () => {
   const { files } = readRepository();

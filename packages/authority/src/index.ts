@@ -1,4 +1,6 @@
 export { uidOf } from '@idunn/release';
+export { admissionsOf } from './decisions/checks/retention.ts';
+export { chooseRelease, whyStateMovedOn } from './decisions/checks/way-back.ts';
 export { decide } from './decisions/decide.ts';
 export { decideContinuity } from './decisions/restart/continuity.ts';
 export type { ContinuityDecision, ContinuityEvidence } from './decisions/restart/restart-steps.ts';
@@ -36,7 +38,7 @@ export type * from './ports/workload-port.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';
 export { RECEIPT_LIMIT } from './records/receipts.ts';
 export { askedEntry, requesterIn } from './records/requester.ts';
-export { QUEUE_LIMIT, type TargetRecord } from './records/target.ts';
+export { type Admission, QUEUE_LIMIT, type TargetRecord } from './records/target.ts';
 export type { TransactionRecord } from './records/transaction.ts';
 export { createStops, type StopPlaces, stopFile } from './stops/port.ts';
 export { readStop, type StopFile } from './stops/read.ts';

@@ -39,6 +39,12 @@ export const reasonText = (text: string): string => {
 };
 export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Expected a path that begins with a slash.');
 export const commitName = matching(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'Expected a full Git commit id.');
+/** A retained release, by the first digits of one of its ids. */
+export const retainedName = (text: string): string =>
+  matching(
+    /^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/,
+    'Expected at least 4 digits of a build, commit or release from idunn release list.',
+  )(text.toLowerCase());
 export const digestName = matching(/^sha256:[0-9a-f]{64}$/, 'Expected sha256: and 64 hexadecimal digits.');
 
 export const momentName = (text: string): string => {

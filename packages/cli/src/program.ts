@@ -6,6 +6,7 @@ import {
   portNumber,
   processName,
   regularExpression,
+  retainedName,
   standingName,
   stores,
   subjectName,
@@ -18,6 +19,7 @@ import { backupCommands } from './program-backup.ts';
 import { downCommands } from './program-down.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
+import { releaseCommands } from './program-release.ts';
 
 const EXAMPLES = `
 First steps:
@@ -76,7 +78,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .command('up')
     .description('deploy the newest commit that the binding admits, for a target or a profile')
     .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
-    .option('--ref <ref>', 'another ref that the binding admits')
+    .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
     .addOption(reason)
     .addOption(operation)
     .addOption(detach)
@@ -88,9 +90,13 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   idunn
     .command('plan')
-    .description('print what up would do, and change nothing')
+    .description('print what up or rollback would do and how it differs from what runs; change nothing')
     .argument('<target>', 'a target', targetName)
-    .option('--ref <ref>', 'another ref that the binding admits')
+    .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
+    .addOption(new Option('--rollback', 'preview a rollback instead').conflicts('ref'))
+    .addOption(
+      new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),
+    )
     .action(async (target: string, _options, command: Command) => {
       const { plan } = await import('./commands/plan.ts');
       finish(await plan(environment, target, command.optsWithGlobals()));
@@ -210,6 +216,7 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await doctor(environment, command.optsWithGlobals()));
     });
   backupCommands(idunn, environment, finish);
+  releaseCommands(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);

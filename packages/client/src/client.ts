@@ -17,6 +17,7 @@ import type {
 import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
+import type { Releases } from './schemas/releases.ts';
 import type { Verify } from './schemas/sealed.ts';
 import type { Status } from './schemas/status.ts';
 import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
@@ -41,6 +42,10 @@ export interface Client {
   fleet(): Promise<Answer<FleetAnswer>>;
   status(): Promise<Answer<Status>>;
   plan(target: string, ref: string | null): Promise<Answer<PlanAnswer>>;
+  /** The plan that a rollback would run under. */
+  rollbackPlan(target: string, to: string | null): Promise<Answer<PlanAnswer>>;
+  /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
+  releases(target: string): Promise<Answer<Releases>>;
   command(request: CommandRequest): Promise<Answer<OperationReceiptAnswer>>;
   transaction(id: string): Promise<Answer<TransactionAnswer>>;
   history(options: { subject?: string; limit?: number; before?: number }): Promise<Answer<History>>;
@@ -87,6 +92,8 @@ export function createClient(socket: string): Client {
     fleet: () => get('/v1/fleet'),
     status: () => get('/v1/status'),
     plan: (target, ref) => post('/v1/plan', { target, ref }),
+    rollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),
+    releases: (target) => get(`/v1/targets/${encodeURIComponent(target)}/releases`),
     command: (request) => post('/v1/commands', request),
     transaction: (id) => get(`/v1/transactions/${encodeURIComponent(id)}`),
     history: (options) => get(`/v1/history${query(options)}`),

@@ -165,9 +165,9 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       const admitted = await admitBindings(ground, request.target);
       return admitted.ok ? local.plan(request, signal) : admitted;
     },
-    async collect(keep) {
+    async collect(keep, before) {
       await retireSigners(ground);
-      await local.collect(keep);
+      await local.collect(keep, before);
     },
   };
   const lease = createSqliteLease();

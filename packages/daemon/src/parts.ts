@@ -17,6 +17,7 @@ import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
 import { logReader } from './logs/log-reader.ts';
 import { readerCheck } from './reader-check.ts';
+import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
@@ -131,6 +132,7 @@ export function apiParts(
     rotateKey: (target, requester) => rotateSigner(ground, target, requester),
     ...authorizationParts(ground, drivers.authorizations),
     ...buildParts(ground, drivers.builds),
+    ...releaseParts(ground, drivers),
     metrics,
   };
 }

@@ -39,6 +39,7 @@ export { startKindOf } from './model/plan.ts';
 export type * from './model/sealed-release.ts';
 export type * from './model/source-facts.ts';
 export { compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
+export { type PlanChange, planChanges } from './plan/difference.ts';
 export { type Bar, type HostFacts, type HostQuestions, hostQuestions, type Lineage } from './plan/host-facts.ts';
 export { namesPath, wayToState } from './plan/way-to-state.ts';
 export type * from './ports/host-port.ts';

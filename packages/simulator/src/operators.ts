@@ -3,7 +3,7 @@ import { StoreFault } from '@idunn/kernel';
 import type { Scenario } from './scenario.ts';
 import type { Strike } from './strikes.ts';
 import type { VirtualTime } from './virtual-time.ts';
-import { OTHER_KIND, refOf } from './world/sources.ts';
+import { commitOf, OTHER_KIND, refOf } from './world/sources.ts';
 
 type Taken = Awaited<ReturnType<EngineApi['submit']>>;
 
@@ -58,10 +58,10 @@ export class Operators {
     const engine = this.#engine();
     if (engine === null) return;
     const { target, behaviour, revision, newSchema, otherKind } = deploy;
+    const ref = `${refOf(behaviour, revision)}${newSchema === true ? '!' : ''}${otherKind === true ? OTHER_KIND : ''}`;
     const taken = await this.#asked(engine, {
-      kind: 'up',
+      ...(deploy.rollback === true ? { kind: 'rollback', to: commitOf(target, ref) } : { kind: 'up', ref }),
       target,
-      ref: `${refOf(behaviour, revision)}${newSchema === true ? '!' : ''}${otherKind === true ? OTHER_KIND : ''}`,
       operationId: `operation-${index}`,
       actor: 'ada',
       tenant: 'local',

@@ -30,6 +30,8 @@ export interface Scenario {
     readonly newSchema?: boolean;
     /** Built to know nothing of Idunn where its target does, or the other way round. */
     readonly otherKind?: boolean;
+    /** Asked for as a rollback to what an earlier deployment with the same ref has sealed. */
+    readonly rollback?: boolean;
   }[];
   /** The crash point at which the engine dies first; `null` for none. */
   readonly crashAt: number | null;

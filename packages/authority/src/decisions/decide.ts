@@ -7,6 +7,7 @@ import { handoverContext } from './handover/progress.ts';
 import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
 import { beginRestart } from './operator/restarting.ts';
+import { beginRollback } from './operator/rolling-back.ts';
 import { takeToStop } from './operator/stop-everything.ts';
 import { takeOver } from './operator/takeover.ts';
 import { decideWithdrawn } from './operator/withdrawing.ts';
@@ -71,6 +72,8 @@ function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decisi
   switch (request.kind) {
     case 'up':
       return planDeployment(tx, e, request.ref);
+    case 'rollback':
+      return beginRollback(tx, e, request.to);
     case 'takeover':
       return takeOver(tx, e, request.confirm);
     case 'restart':

@@ -13,6 +13,8 @@ export type Command = Requester & {
   readonly target: string;
 } & (
     | { readonly kind: 'up'; readonly ref: string | null }
+    /** A retained release again: the one that `to` names, else the one before the latest. */
+    | { readonly kind: 'rollback'; readonly to: string | null }
     /** Takes over the state of another fleet; `confirm` must be the foreign claim's `fleet/target`. */
     | { readonly kind: 'takeover'; readonly confirm: string }
     /** What is admitted, as a new activation of the same sealed release. */
@@ -58,7 +60,7 @@ export interface WaitNote {
 
 export interface TransactionView {
   readonly id: string;
-  readonly kind: 'deploy' | 'takeover' | 'restart' | 'continuity' | 'down';
+  readonly kind: 'deploy' | 'rollback' | 'takeover' | 'restart' | 'continuity' | 'down';
   readonly target: string;
   readonly actor: string;
   readonly tenant: string;

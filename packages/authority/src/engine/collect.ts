@@ -1,9 +1,10 @@
 import type { Digest } from '@idunn/kernel';
+import type { SealedRelease } from '@idunn/release';
+import { WHOLE_FLEET } from '../stops/record.ts';
 import type { EngineCore } from './core.ts';
 
 /**
- * Every release that something may still need: admitted, stranded, named by an open transaction, or among the last that
- * the binding keeps.
+ * Every release that something may still need: admitted, stranded, named by an open transaction, or retained (F4).
  */
 export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[]> {
   const keep = new Set<Digest>();
@@ -12,12 +13,25 @@ export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[
     const plan = target.admitted === null ? null : await core.library.plan(target.admitted.plan);
     const retained = target.retained.slice(0, plan?.retainReleases ?? target.retained.length);
     for (const release of retained) keep.add(release);
+    for (const { release } of target.admissions ?? []) keep.add(release);
     for (const id of [...target.queue, ...target.draining]) {
       const tx = await core.journal.read('transaction', id);
       for (const release of releasesIn(tx?.value.state)) keep.add(release);
     }
   }
   return [...keep].sort();
+}
+
+/** The history names a release before it is deleted (I6). `sealed` is `null` for an unfinished installation. */
+export async function recordCollected(
+  core: EngineCore,
+  release: Digest,
+  sealed: SealedRelease | null,
+): Promise<boolean> {
+  const body = { release, build: sealed?.build ?? null, commit: sealed?.revision ?? null };
+  const about = { kind: 'release.collected', subject: sealed?.target ?? WHOLE_FLEET, actor: 'idunn', tenant: 'local' };
+  const result = await core.journal.commit([], [{ ...about, atMs: core.ports.clock.wallMs(), body }]);
+  return result.kind === 'committed';
 }
 
 function releasesIn(value: unknown): readonly Digest[] {

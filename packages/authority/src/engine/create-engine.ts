@@ -14,7 +14,7 @@ import { WHOLE_FLEET } from '../stops/record.ts';
 import { TargetActor } from './actor.ts';
 import { takeUp } from './adopt.ts';
 import type { Command, EngineApi, EngineEvent, OperationReceipt, Withdrawal } from './api.ts';
-import { BuildGate, releasesToKeep } from './collect.ts';
+import { BuildGate, recordCollected, releasesToKeep } from './collect.ts';
 import type { EngineCore } from './core.ts';
 import { IncidentBook } from './incident-book.ts';
 import { takeIn } from './intake.ts';
@@ -94,7 +94,7 @@ export function createEngine(
         () => ![...actors.values()].some(builds),
         async () => {
           const keep = await releasesToKeep(core);
-          for (const { release } of machines) await release.collect(keep);
+          for (const { release } of machines) await release.collect(keep, (...one) => recordCollected(core, ...one));
         },
         (fault) => core.fault(fault, target),
       );

@@ -1,4 +1,5 @@
-import { canonicalJson, type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { canonicalJson, type Mutation, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { chooseRelease } from '../decisions/checks/way-back.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { OperationRecord } from '../records/operation.ts';
 import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../records/receipts.ts';
@@ -58,6 +59,8 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     if (receipts !== null && isPastKeeping(receipts.value, command.operationId)) {
       return refused(refusal('operation-unknown', `${command.operationId} has no receipt any more, or never had one.`));
     }
+    const lost = command.kind === 'rollback' ? await whyNoWayBack(journal, target, command.to) : null;
+    if (lost !== null) return refused(lost);
     const taken = await accept(context, command, target, { target: held, receipts });
     if (taken !== 'conflict') return taken;
     const meanwhile = await journal.read('operation', command.operationId);
@@ -104,12 +107,12 @@ async function accept(
     put('receipts', command.target, next, held.receipts?.generation ?? 'absent'),
   ];
   if (dropped !== null) mutations.push(put('operation', dropped, null));
-  if (command.kind === 'up' || command.kind === 'down') {
+  if (command.kind === 'up' || command.kind === 'rollback' || command.kind === 'down') {
     mutations.push(
       put('desired', command.target, {
         schema: 'idunn.desired/v1',
         target: command.target,
-        desired: command.kind,
+        desired: command.kind === 'down' ? 'down' : 'up',
         ref: command.kind === 'up' ? command.ref : null,
         operation: command.operationId,
         ...by,
@@ -134,6 +137,8 @@ function requestOf(command: Command): Exclude<TransactionRecord['request'], { ki
   switch (command.kind) {
     case 'up':
       return { kind: 'up', ref: command.ref };
+    case 'rollback':
+      return { kind: 'rollback', to: command.to };
     case 'takeover':
       return { kind: 'takeover', confirm: command.confirm };
     case 'restart':
@@ -141,6 +146,20 @@ function requestOf(command: Command): Exclude<TransactionRecord['request'], { ki
     case 'down':
       return { kind: 'down' };
   }
+}
+
+/**
+ * "The previous release" changes with every admission. Behind another deployment it has no fixed meaning: the second of
+ * two people who roll back at once would bring the bad release back.
+ */
+async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string | null): Promise<Refusal | null> {
+  for (const id of to === null ? target.queue : []) {
+    const kind = (await journal.read('transaction', id))?.value.request.kind;
+    if (kind !== 'up' && kind !== 'rollback') continue;
+    return refusal('rollback-ambiguous', `${id} may change which release of ${target.target} is the previous one.`);
+  }
+  const chosen = chooseRelease(target, to);
+  return chosen.ok ? null : chosen.refusal;
 }
 
 async function aheadOf(journal: Journal, target: TargetRecord): Promise<OperationRecord['ahead']> {

@@ -11,6 +11,7 @@ export const operationSchema = z.strictObject({
   request: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('up'), ref: nameSchema.nullable() }),
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
+    z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
     z.strictObject({ kind: z.literal('restart') }),
     z.strictObject({ kind: z.literal('down') }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),

@@ -21,6 +21,16 @@ export type Admitted = z.infer<typeof admittedSchema>;
 /** Who took the target down, and the release that served until then. */
 const downSchema = z.strictObject({ last: deployableSchema.nullable(), ...requesterShape, at: momentSchema });
 
+/** A release that was admitted, and so can be rolled back to. `transaction` admitted it last. */
+export const admissionSchema = z.strictObject({
+  ...deployableSchema.shape,
+  transaction: nameSchema,
+  admittedAt: momentSchema,
+  /** The schema that it writes; absent without state. */
+  stateSchema: z.exactOptional(nameSchema),
+});
+export type Admission = z.infer<typeof admissionSchema>;
+
 /** The engine's own word about one target. What is desired is the catalogue's. */
 export const targetSchema = z.strictObject({
   schema: z.literal('idunn.target/v1'),
@@ -49,7 +59,10 @@ export const targetSchema = z.strictObject({
     .array(nameSchema)
     .max(DRAINING_LIMIT + 1)
     .readonly(),
+  /** Releases kept beside the admissions, the latest candidate's first. */
   retained: z.array(digestSchema).max(RETAINED_LIMIT).readonly(),
+  /** The latest first, each release once. Absent in older records, and before the first admission. */
+  admissions: z.exactOptional(z.array(admissionSchema).max(RETAINED_LIMIT).readonly()),
 });
 export type TargetRecord = z.infer<typeof targetSchema>;
 

@@ -101,6 +101,7 @@ export const transactionSchema = z.strictObject({
   request: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('up'), ref: nameSchema.nullable() }),
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
+    z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
     /** The operator's: the same release as a new activation. */
     z.strictObject({ kind: z.literal('restart') }),
     z.strictObject({ kind: z.literal('down') }),

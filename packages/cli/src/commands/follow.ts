@@ -87,11 +87,17 @@ function leave(
     environment.err.write(
       `${sentenceOf(because)} ${target} continues in ${transaction}.\n` +
         (because === 'daemon-gone' ? '  start it:    idunn daemon --detach\n' : '') +
-        `  look again:  idunn ${request.kind} ${about} --operation-id ${request.operationId}\n` +
+        `  look again:  idunn ${request.kind} ${about}${choiceOf(request)} --operation-id ${request.operationId}\n` +
         '  or:          idunn status --watch\n',
     );
   }
   return 'waiting';
+}
+
+/** A repeat must be the same request. */
+function choiceOf(request: CommandRequest): string {
+  if (request.kind === 'up' && request.ref !== null) return ` --ref ${request.ref}`;
+  return request.kind === 'rollback' && request.to !== null ? ` --to ${request.to}` : '';
 }
 
 function sentenceOf(because: Leaving): string {

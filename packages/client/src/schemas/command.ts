@@ -25,17 +25,26 @@ const asked = {
 };
 const withdrawn = { ...reasonShape, operationId, transaction: z.string().min(1).max(255) };
 
+/** The beginning of a build, a commit, a release or an incarnation; `null`: the previous release. */
+const retained = z
+  .string()
+  .regex(/^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/, 'a release is named by 4 to 64 hexadecimal digits')
+  .nullable();
+
 export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable() }),
   z.strictObject({ ...asked, kind: z.literal('takeover'), confirm: z.string().min(1).max(255) }),
   z.strictObject({ ...asked, kind: z.literal('restart') }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
+  z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained }),
   /** Ends another transaction: before its fence, or in a phase that lasts too long. */
   z.strictObject({ ...withdrawn, kind: z.literal('cancel') }),
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),
 ]);
 
 export const planRequest = z.strictObject({ target: name, ref: z.string().min(1).max(255).nullable() });
+
+export const rollbackPlanRequest = z.strictObject({ target: name, to: retained });
 
 /** The envelope is opened by the release room, which trusts nothing in it. */
 export const authorizationRequest = z.strictObject({ target: name, envelope: z.json() });

@@ -8,6 +8,7 @@ export * from './event.ts';
 export * from './history.ts';
 export * from './incidents.ts';
 export * from './plan.ts';
+export * from './releases.ts';
 export * from './sealed.ts';
 export * from './status.ts';
 export * from './transaction.ts';

@@ -247,6 +247,16 @@ export const plan = z.object({
   signer: z.object({ keyId: z.string(), publicKey: z.string() }),
   /** What the binding gives and the recipe does not ask for, as `environment.DEBUG`. */
   unasked: z.exactOptional(z.array(z.string())),
+  /** How it differs from the admitted release. Only a preview has it, and it is no part of the recorded plan. */
+  difference: z.exactOptional(
+    z.object({
+      release: digest,
+      commit: z.string(),
+      changes: z.array(z.object({ setting: z.string(), before: z.string().nullable(), after: z.string().nullable() })),
+      /** The names of the secrets whose values have changed since the process started. */
+      changedSecrets: z.array(z.string()),
+    }),
+  ),
 });
 
 export type PlanAnswer = z.infer<typeof plan>;

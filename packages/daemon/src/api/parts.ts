@@ -12,6 +12,8 @@ import type {
   Incidents,
   KeyAnswer,
   Keys,
+  PlanAnswer,
+  Releases,
   TargetStatus,
   Verify,
   Version,
@@ -65,6 +67,10 @@ export interface ApiParts {
   /** The fleet as its files stand now. */
   fleet(): Promise<Outcome<FleetAnswer>>;
   plan(target: string, ref: string | null, signal: AbortSignal): Promise<Outcome<Plan>>;
+  rollbackPlan(target: string, to: string | null, signal: AbortSignal): Promise<Outcome<Plan>>;
+  /** The plan with its difference from the admitted one, if there is one. */
+  compared(plan: Plan): Promise<DeepReadonly<PlanAnswer>>;
+  releases(target: string, signal: AbortSignal): Promise<DeepReadonly<Releases>>;
   /** The plan that is admitted, where the target's binding has become another file since; otherwise `null`. */
   outdatedPlan(target: string): Promise<Plan | null>;
   release(digest: string): Promise<Outcome<SealedRelease>>;

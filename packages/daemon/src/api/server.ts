@@ -4,7 +4,6 @@ import {
   authorizationRequest,
   commandRequest,
   keyRequest,
-  planRequest,
   rotateKeyRequest,
   takeBuildRequest,
 } from '@idunn/client/schemas';
@@ -19,6 +18,7 @@ import { eventsRoute } from './events-route.ts';
 import { inspect } from './inspect.ts';
 import { logsRoutes } from './logs-route.ts';
 import type { ApiParts } from './parts.ts';
+import { planRoutes } from './plan-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { historyOf, receiptAnswerOf, targetStatusOf, transactionAnswerOf } from './views.ts';
@@ -80,15 +80,6 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
         ? await submitRestart(parts, command, gone.signal)
         : await parts.engine.submit(command);
     return send(reply, receipt.ok ? ok(receiptAnswerOf(receipt.value)) : receipt);
-  });
-  server.post('/v1/plan', async (request, reply) => {
-    const body = readBody(planRequest, request.body);
-    if (!body.ok) return send(reply, body);
-    const known = await knows(body.value.target);
-    if (!known.ok) return send(reply, known);
-    const gone = new AbortController();
-    reply.raw.on('close', () => gone.abort());
-    return send(reply, await parts.plan(body.value.target, body.value.ref, gone.signal));
   });
   server.get<{ Params: { id: string } }>('/v1/transactions/:id', async (request, reply) => {
     const view = await parts.engine.transaction(request.params.id);
@@ -187,6 +178,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return send(reply, ok(await parts.metrics()));
   });
   backupRoutes(server, parts, knows);
+  planRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);
   eventsRoute(server, parts.engine, events);
   return server;

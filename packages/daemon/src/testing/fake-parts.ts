@@ -195,6 +195,10 @@ export function fakeParts(engine: EngineApi): ApiParts {
           },
         ].slice(0, limit),
       ),
+    rollbackPlan: (target) =>
+      Promise.resolve(refused(refusal('nothing-to-roll-back', `${target} has no earlier release.`))),
+    compared: (plan) => Promise.resolve(plan),
+    releases: (target) => Promise.resolve({ schema: 'idunn.releases/v1', target, releases: [] }),
     incidents: () => Promise.resolve([]),
     logs: {
       tail: () => Promise.resolve(['one', 'two']),

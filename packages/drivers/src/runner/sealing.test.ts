@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { chmod, cp, mkdir, readdir, readlink, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readdir, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Digest, digestBytes, isDigest } from '@idunn/kernel';
+import { type Digest, digestBytes, digestJson, isDigest } from '@idunn/kernel';
 import { planDigest, releaseDirectory, stageId, stagePaths, stagesDirectory } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import {
@@ -284,6 +284,28 @@ test('F4: what is kept, and what was sealed a moment ago, is never collected; th
   assert.equal(refusalOf(await release.installed(three)).code, 'release-missing');
   assert.deepEqual((await readdir(fleet.directories.releases)).toSorted(), [one.slice(7), 'plans'].toSorted());
   assert.equal((await readdir(join(fleet.directories.releases, 'plans'))).length, 1);
+});
+
+test('F4: a release goes only once that is recorded, and what is not this authority’s stays', async (context) => {
+  const { seal, release, fleet } = await app(context);
+  const sealed = await seal();
+  const { releases } = fleet.directories;
+  const [file, link, foreign] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [string, string, string];
+  await writeFile(join(releases, file), 'an operator’s');
+  await symlink(join(releases, sealed.release.slice(7)), join(releases, link));
+  await mkdir(join(releases, foreign));
+  const { stepsMs: _, release: __, ...body } = { ...sealed, stepsMs: 0, sealedBy: 'ed25519:another' };
+  await writeFile(join(releases, foreign, 'release.json'), JSON.stringify({ ...body, release: digestJson(body) }));
+  await release.collect([sealed.release]);
+  const asked: unknown[] = [];
+  await release.collect([], (digest, record) => {
+    asked.push([digest, record?.revision]);
+    return Promise.resolve(false);
+  });
+  assert.deepEqual(asked, [[sealed.release, sealed.revision]]);
+  valueOf(await release.installed(sealed.release));
+  await release.collect([], () => Promise.resolve(true));
+  assert.deepEqual((await readdir(releases)).toSorted(), [file, link, foreign, 'plans']);
 });
 
 test('F4: collecting while something is sealed takes neither its stage nor its release', async (context) => {

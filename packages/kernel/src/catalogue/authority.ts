@@ -242,6 +242,30 @@ export const authorityErrors = entries({
     blame: 'system',
     retry: 'final',
   },
+  'nothing-to-roll-back': {
+    reason: 'The target has no earlier release.',
+    remedy: 'Deploy an earlier commit with idunn up TARGET --ref COMMIT.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'release-not-retained': {
+    reason: 'No retained release of the target has this id.',
+    remedy: 'Choose one from idunn release list TARGET, or build the commit again with idunn up TARGET --ref COMMIT.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'rollback-ambiguous': {
+    reason: 'The rollback could mean more than one release.',
+    remedy: 'Choose one from idunn release list TARGET, and name it with --to.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'state-moved-on': {
+    reason: 'The state has a schema that the release does not accept.',
+    remedy: 'Roll back to a release that accepts the schema, or commit a fix and run idunn up.',
+    blame: 'user',
+    retry: 'final',
+  },
   'nothing-to-restart': {
     reason: 'The target has no admitted release to restart.',
     remedy: 'Run idunn up to deploy it first.',

@@ -70,6 +70,11 @@ export function createReleaseStore({ directory, stages, digests }: ReleaseStoreO
       return ok('installed');
     },
 
+    async record(release) {
+      const text = await readFile(join(releaseDirectory(directory, release), RECORD), 'utf8').catch(absentAsNull);
+      return text === null ? null : readReleaseRecord(text);
+    },
+
     async sealedUnder(plan) {
       const text = await readFile(planFile(plan), 'utf8').catch(absentAsNull);
       return text !== null && isDigest(text) ? text : null;
@@ -81,8 +86,9 @@ export function createReleaseStore({ directory, stages, digests }: ReleaseStoreO
     },
 
     async list() {
-      const names = (await readdir(directory).catch(absentAsNull)) ?? [];
-      return names.map((name) => `sha256:${name}`).filter(isDigest);
+      const entries = (await readdir(directory, { withFileTypes: true }).catch(absentAsNull)) ?? [];
+      // Idunn makes only directories here: a file or a link under such a name is somebody else's.
+      return entries.flatMap((entry) => (entry.isDirectory() ? `sha256:${entry.name}` : [])).filter(isDigest);
     },
   };
 

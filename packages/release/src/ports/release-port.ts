@@ -11,13 +11,23 @@ export interface Planned {
   readonly fetchMs: number;
 }
 
+export interface PlanOrder {
+  readonly target: string;
+  readonly ref?: string;
+  /** For a rollback: this plan is answered if its release is intact (F13) and the binding still grants what it uses. */
+  readonly retained?: { readonly plan: Plan; readonly release: Digest };
+}
+
+/** Asked before a release is deleted, with its completion record if it has one. The release stays unless it agrees. */
+export type BeforeCollect = (release: Digest, sealed: SealedRelease | null) => Promise<boolean>;
+
 /**
  * What the engine asks of the release room. Every call can be repeated: work that is already done and verified is
  * returned as it stands, work that is half done is thrown away and begun again (F27).
  */
 export interface ReleasePort {
   /** Resolves the ref, proves the facts and compiles the plan. Touches nothing but the object cache. */
-  plan(request: { readonly target: string; readonly ref?: string }, signal: AbortSignal): Promise<Outcome<Planned>>;
+  plan(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>>;
   /**
    * Copies the exact tree and the pinned inputs to the authority's stage and verifies them; answers the tree's
    * digest, and how long inputs were fetched over the network (left out of Idunn's own share).
@@ -36,5 +46,5 @@ export interface ReleasePort {
   /** The installed release, verified against its completion record; refused when missing or altered (F13). */
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
   /** Deletes stages and releases that no record names, keeping `keep` (F4). */
-  collect(keep: readonly Digest[]): Promise<void>;
+  collect(keep: readonly Digest[], before?: BeforeCollect): Promise<void>;
 }

@@ -38,6 +38,8 @@ export interface ReleaseStorePort {
   ): Promise<Outcome<'installed'>>;
   /** The completion record after every byte was compared with it (F13). */
   verify(release: Digest): Promise<Outcome<SealedRelease>>;
+  /** The completion record alone, unverified; `null` if there is none. */
+  record?(release: Digest): Promise<SealedRelease | null>;
   /** The release that was sealed under this plan, if it is remembered. */
   sealedUnder(plan: Digest): Promise<Digest | null>;
   remember(plan: Digest, release: Digest): Promise<void>;

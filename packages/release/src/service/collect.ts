@@ -1,4 +1,5 @@
-import type { Digest } from '@idunn/kernel';
+import type { Digest, SigningKey } from '@idunn/kernel';
+import type { BeforeCollect } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
@@ -7,18 +8,20 @@ import { targetOf } from '../source/stage-paths.ts';
 export type Collector = ReturnType<typeof createCollector>;
 
 /**
- * Deletes what nothing names any more. Never: a release that `keep` names, a stage that is worked in, or the newest
- * release of a target that no `keep` has named yet, because its caller may still be writing the record that will
- * (F4).
+ * Deletes what nothing names any more. Never: a release that `keep` names, one that another authority sealed, a stage
+ * that is worked in, or the newest release of a target that no `keep` has named yet, because its caller may still be
+ * writing the record that will (F4).
  */
 export function createCollector({
   stages,
   releases,
   runner,
+  key,
 }: {
   readonly stages: StagePort;
   readonly releases: ReleaseStorePort;
   readonly runner: RunnerPort;
+  readonly key: Pick<SigningKey, 'keyId'>;
 }) {
   const busy = new Map<StageId, number>();
   const fresh = new Map<string, Digest>();
@@ -63,13 +66,17 @@ export function createCollector({
       }
     },
 
-    async collect(keep: readonly Digest[]): Promise<void> {
+    async collect(keep: readonly Digest[], before?: BeforeCollect): Promise<void> {
       const kept = new Set<string>(keep);
       for (const [target, release] of fresh) if (kept.has(release)) fresh.delete(target);
       for (const release of await releases.list()) {
         // Asked again before each deletion: sealing goes on meanwhile.
         if (kept.has(release) || [...fresh.values()].includes(release)) continue;
-        await removeOne(release, () => releases.remove(release));
+        await removeOne(release, async () => {
+          const sealed = (await releases.record?.(release)) ?? null;
+          if (sealed !== null && sealed.sealedBy !== key.keyId) return;
+          if ((await before?.(release, sealed)) ?? true) await releases.remove(release);
+        });
       }
       for (const stage of await stages.list()) {
         if (busy.has(stage) || kept.has(`sha256:${stage.slice(-64)}`)) continue;

@@ -12,6 +12,7 @@ import { selectSource } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { createCollector } from './collect.ts';
 import type { ReleaseServicePorts } from './ports.ts';
+import { checkRetained } from './retained.ts';
 import { seal } from './seal.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
@@ -92,8 +93,12 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
   }
 
   return {
-    plan: ({ target, ref }, signal) =>
-      lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan(target, ref, signal))),
+    plan: ({ target, ref, retained }, signal) =>
+      retained === undefined
+        ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan(target, ref, signal)))
+        : orDiskRefusal(`Checking a release of ${target}`, () =>
+            checkRetained(ports, retained, (request) => lanes(target, () => ports.source.resolve(request, signal))),
+          ),
 
     materialize: (planned, signal, progress) =>
       inStage(planned, `Staging ${planned.target}`, (stage) => materialize(planned, stage, signal, progress)),
@@ -109,6 +114,6 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     installed: (release: Digest): Promise<Outcome<SealedRelease>> =>
       orDiskRefusal('Reading the release', () => ports.releases.verify(release)),
 
-    collect: (keep) => collector.collect(keep),
+    collect: (keep, before) => collector.collect(keep, before),
   };
 }

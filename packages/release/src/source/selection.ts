@@ -9,30 +9,39 @@ import type { SourceRequest } from '../ports/source-port.ts';
  * binding's authorizers selected; `null` for every other kind of selection.
  */
 export function selectSource(
-  { target, source }: Binding,
+  binding: Binding,
   wanted: string | undefined,
   authorized: Authorized | null,
 ): Outcome<SourceRequest> {
+  const { target, source } = binding;
   if ((source.selection === 'signed-authorization') !== (authorized !== null)) throw new TypeError('nobody was asked');
-  const request = {
-    target,
-    origin: source.origin,
-    ref: source.ref,
-    authorization: authorized?.frozen ?? null,
-    minimumRevision: source.minimum_revision,
-    recipePath: source.recipe,
-    submodules: source.submodule,
-    lfsPointers: source.lfs_pointers,
-    collidingNames: source.colliding_names,
-  };
   const only = authorized?.commit ?? (source.selection === 'pinned-object' ? (source.commit ?? null) : null);
   const short = source.ref.replace(/^refs\/(?:heads|tags)\//, '');
   if (wanted === undefined || wanted === source.ref || wanted === short || wanted === only) {
-    return ok({ ...request, selection: source.selection, commit: only });
+    return ok({ ...sourceRequest(binding, source.selection, only), authorization: authorized?.frozen ?? null });
   }
   const isCommit = /^[0-9a-f]+$/.test(wanted) && wanted.length === source.minimum_revision.length;
-  if (isCommit && only === null) return ok({ ...request, selection: 'pinned-object', commit: wanted });
+  if (isCommit && only === null) return ok(sourceRequest(binding, 'pinned-object', wanted));
   const admitted = only === null ? `the ref ${source.ref} and the commits that it contains` : `the commit ${only}`;
   const by = authorized === null ? `The binding of ${target}` : `The authorization ${authorized.frozen.digest}`;
   return refused(refusal('ref-not-admitted', `${by} admits ${admitted}, not ${wanted.slice(0, 200)}.`));
 }
+
+/** A request for one commit of the binding's ref, or with `null` for its head. */
+export const sourceRequest = (
+  { target, source }: Binding,
+  selection: SourceRequest['selection'],
+  commit: string | null,
+): SourceRequest => ({
+  target,
+  origin: source.origin,
+  ref: source.ref,
+  selection,
+  commit,
+  authorization: null,
+  minimumRevision: source.minimum_revision,
+  recipePath: source.recipe,
+  submodules: source.submodule,
+  lfsPointers: source.lfs_pointers,
+  collidingNames: source.colliding_names,
+});

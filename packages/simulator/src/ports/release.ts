@@ -16,10 +16,14 @@ export interface Sources {
 /** Refs become plans, plans become sealed releases; a build takes a while and may be aborted. */
 export function fakeRelease(world: World, life: Life, sources: Sources): ReleasePort {
   return {
-    plan: ({ target, ref = sources.headOf(target) }) =>
+    plan: ({ target, ref = sources.headOf(target), retained }) =>
       life.effect(
         'plan',
         (): Outcome<Planned> => {
+          if (retained !== undefined) {
+            if (world.releases.has(retained.release)) return ok({ plan: retained.plan, fetchMs: 0 });
+            return refused(refusal('release-missing', 'The simulated release was deleted.'));
+          }
           const asked = askedFor(target, ref);
           if (asked?.ok === false) return asked;
           const plan =
@@ -46,7 +50,9 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
           if (behaviourOf(ref) === 'build-fails') {
             return refused(refusal('step-failed', 'The simulated build does not build.'));
           }
-          return ok({ ...sealedFor(plan), stepsMs: 1 });
+          const sealed = sealedFor(plan);
+          world.releases.set(sealed.release, sealed);
+          return ok({ ...sealed, stepsMs: 1 });
         },
         {
           lies: {
@@ -62,9 +68,14 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         const sealed = [...world.plans.values()].map(sealedFor).find((one) => one.release === release);
         return sealed === undefined ? refused(refusal('driver-fault', 'There is no such release.')) : ok(sealed);
       }),
-    collect: (keep) =>
-      life.effect('collect', () => {
+    async collect(keep, before) {
+      const unnamed = await life.effect('collect', () => {
         world.collected.push([...keep]);
-      }),
+        return [...world.releases.values()].filter(({ release }) => !keep.includes(release));
+      });
+      for (const sealed of unnamed) {
+        if ((await before?.(sealed.release, sealed)) ?? true) world.releases.delete(sealed.release);
+      }
+    },
   };
 }

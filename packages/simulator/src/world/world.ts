@@ -1,6 +1,6 @@
 import type { LeaseRow, OwnerClaim, RouteMember } from '@idunn/authority';
 import type { Activation, Expected, IncarnationKey } from '@idunn/readiness';
-import type { Plan } from '@idunn/release';
+import type { Plan, SealedRelease } from '@idunn/release';
 import type { Dice } from '../seed.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -62,6 +62,8 @@ export class World {
   readonly plans = new Map<string, Plan>();
   /** Commit to the ref that it came from. */
   readonly refs = new Map<string, string>();
+  /** The sealed releases that are installed. */
+  readonly releases = new Map<string, SealedRelease>();
   readonly collected: (readonly string[])[] = [];
   readonly states = new Map<string, StateRoot>();
   readonly routes = new Map<string, Route>();

@@ -30,3 +30,13 @@ test('a build is retried only after a driver fault', () => {
   assert.equal(follow(building, after('driver-fault')).decision.kind, 'wait');
   assert.equal(abortOf(building, after('store-busy')), 'aborted: store-busy');
 });
+
+test('the admitted commit is the admitted plan, whether it was named or is the head of the ref', () => {
+  const slots = { 'act-old': { ...UNREAD_SLOT, process: absent } };
+  const named = { ...OLD.plan, source: { ...OLD.plan.source, selection: 'pinned-object' } };
+  assert.equal(follow(planned, { slots }, { plan: { plan: named, fetchMs: 0 } }).decision.kind, 'wait');
+  assert.equal(
+    written(planned, { slots }, { plan: { plan: { ...named, drainMs: 1 }, fetchMs: 0 } }).state.phase,
+    'materialized',
+  );
+});

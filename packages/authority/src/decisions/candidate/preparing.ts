@@ -1,6 +1,6 @@
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
-import type { Plan } from '@idunn/release';
+import type { Plan, Planned } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
 import type { Admitted } from '../../records/target.ts';
@@ -8,10 +8,12 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
+import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import type { EffectShapes } from '../steps/effects.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
 
@@ -31,25 +33,44 @@ function planDigest(plan: Plan): Digest {
 
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
+  const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref });
+  const digest = planDigest(plan);
+  const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
+  const extra = [{ kind: 'plan', id: digest, value }] as const;
+  return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), foreignMs: fetchMs, extra });
+}
+
+/** The plan that is asked for, once it may begin. The transaction ends here if that plan serves already. */
+export function* checkedPlan(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  asked: EffectShapes['plan']['asks'],
+): Fallible<Planned> {
   const untilMs = deadlineMs(tx, 'planned', null);
   const { admitted } = e.target;
   if (isPast(e, untilMs)) yield fail(whyUnplanned(e));
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', untilMs, failFast: true };
-  const { plan, fetchMs, otherSecrets } = yield* attempt(e, { kind: 'plan', ref, ...running }, planning);
+  const { plan, fetchMs, otherSecrets } = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
   if (isGated(plan) && !can(e).canGate) {
     yield fail(refusal('gate-unsupported', `The workload driver cannot hold ${tx.target} back until its grant.`));
   }
-  const digest = planDigest(plan);
-  if (admitted?.plan === digest && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
+  const isAdmitted = admitted !== null && isSamePlan(plan, planOf(e, admitted.plan));
+  if (isAdmitted && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);
   if (claim.kind === 'unknown') {
     yield wait(claim.because, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'claim-unreadable' });
   }
-  const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
-  const extra = [{ kind: 'plan', id: digest, value }] as const;
-  return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), foreignMs: fetchMs, extra });
+  return { plan, fetchMs };
+}
+
+/** A commit that was named and the same commit as the head of its ref run alike. */
+function isSamePlan(plan: Plan, admitted: Plan): boolean {
+  const { commit, selection } = admitted.source;
+  if (plan.source.commit !== commit) return false;
+  const alike = plan.source.selection === selection ? plan : { ...plan, source: { ...plan.source, selection } };
+  return planDigest(alike) === planDigest(admitted);
 }
 
 const whyUnplanned = ({ answers, claim }: DeployEvidence): Refusal =>
@@ -117,10 +138,10 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
     transaction: tx.id,
     sealedAt: e.now,
   };
-  const retained = [release.release, ...e.target.retained.filter((kept) => kept !== release.release)].slice(0, 64);
+  const target = withCandidate(e.target, release.release, plan);
   return persist(
     { ...state, subject: deployableOf({ ...release, plan: state.plan, incarnation }) },
-    { foreignMs: stepsMs, extra: [{ kind: 'incarnation', id: incarnation, value }], target: { retained } },
+    { foreignMs: stepsMs, extra: [{ kind: 'incarnation', id: incarnation, value }], target },
   );
 }
 

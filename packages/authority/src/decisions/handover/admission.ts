@@ -7,6 +7,7 @@ import type { Admitted } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { routeNames } from '../checks/member.ts';
 import { receiptAtHand } from '../checks/receipt.ts';
+import { withAdmission } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { isRestart } from '../operator/freeze.ts';
 import { type Decision, type Entered, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
@@ -78,7 +79,7 @@ export function admit(h: HandoverContext, epoch: number | null, { report }: Conf
     { phase: 'draining', admitted: replica, leaving },
     {
       entered: [{ phase: 'fence-cleared' }, { phase: 'draining', ...note }],
-      target: { admitted, stranded: null, takenBy: null },
+      target: { admitted, stranded: null, takenBy: null, ...withAdmission(e, admitted) },
       extra: proofOf(tx, e, handover, replica),
       leaves: 'detach',
       result: { outcome, ...resultAbout(replica, null), writeGapMs: writeGapMs(e, handover, epoch), ...counted },

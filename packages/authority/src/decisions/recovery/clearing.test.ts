@@ -61,7 +61,7 @@ test('a displaced replica is stopped and withdrawn when its requests have ended,
     runningSince: NOW,
   };
   const draining = transaction({ phase: 'draining', admitted, leaving: [INCUMBENT] });
-  const target = { ...TARGET, admitted };
+  const target = { ...TARGET, admitted, retained: [] };
   const count = `open-requests ${INCUMBENT.incarnation}`;
   const cleared = [
     'end-process act-old',
@@ -72,4 +72,6 @@ test('a displaced replica is stopped and withdrawn when its requests have ended,
   assert.deepEqual(follow(draining, { target }, { 'open-requests': 2 }).asked, [count]);
   assert.deepEqual(follow(draining, { target }, { 'open-requests': 0 }).asked, [count, ...cleared]);
   assert.deepEqual(follow(draining, { target, now: laterBy(OLD.plan.drainMs) }).asked, cleared);
+  const rollingBack = { target: { ...target, retained: [INCUMBENT.release] }, now: laterBy(OLD.plan.drainMs) };
+  assert.deepEqual(follow(draining, rollingBack).asked, cleared.toSpliced(2, 1), 'a rollback needs its Expected');
 });

@@ -3,6 +3,7 @@ import type { WorkloadHandle } from '../../ports/handle.ts';
 import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { isCandidate } from '../checks/retention.ts';
 import { isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
@@ -45,7 +46,9 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   if (!isShared) yield* awaitRequests(tx, e, replica);
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
-  if (!isShared && replica.incarnation !== e.target.admitted?.incarnation) yield* withdrawExpected(e, replica);
+  // A rollback may bring the same incarnation back while its old process still drains.
+  const isBack = replica.incarnation === e.target.admitted?.incarnation || isCandidate(e.target, replica.release);
+  if (!isShared && !isBack) yield* withdrawExpected(e, replica);
   yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the activation directory to be removed');
   return persist({ ...state, leaving }, { clock: 'restart' });
 }

@@ -35,9 +35,12 @@ export interface Confirmation {
 
 /** Every effect that a decision may ask for, and what it answers. Each is safe to repeat. */
 export interface EffectShapes {
-  /** `running` is the admitted activation. `otherSecrets` says that its secrets have changed since its start. */
+  /**
+   * `running` is the admitted activation. `otherSecrets` says that its secrets have changed since its start. With
+   * `retained`, that plan is checked and answered, and none is compiled.
+   */
   plan: {
-    asks: { ref: string | null; running?: string };
+    asks: { ref: string | null; running?: string; retained?: { plan: Digest; release: Digest } };
     answers: { plan: Plan; fetchMs: number; otherSecrets?: true };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };

@@ -135,6 +135,12 @@ export const buildErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'grant-withdrawn': {
+    reason: 'The binding no longer grants something that the retained release uses.',
+    remedy: 'Grant it again, or build the commit under today’s binding with idunn up TARGET --ref COMMIT.',
+    blame: 'user',
+    retry: 'final',
+  },
   'release-missing': {
     reason: 'The sealed release is not installed on this machine.',
     remedy: 'Deploy the revision again with idunn up to seal it again.',

@@ -16,12 +16,17 @@ interface Asking {
 }
 
 type Asked =
-  | (Pick<Command, 'kind'> & { readonly target?: string; readonly operationId: string; readonly ref?: string })
+  | (Pick<Command, 'kind'> & {
+      readonly target?: string;
+      readonly operationId: string;
+      readonly ref?: string;
+      readonly to?: string | null;
+    })
   | Pick<Withdrawal, 'kind' | 'operationId' | 'transaction'>;
 
 /** What only somebody who asks comes to, or a world in which a thing lasts for longer than a scenario. */
 export async function askAll(hearing: Hearing): Promise<void> {
-  for (const course of [refusals, uncertain, receipts, unread, lapsed, unjudged, foreign, overdue, yielded]) {
+  for (const course of [refusals, uncertain, receipts, unread, lapsed, unjudged, foreign, overdue, yielded, barred]) {
     const asking = begun(hearing, course === uncertain ? 1 : 0);
     await course(asking);
     hearing.told(asking.simulation);
@@ -131,4 +136,17 @@ async function yielded({ simulation, submit, deploy }: Asking): Promise<void> {
   await simulation.pass(500);
   simulation.world.mute = null;
   await simulation.resultOf(await submit({ kind: 'up', operationId: 'op-2', ref: refOf('good', 2) }));
+}
+
+/** Every way in which a rollback is refused. */
+async function barred({ simulation, submit, deploy }: Asking): Promise<void> {
+  await submit({ kind: 'rollback', operationId: 'op-1', to: null });
+  await submit({ kind: 'rollback', operationId: 'op-1', to: 'ffffffff' });
+  await deploy('op-2', 1);
+  const migrating = await submit({ kind: 'up', operationId: 'op-3', ref: `${refOf('good', 2)}!` });
+  await submit({ kind: 'rollback', operationId: 'op-4', to: null });
+  await simulation.resultOf(migrating);
+  await simulation.resultOf(await submit({ kind: 'rollback', operationId: 'op-5', to: null }));
+  simulation.world.releases.clear();
+  await simulation.resultOf(await submit({ kind: 'rollback', operationId: 'op-6', to: null }));
 }

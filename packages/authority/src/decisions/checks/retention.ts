@@ -1,0 +1,46 @@
+import type { Digest } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+import { deployableOf } from '../../records/replica.ts';
+import { type Admission, type Admitted, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+
+/** The releases that a target can roll back to, the latest first. An older record knows only the admitted one. */
+export const admissionsOf = ({ admissions, admitted }: TargetRecord): readonly Admission[] =>
+  admissions ?? (admitted === null ? [] : [admissionFor(admitted, null)]);
+
+function admissionFor(admitted: Admitted, state: Plan['state']): Admission {
+  const { transaction, admittedAt } = admitted;
+  const written = state === null ? {} : { stateSchema: state.schema };
+  return { ...deployableOf(admitted), transaction, admittedAt, ...written };
+}
+
+/**
+ * Keeps a candidate's release, so that a second attempt needs no build. Candidates get the room that the admissions
+ * leave, and at least one place: however many fail, they never displace a release that served (F4).
+ */
+export function withCandidate(target: TargetRecord, release: Digest, plan: Plan): Pick<TargetRecord, 'retained'> {
+  const room = Math.max(1, limitOf(plan) - admissionsOf(target).length);
+  return { retained: [release, ...target.retained.filter((kept) => kept !== release)].slice(0, room) };
+}
+
+/** Puts the admitted release first. Only a release that is new to the list displaces the oldest. */
+export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<TargetRecord> {
+  const { target } = e;
+  // A restart keeps its admission.
+  if (target.admitted?.transaction === admitted.transaction) return {};
+  const whole = (one: Admitted): Admission => admissionFor(one, planOf(e, one.plan).state);
+  const before = target.admissions ?? (target.admitted === null ? [] : [whole(target.admitted)]);
+  const others = before.filter(({ release }) => release !== admitted.release);
+  const limit = others.length < before.length ? before.length : limitOf(planOf(e, admitted.plan));
+  const admissions = [whole(admitted), ...others].slice(0, limit);
+  const served = new Set([admitted, ...before].map(({ release }) => release));
+  return {
+    admissions,
+    retained: target.retained.filter((kept) => !served.has(kept)).slice(0, limit - admissions.length),
+  };
+}
+
+const limitOf = ({ retainReleases }: Plan): number => Math.min(retainReleases, RETAINED_LIMIT);
+
+/** A later transaction has made this release its candidate, and so owns what is published about it. */
+export const isCandidate = ({ retained }: TargetRecord, release: Digest): boolean => retained[0] === release;

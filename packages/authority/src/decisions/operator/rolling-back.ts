@@ -1,0 +1,37 @@
+import { refusal } from '@idunn/kernel';
+import { deployableOf } from '../../records/replica.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { checkedPlan } from '../candidate/preparing.ts';
+import { withCandidate } from '../checks/retention.ts';
+import { chooseRelease, whyStateMovedOn } from '../checks/way-back.ts';
+import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { type Decision, enter, wait } from '../steps/decision.ts';
+import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
+import { type Fallible, fail, failOn } from '../steps/steps.ts';
+
+/**
+ * `idunn rollback`: checks a retained release and its plan (F13), and enters `sealed` with it. From there on it is a
+ * deployment like any other, so the process that runs is held against the seal (F19).
+ */
+export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
+  const chosen = chooseRelease(e.target, to);
+  if (!chosen.ok) return yield fail(chosen.refusal);
+  const subject = deployableOf(chosen.value);
+  const asked = { ref: null, retained: { plan: subject.plan, release: subject.release } };
+  const untilMs = deadlineMs(tx, 'planned', null);
+  const unread = e.rows.kind === 'unknown' ? `The lease rows cannot be read: ${e.rows.because}.` : null;
+  const known = answerTo(e, { kind: 'plan', ...asked })?.outcome;
+  if (unread !== null && known?.ok === true && known.value.plan.state !== null && isPast(e, untilMs)) {
+    yield fail(refusal('lease-row-unreadable', unread));
+  }
+  const { plan } = yield* checkedPlan(tx, e, asked);
+  // The rows say which schema the state has (I10).
+  if (unread !== null && plan.state !== null) yield wait(unread, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
+  yield* failOn(whyStateMovedOn(e.target, chosen.value, plan, e.rows));
+  const entered = [
+    { phase: 'materialized', note: 'not-applicable' },
+    { phase: 'sealed', note: `retained: commit ${subject.revision.slice(0, 12)}` },
+  ] as const;
+  const target = withCandidate(e.target, subject.release, plan);
+  return enter({ phase: 'sealed', plan: subject.plan, subject }, { entered, target });
+}

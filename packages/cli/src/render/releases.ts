@@ -1,0 +1,26 @@
+import type { Releases } from '@idunn/client';
+import { printable } from './print.ts';
+import type { Style } from './style.ts';
+import { table } from './table.ts';
+import { short, timeOf } from './words.ts';
+
+/** One line for each release, then the reason for each that a rollback would refuse. */
+export function renderReleases({ target, releases }: Releases, style: Style): string[] {
+  if (releases.length === 0) return [`${target} has no release yet; idunn up ${target} deploys the first.`];
+  const rows = releases.map(({ build, commit, release, admittedAt, actor, reason, role, refusal }) => [
+    short(build),
+    short(commit),
+    short(release),
+    `${admittedAt.slice(0, 10)} ${timeOf(admittedAt)}`,
+    printable(actor ?? 'unknown'),
+    [role === 'admitted' ? style.good(role) : role, ...(refusal === null ? [] : [style.bad(refusal.code)])].join(', '),
+    printable(reason ?? ''),
+  ]);
+  const reasons = releases.flatMap(({ release, refusal }) =>
+    refusal === null
+      ? []
+      : [`No rollback to ${short(release)}: ${printable(refusal.reason)}`, `  ${printable(refusal.remedy)}`],
+  );
+  const heads = ['BUILD', 'COMMIT', 'RELEASE', 'ADMITTED', 'BY', 'ROLE', 'REASON'].map((head) => style.dim(head));
+  return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...(reasons.length === 0 ? [] : ['', ...reasons])];
+}

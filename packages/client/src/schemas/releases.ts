@@ -1,0 +1,27 @@
+import { z } from 'zod';
+import { digest, incarnationKey, instant, refusal } from './common.ts';
+
+/** The retained releases of a target, the latest admission first. */
+export const releases = z.object({
+  schema: z.literal('idunn.releases/v1'),
+  target: z.string(),
+  releases: z.array(
+    z.object({
+      build: digest,
+      commit: z.string(),
+      release: digest,
+      incarnation: incarnationKey,
+      /** A rollback that names no release goes to `previous`. */
+      role: z.enum(['admitted', 'previous', 'earlier']),
+      /** Of its latest admission. */
+      admittedAt: instant,
+      actor: z.string().nullable(),
+      reason: z.string().nullable(),
+      transaction: z.string(),
+      /** Why a rollback to it would be refused now. */
+      refusal: refusal.nullable(),
+    }),
+  ),
+});
+
+export type Releases = z.infer<typeof releases>;

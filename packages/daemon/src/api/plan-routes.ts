@@ -1,0 +1,50 @@
+import { planRequest, rollbackPlanRequest } from '@idunn/client/schemas';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+import type { FastifyInstance, FastifyReply } from 'fastify';
+import { readBody, send } from './answer.ts';
+import type { ApiParts } from './parts.ts';
+
+/** What a deployment or a rollback would run, and what a rollback could go to. */
+export function planRoutes(
+  server: FastifyInstance,
+  parts: ApiParts,
+  knows: (target: string) => Promise<Outcome<'known'>>,
+): void {
+  async function answer<T>(
+    reply: FastifyReply,
+    target: string,
+    ask: (signal: AbortSignal) => Promise<Outcome<T>>,
+  ): Promise<unknown> {
+    const known = await knows(target);
+    if (!known.ok) return send(reply, known);
+    const gone = new AbortController();
+    reply.raw.on('close', () => gone.abort());
+    return send(reply, await ask(gone.signal));
+  }
+  const preview = (
+    reply: FastifyReply,
+    target: string,
+    plan: (signal: AbortSignal) => Promise<Outcome<Plan>>,
+  ): Promise<unknown> =>
+    answer(reply, target, async (signal) => {
+      const planned = await plan(signal);
+      return planned.ok ? ok(await parts.compared(planned.value)) : planned;
+    });
+
+  server.post('/v1/plan', async (request, reply) => {
+    const body = readBody(planRequest, request.body);
+    if (!body.ok) return send(reply, body);
+    const { target, ref } = body.value;
+    return preview(reply, target, (signal) => parts.plan(target, ref, signal));
+  });
+  server.post('/v1/plan/rollback', async (request, reply) => {
+    const body = readBody(rollbackPlanRequest, request.body);
+    if (!body.ok) return send(reply, body);
+    const { target, to } = body.value;
+    return preview(reply, target, (signal) => parts.rollbackPlan(target, to, signal));
+  });
+  server.get<{ Params: { target: string } }>('/v1/targets/:target/releases', async ({ params: { target } }, reply) =>
+    answer(reply, target, async (signal) => ok(await parts.releases(target, signal))),
+  );
+}

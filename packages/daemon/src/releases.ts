@@ -1,0 +1,89 @@
+import {
+  type Admission,
+  admissionsOf,
+  chooseRelease,
+  keyOf,
+  type RecordOf,
+  type TargetRecord,
+  whyStateMovedOn,
+} from '@idunn/authority';
+import type { DeepReadonly, Releases } from '@idunn/client';
+import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Plan, planChanges } from '@idunn/release';
+import type { ApiParts } from './api/parts.ts';
+import type { Drivers } from './drivers.ts';
+import type { Ground } from './ground.ts';
+import { admittedDossier, dossierOf } from './verify/dossier.ts';
+
+type Listed = DeepReadonly<Releases['releases'][number]>;
+
+/** What a rollback could go to, and how a plan differs from what runs. These only read. */
+export function releaseParts(
+  { store }: Ground,
+  drivers: Drivers,
+): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared'> {
+  const read = async <K extends 'target' | 'transaction'>(kind: K, id: string): Promise<RecordOf<K> | undefined> =>
+    (await store.get(keyOf(kind, id)))?.value as RecordOf<K> | undefined;
+
+  /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
+  async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
+    const { release, incarnation } = admission;
+    const plan = (await dossierOf(store, incarnation))?.plan;
+    if (plan === undefined) return refused(refusal('release-missing', `The plan of ${release} is not recorded.`));
+    const checked = await drivers.release.plan({ target: record.target, retained: { plan, release } }, signal);
+    if (!checked.ok) return checked;
+    const rows = plan.state === null ? absent : await drivers.lease.read(plan.state);
+    if (rows.kind === 'unknown') {
+      return refused(refusal('lease-row-unreadable', `The lease rows cannot be read: ${rows.because}.`));
+    }
+    const movedOn = whyStateMovedOn(record, admission, plan, rows);
+    return movedOn === null ? ok(plan) : refused(movedOn);
+  }
+
+  async function listed(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Listed> {
+    const { build, revision: commit, release, incarnation, transaction } = admission;
+    const previous = chooseRelease(record, null);
+    const isPrevious = previous.ok && previous.value.release === release;
+    const planned = await planOf(record, admission, signal);
+    const asked = await read('transaction', transaction);
+    return {
+      build,
+      commit,
+      release,
+      incarnation,
+      role: isPrevious ? 'previous' : release === record.admitted?.release ? 'admitted' : 'earlier',
+      admittedAt: new Date(admission.admittedAt.wallMs).toISOString(),
+      actor: asked?.actor ?? null,
+      reason: asked?.reason ?? null,
+      transaction,
+      refusal: planned.ok ? null : planned.refusal,
+    };
+  }
+
+  return {
+    async releases(target, signal) {
+      const record = await read('target', target);
+      const releases: Listed[] = [];
+      if (record !== undefined)
+        for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
+      return { schema: 'idunn.releases/v1', target, releases };
+    },
+    async rollbackPlan(target, to, signal) {
+      const record = await read('target', target);
+      if (record === undefined) return refused(refusal('nothing-to-roll-back', `${target} was never deployed.`));
+      const chosen = chooseRelease(record, to);
+      return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
+    },
+    async compared(plan) {
+      const running = await admittedDossier(store, plan.target);
+      if (running === null || running.body === null) return plan;
+      const { release, revision: commit, document } = running.body;
+      const changedSecrets: string[] = [];
+      for (const secret of plan.launch.secrets) {
+        const alone = { ...plan.launch, secrets: [secret] };
+        if (await drivers.workload.secretsChanged?.(document.activation, alone)) changedSecrets.push(secret.name);
+      }
+      return { ...plan, difference: { release, commit, changes: planChanges(running.plan, plan), changedSecrets } };
+    },
+  };
+}

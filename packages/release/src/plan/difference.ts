@@ -1,0 +1,71 @@
+import type { LaunchValue, Plan } from '../model/plan.ts';
+
+/** One setting that differs between two plans. `null`: that plan does not have it. */
+export interface PlanChange {
+  readonly setting: string;
+  readonly before: string | null;
+  readonly after: string | null;
+}
+
+/** The binding's own digest differs whenever any of its settings does, so it is told only if nothing else is. */
+export function planChanges(before: Plan, after: Plan): readonly PlanChange[] {
+  const [old, next] = [settingsOf(before), settingsOf(after)];
+  const changes = [...new Set([...next.keys(), ...old.keys()])]
+    .map((setting) => ({ setting, before: old.get(setting) ?? null, after: next.get(setting) ?? null }))
+    .filter((change) => change.before !== change.after);
+  if (changes.length > 0 || before.bindingDigest === after.bindingDigest) return changes;
+  return [{ setting: 'binding', before: before.bindingDigest, after: after.bindingDigest }];
+}
+
+/** Every field of a plan by its path, so that a new field is compared without a line here. */
+function settingsOf(plan: Plan): ReadonlyMap<string, string> {
+  const { source, launch, signer, bindingDigest: _binding, unasked: _unasked, ...rest } = plan;
+  const { environment, secrets, ...program } = launch;
+  const { commit, origin, ref, minimumRevision, recipePath, lfsPointers, authorization } = source;
+  const settings = {
+    commit,
+    environment,
+    secret: Object.fromEntries(secrets.map(({ name, ...from }) => [name, from])),
+    ...rest,
+    launch: program,
+    // The tree, the recipe and the submodules follow from the commit.
+    source: { origin, ref, minimumRevision, recipePath, lfsPointers, authorization: authorization?.digest },
+    signer: signer.keyId,
+  };
+  return new Map(Object.entries(settings).flatMap(([name, value]) => flattened(name, value)));
+}
+
+function flattened(path: string, value: unknown): readonly (readonly [string, string])[] {
+  if (value === null || value === undefined) return [];
+  const text = textOf(value);
+  if (text !== null) return [[path, text]];
+  const items = Object.entries(value) as [string, unknown][];
+  return items.flatMap(([name, item]) => flattened(`${path}.${idOf(item) ?? name}`, item));
+}
+
+/** An item of a list goes by its id, so that one more item does not shift the others. */
+const idOf = (item: unknown): string | null =>
+  typeof item === 'object' && item !== null && 'id' in item && typeof item.id === 'string' ? item.id : null;
+
+/** A value that reads as one line; `null` for one that is compared field by field. */
+function textOf(value: unknown): string | null {
+  if (typeof value !== 'object' || value === null) return String(value);
+  if (Array.isArray(value)) {
+    const words = value.map(textOf);
+    if (words.length === 0 || words.includes(null)) return null;
+    return words.map((word) => (/^[^\s"]+$/.test(word ?? '') ? word : JSON.stringify(word))).join(' ');
+  }
+  if (isLaunchValue(value)) return wordOf(value);
+  return 'host' in value && 'port' in value ? `${String(value.host)}:${String(value.port)}` : null;
+}
+
+/** A variable may be called `slot` too; its value is then an object. */
+const isLaunchValue = (value: object): value is LaunchValue =>
+  ('parts' in value && Array.isArray(value.parts)) ||
+  ('literal' in value && typeof value.literal === 'string') ||
+  ('slot' in value && typeof value.slot === 'string');
+
+function wordOf(word: LaunchValue): string {
+  if ('parts' in word) return word.parts.map(wordOf).join('');
+  return 'literal' in word ? word.literal : `{${word.slot}}`;
+}

@@ -1,0 +1,144 @@
+import { isDeepStrictEqual as isEqual } from 'node:util';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Path } from '../configuration/path.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { type Plan, programsOf } from '../model/plan.ts';
+import type { HostFacts } from './host-facts.ts';
+import { checkIdentity, compileIdentity } from './identity.ts';
+import { compileRoute } from './route.ts';
+
+/** A place in the binding, whether it still grants what the release uses, and what that is. */
+type Grant = readonly [path: Path, holds: boolean, used: string];
+
+/**
+ * What a sealed plan uses and today's binding no longer grants (I11). Values are not grants: an old environment value,
+ * deadline or hold time comes back with its plan. What only the build used is not looked at.
+ */
+export function withdrawnGrants(
+  plan: Plan,
+  fleet: Fleet,
+  bound: BindingDocument,
+  host: HostFacts,
+): readonly ConfigFault[] {
+  const unusable = checkIdentity(fleet, bound, host);
+  if (unusable.length > 0) return unusable;
+  const { binding, document } = bound;
+  const grants = [
+    ...launchGrants(plan, binding, host),
+    ...placeGrants(plan, fleet, binding),
+    ...routeGrants(plan, bound),
+    ...controls(plan, binding),
+  ];
+  return grants.flatMap(([path, holds, used]) =>
+    holds ? [] : faultAt(document, path, 'grant-withdrawn', `${path.join('.')}: the release ${used}`),
+  );
+}
+
+function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: HostFacts): readonly Grant[] {
+  const interpreters = Object.values(binding.interpreter);
+  const limit = (name: 'memory_bytes' | 'processes' | 'open_files', had: number | null): Grant => [
+    ['limits', name],
+    (had ?? Infinity) <= (binding.limits[name] ?? Infinity),
+    had === null ? 'has no such limit' : `has ${had}`,
+  ];
+  const users = launch.identity?.users.map(({ name, uid }) => `${name} (${uid})`).join(' and ') ?? 'the daemon’s user';
+  return [
+    ...programsOf(launch).flatMap((program): Grant[] => {
+      if (program.kind !== 'interpreter') return [];
+      return program.origin === 'host'
+        ? [[['interpreter'], interpreters.some(({ path }) => path === program.path), `runs under ${program.path}`]]
+        : [[['interpreter'], interpreters.some(({ origin }) => origin === 'input'), 'brings its own interpreter']];
+    }),
+    ...Object.keys(launch.environment).map(
+      (name): Grant => [['environment'], Object.hasOwn(binding.environment, name), `needs ${name}`],
+    ),
+    ...launch.secrets.map(
+      ({ name, file }): Grant => [['secret', name], binding.secret[name]?.file === file, `reads it from ${file}`],
+    ),
+    ...capabilities.map(({ name }): Grant => [['capabilities'], binding.capabilities.includes(name), `offers ${name}`]),
+    [['workload', 'user'], isEqual(launch.identity ?? null, compileIdentity(binding, host)), `runs as ${users}`],
+    [['workload', 'single_process'], binding.workload.single_process || !launch.singleProcess, 'counts as one process'],
+    limit('memory_bytes', launch.limits.memoryBytes),
+    limit('processes', launch.limits.processes),
+    limit('open_files', launch.limits.openFiles),
+  ];
+}
+
+function placeGrants(
+  { machine, state, launch: { endpoint } }: Plan,
+  { ports }: Fleet,
+  binding: Binding,
+): readonly Grant[] {
+  const bound =
+    binding.state === undefined ? null : [binding.state.root, binding.state.id ?? binding.target, binding.state.group];
+  const used = state === null ? null : [state.root, state.stateId, state.group];
+  const { from_port: from = ports.from, to_port: to = ports.to } = binding.endpoint ?? {};
+  const isWithin =
+    endpoint === null || (binding.endpoint !== undefined && from <= endpoint.fromPort && endpoint.toPort <= to);
+  return [
+    [['node'], binding.node === machine, `runs on ${machine}`],
+    [
+      ['state'],
+      isEqual(used, bound),
+      state === null ? 'has no state' : `keeps the state ${state.stateId} in ${state.root}`,
+    ],
+    [['endpoint'], isWithin, `listens on a port from ${endpoint?.fromPort} to ${endpoint?.toPort}`],
+  ];
+}
+
+function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Grant[] {
+  const route = compileRoute(bound, undefined);
+  if (used === null || route === null) {
+    return [[['route'], used === route, used === null ? 'has no route' : 'has a route']];
+  }
+  const { name, listen, protocol, names, tls, redirect, trustedProxies } = used;
+  const hasNames = names.length === 0 ? route.names.length === 0 : names.every((one) => route.names.includes(one));
+  const files = tls?.certificates.map(({ certificate }) => certificate).join(', ');
+  const hasTls =
+    tls === null
+      ? route.tls === null
+      : tls.certificates.every((pair) => route.tls?.certificates.some((one) => isEqual(one, pair)));
+  return [
+    [['route', 'name'], name === route.name, `calls its route ${name}`],
+    [['route', 'listen'], isEqual(listen, route.listen), `listens on ${listen.host}:${listen.port}`],
+    [['route', 'protocol'], protocol === route.protocol, `is routed as ${protocol}`],
+    [['route', 'names'], hasNames, `answers for ${names.join(', ') || 'every name'}`],
+    [['route', 'tls'], hasTls, files === undefined ? 'is served without TLS' : `is served with ${files}`],
+    [
+      ['route', 'redirect'],
+      redirect === null || isEqual(redirect, route.redirect),
+      `redirects from port ${redirect?.port}`,
+    ],
+    [
+      ['route', 'trusted_proxies'],
+      isEqual(trustedProxies, route.trustedProxies),
+      `trusts ${trustedProxies?.join(', ') ?? 'loopback'}`,
+    ],
+  ];
+}
+
+/** An old plan must not get round a control that the binding has gained since. */
+function controls({ source, steward, rollout }: Plan, binding: Binding): readonly Grant[] {
+  const { selection, authorizers } = binding.source;
+  const signer = source.authorization?.publicKey;
+  return [
+    [
+      ['source', 'authorizers'],
+      selection !== 'signed-authorization' || (signer !== undefined && authorizers.includes(signer)),
+      'was not authorized by any of these keys',
+    ],
+    [
+      ['steward'],
+      binding.steward === undefined || isEqual(steward, { ...binding.steward }),
+      'would not obey this steward’s freeze',
+    ],
+    [
+      ['rollout', 'strategy'],
+      binding.rollout.strategy !== 'stop-then-start' || rollout.strategy === 'stop-then-start',
+      'would start beside the running process',
+    ],
+  ];
+}

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { digestBytes, ok, refusal, refused, seen } from '@idunn/kernel';
+import type { Binding } from '../binding/schema.ts';
+import type { HostFacts } from '../plan/host-facts.ts';
+import { binding, examplePlan, fleetOf, hostFacts } from '../testing/documents.ts';
+import type { ReleaseServicePorts } from './ports.ts';
+import { checkRetained } from './retained.ts';
+
+const plan = examplePlan();
+
+/** What the check comes to while the origin refuses every commit. */
+async function checked(source: Partial<Binding['source']>, host: Partial<HostFacts> = {}): Promise<string> {
+  const sealed = binding();
+  const bound = { ...sealed, binding: { ...sealed.binding, source: { ...sealed.binding.source, ...source } } };
+  const ports = {
+    fleet: () => fleetOf(bound),
+    host: { look: () => Promise.resolve(hostFacts(host)) },
+    releases: { verify: () => Promise.resolve(ok({})) },
+  } as unknown as ReleaseServicePorts;
+  const origin = () => Promise.resolve(refused(refusal('source-commit-missing', 'It is not there.')));
+  const outcome = await checkRetained(ports, { plan, release: digestBytes('release') }, origin);
+  return outcome.ok ? 'ok' : outcome.refusal.code;
+}
+
+test('the origin is asked only if the binding’s origin, ref or minimum revision has moved', async () => {
+  assert.equal(await checked({}), 'ok');
+  assert.equal(await checked({ minimum_revision: plan.source.commit }), 'ok');
+  for (const moved of [{ minimum_revision: '9'.repeat(40) }, { ref: 'refs/heads/next' }, { origin: '/srv/other' }]) {
+    assert.equal(await checked(moved), 'source-commit-missing');
+  }
+});
+
+test('I2: a release comes back neither under another interpreter nor with a signer that was replaced', async () => {
+  const interpreters = { '/usr/bin/node': seen(digestBytes('a newer node')) };
+  assert.equal(await checked({}, { interpreters }), 'interpreter-changed');
+  assert.equal(await checked({}, { signer: seen({ keyId: 'ed25519:01', publicKey: 'AA==' }) }), 'grant-withdrawn');
+});

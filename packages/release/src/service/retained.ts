@@ -1,0 +1,63 @@
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { Binding } from '../binding/schema.ts';
+import { faultsRefusal } from '../configuration/fault.ts';
+import { type Plan, programsOf } from '../model/plan.ts';
+import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
+import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
+import type { Planned, PlanOrder } from '../ports/release-port.ts';
+import type { SourceRequest } from '../ports/source-port.ts';
+import { sourceRequest } from '../source/selection.ts';
+import type { ReleaseServicePorts } from './ports.ts';
+
+/** Whether a retained release can run again under its own plan: on this machine, and with today's binding. */
+export async function checkRetained(
+  ports: ReleaseServicePorts,
+  { plan, release }: NonNullable<PlanOrder['retained']>,
+  resolve: (request: SourceRequest) => Promise<Outcome<unknown>>,
+): Promise<Outcome<Planned>> {
+  const { target, source } = plan;
+  const fleet = ports.fleet();
+  const bound = fleet.bindings.get(target);
+  if (bound === undefined) {
+    const isOwn = ports.installed?.some(({ binding }) => binding.binding.target === target) === true;
+    if (!isOwn) return refused(refusal('target-unknown', `The fleet ${fleet.id} has no valid binding for ${target}.`));
+    const remedy = 'Install the version of Idunn that you want, and restart the daemon.';
+    return refused(refusal('grant-withdrawn', `${target} is a part of Idunn itself.`, { remedy }));
+  }
+  const rebuild = `idunn up ${target} --ref ${source.commit}`;
+  const installed = await ports.releases.verify(release);
+  if (!installed.ok) {
+    const isGone = installed.refusal.code === 'release-missing';
+    return isGone ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
+  }
+  const host = await ports.host.look(hostQuestions(fleet, bound));
+  const faults = withdrawnGrants(plan, fleet, bound, host);
+  if (faults.length > 0) {
+    const remedy = `Grant it again in the binding, or build the commit under today’s binding: ${rebuild}`;
+    return refused({ ...faultsRefusal(faults), remedy });
+  }
+  const changed = changedOnHost(plan, host);
+  if (changed !== null) return refused({ ...changed, remedy: `Seal its commit again: ${rebuild}` });
+  if (!isProven(source, bound.binding.source)) {
+    const contained = await resolve(sourceRequest(bound.binding, 'pinned-object', source.commit));
+    if (!contained.ok) return contained;
+  }
+  return ok({ plan, fetchMs: 0 });
+}
+
+/** The origin is asked only if the binding has moved it, its ref or its minimum revision since the plan. */
+const isProven = (facts: Plan['source'], { origin, ref, minimum_revision: minimum }: Binding['source']): boolean =>
+  facts.origin === origin && facts.ref === ref && [facts.minimumRevision, facts.commit].includes(minimum);
+
+/** The seal covers the host's interpreter and the signer, and neither is kept with the release (I2). */
+function changedOnHost({ target, launch, signer }: Plan, host: HostFacts): Refusal | null {
+  for (const program of programsOf(launch)) {
+    if (program.kind !== 'interpreter' || program.origin !== 'host') continue;
+    const found = host.interpreters[program.path];
+    if (found?.kind === 'seen' && found.value === program.digest) continue;
+    return refusal('interpreter-changed', `${program.path} is not the interpreter that the release was sealed with.`);
+  }
+  if (host.signer.kind === 'seen' && host.signer.value.keyId === signer.keyId) return null;
+  const why = host.signer.kind === 'unknown' ? `cannot be read: ${host.signer.because}` : 'was replaced since the seal';
+  return refusal('grant-withdrawn', `The signer of ${target} ${why}.`);
+}
