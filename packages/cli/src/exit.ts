@@ -52,6 +52,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'daemon-start-failed',
   'daemon-unreachable',
   'data-not-reached',
+  'exec-not-started',
   'files-unusable',
   'ladder-operation-failed',
   'scale-not-reached',

@@ -136,6 +136,17 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await logs(environment, target, command.optsWithGlobals()));
     });
   idunn
+    .command('exec')
+    .description('run a command, or a shell, as a target’s process runs; its state is read-only')
+    .argument('<target>', 'a target', targetName)
+    .argument('[command...]', 'after --: the command; a shell without one')
+    .option('--with-lease', 'let it write the state, as one of the serving processes; a fence ends it')
+    .addOption(reason)
+    .action(async (target: string, words: string[], _options, command: Command) => {
+      const { execute } = await import('./commands/exec.ts');
+      finish(await execute(environment, target, words, command.optsWithGlobals()));
+    });
+  idunn
     .command('inspect')
     .description('show the details of a target, transaction, release or incarnation')
     .argument('<id>', 'a target, a transaction id, sha256:…, TARGET@sha256:…, or a short id from status')

@@ -14,6 +14,7 @@ import type {
   LogLines,
   Version,
 } from './schemas/daemon.ts';
+import type { ExecEvent, ExecInput, ExecRequest } from './schemas/exec.ts';
 import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
@@ -22,7 +23,7 @@ import type { Verify } from './schemas/sealed.ts';
 import type { Status } from './schemas/status.ts';
 import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
-import { askJson, askText, open } from './transport/request.ts';
+import { askJson, askText, open, readAnswer } from './transport/request.ts';
 
 export type LogQuery = {
   readonly activation?: string;
@@ -55,6 +56,10 @@ export interface Client {
   /** Lines with their process and time. One `LogEnd` follows those that were there. */
   readLogs(target: string, options: LogQuery, signal: AbortSignal): Promise<Answer<AsyncIterable<LogLine | LogEnd>>>;
   events(request: Omit<FollowRequest, 'socket'>): AsyncGenerator<Followed>;
+  /** Runs a command, which ends when its events are no longer read. They stop short of `ended` if the daemon dies. */
+  exec(request: ExecRequest): Promise<Answer<AsyncIterable<ExecEvent>>>;
+  /** Answers once the command has taken the input; send the next piece only then. */
+  execInput(run: string, input: ExecInput): Promise<Answer<{ readonly taken: boolean }>>;
   inspect(id: string): Promise<Answer<Inspect>>;
   /** Re-checks what is admitted from its bytes; with `source`, from the commit on. Takes as long as reading them. */
   verify(target: string, options: { source: boolean }): Promise<Answer<Verify>>;
@@ -106,6 +111,8 @@ export function createClient(socket: string): Client {
       return lines.ok ? { ok: true, value: parsed<LogLine | LogEnd>(lines.value) } : lines;
     },
     events: (request) => follow({ ...request, socket }),
+    exec: (request) => execEvents(socket, request),
+    execInput: (run, input) => post(`/v1/execs/${encodeURIComponent(run)}`, input),
     inspect: (id) => get(`/v1/inspect/${encodeURIComponent(id)}`),
     verify: (target, { source }) => get(`/v1/verify/${encodeURIComponent(target)}?source=${source}`),
     incidents: (options = {}) => get(`/v1/incidents${query(options)}`),
@@ -147,6 +154,15 @@ async function streamLines(socket: string, path: string, signal: AbortSignal): P
     ok: false,
     refusal: (JSON.parse(text) as { refusal: Extract<Answer<never>, { ok: false }>['refusal'] }).refusal,
   };
+}
+
+async function execEvents(socket: string, body: ExecRequest): Promise<Answer<AsyncIterable<ExecEvent>>> {
+  const ask = { socket, method: 'POST', path: '/v1/execs', body } as const;
+  const opened = await open(ask);
+  if (!opened.ok) return opened;
+  if (opened.value.statusCode !== 200) return readAnswer<never>(ask, opened.value);
+  // A connection that breaks is no fault of ours: the missing `ended` tells of it.
+  return { ok: true, value: parsed<ExecEvent>(linesOf(opened.value, AbortSignal.abort())) };
 }
 
 async function* linesOf(chunks: AsyncIterable<Buffer>, signal: AbortSignal): AsyncGenerator<string> {

@@ -80,11 +80,8 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
     if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
     if (event.event !== 'progress') ground.log.info({ event }, event.event);
   });
-  const server = apiServer(
-    { ...apiParts(ground, drivers, engine, () => metrics.text()), backups: backups.parts },
-    events,
-    ground.log,
-  );
+  const parts = { ...apiParts(ground, drivers, engine, () => metrics.text()), backups: backups.parts };
+  const server = apiServer(parts, events, ground.log);
   return ok({
     async start() {
       const begunMs = ground.machine.clock.monotonicMs();
@@ -92,6 +89,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
       const tookMs = ground.machine.clock.monotonicMs() - begunMs;
       ground.log.info({ part: 'engine', tookMs }, 'took up what runs');
       attending.begin();
+      await parts.execs.recover();
       notifiers.start();
       backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);

@@ -173,6 +173,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   const lease = createSqliteLease();
   const workload = createProcessDriver({
     lease,
+    bubblewrap,
     fleet: id,
     delegated,
     machine: machine.name,

@@ -19,6 +19,7 @@ import {
 import { PathTrust } from '@idunn/kernel/ownership';
 import { AUTHORIZATION_KIND, type Directories, type DirectoryOwner } from '@idunn/release';
 import type { Logger } from 'pino';
+import { EXEC_KINDS } from './exec/record.ts';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
 import { type Keyring, openKeyring } from './keys/keyring.ts';
 import { checkSocketPath } from './sockets.ts';
@@ -123,7 +124,13 @@ const LOCK_WAIT = { everyMs: 50, times: 60 };
 async function openStore(file: string, { clock, timers }: DaemonHost): Promise<Outcome<SqliteRecordStore>> {
   for (let attempt = 0; ; attempt++) {
     try {
-      return ok(await openRecordStore({ file, kinds: [...RECORD_KINDS, AUTHORIZATION_KIND, BOOTSTRAP_KIND], clock }));
+      return ok(
+        await openRecordStore({
+          file,
+          kinds: [...RECORD_KINDS, AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS],
+          clock,
+        }),
+      );
     } catch (error) {
       if (!(error instanceof StoreFault) || error.code !== 'store-locked') throw error;
       if (attempt === LOCK_WAIT.times) return refused(refusal('daemon-already-running', error.message));

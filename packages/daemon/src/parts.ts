@@ -11,6 +11,8 @@ import { attendantCheck, attendedByTarget } from './attendant/attended-view.ts';
 import { authorizationParts, authorizerKeys } from './authorizations.ts';
 import { buildParts } from './builds.ts';
 import { admitBindings, type Drivers } from './drivers.ts';
+import { ExecBook } from './exec/book.ts';
+import { createExecService } from './exec/service.ts';
 import { forwardedCheck } from './forwarded-check.ts';
 import { type DaemonHost, type Ground, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
@@ -120,6 +122,14 @@ export function apiParts(
     history: (options) => readHistory(store, engine, options),
     incidents: async (options) => [...(await readIncidents(store, engine, options))],
     logs: logReader(directories.logs, drivers.workload),
+    execs: createExecService({
+      book: new ExecBook(store, machine.clock),
+      ids: machine.ids,
+      workload: drivers.workload,
+      engine,
+      admitted: (target) => admittedDossier(store, target),
+      onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
+    }),
     attended: () => attendedByTarget(drivers.attendant, machine.clock),
     doctor: () => doctorChecks(ground, drivers),
     async keys() {

@@ -11,6 +11,7 @@ export * from './process/index.ts';
 export * from './router/index.ts';
 export * from './runner/index.ts';
 export * from './sqlite-lease/index.ts';
+export type * from './supervisor/executing.ts';
 export type * from './supervisor/joining.ts';
 export type * from './supervisor/port.ts';
 

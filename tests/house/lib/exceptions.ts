@@ -36,6 +36,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${workload}/edge/machine.ts`, rule: 'timers', because: 'is the timers of a managed program' },
   { path: `${workload}/edge/program.ts`, rule: 'environment', because: 'is the environment of a managed program' },
   { path: `${drivers}/process/control-group.ts`, rule: 'write', because: 'makes, fills and removes control groups' },
+  { path: `${drivers}/process/exec/streams.ts`, rule: 'write', because: 'gives a command’s streams to its user' },
+  { path: `${drivers}/process/exec/terminal.ts`, rule: 'write', because: 'is the terminal of a command' },
   { path: `${drivers}/process/death-pipe.ts`, rule: 'write', because: 'opens the fifo that tells a death' },
   { path: `${drivers}/files.ts`, rule: 'write', because: 'keeps the files of activation directories' },
   {

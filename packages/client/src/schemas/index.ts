@@ -5,6 +5,7 @@ export * from './command.ts';
 export * from './common.ts';
 export * from './daemon.ts';
 export * from './event.ts';
+export * from './exec.ts';
 export * from './history.ts';
 export * from './incidents.ts';
 export * from './plan.ts';

@@ -20,6 +20,7 @@ import type {
 } from '@idunn/client';
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
+import type { ExecService } from '../exec/service.ts';
 import type { BackupParts } from './backup-routes.ts';
 
 /** The log of one process of one launch. The main process is called `main`. */
@@ -84,6 +85,7 @@ export interface ApiParts {
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
   readonly backups: BackupParts;
   readonly logs: LogReader;
+  readonly execs: ExecService;
   /** What was read last of the programs that are attended, by target. */
   attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
   doctor(): Promise<readonly DoctorCheck[]>;

@@ -9,6 +9,7 @@ import {
 } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
+import { execRoutes } from '../exec/routes.ts';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { invalid, readBody, send } from './answer.ts';
 import { backupRoutes } from './backup-routes.ts';
@@ -180,6 +181,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   backupRoutes(server, parts, knows);
   planRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);
+  execRoutes(server, parts, knows);
   eventsRoute(server, parts.engine, events);
   return server;
 }

@@ -178,6 +178,10 @@ export function fakeParts(engine: EngineApi): ApiParts {
           checks: [{ check: 'process', verdict: 'ok', detail: 'pid 4242' }],
         }),
       ),
+    execs: {
+      start: () => Promise.resolve(refused(refusal('exec-not-serving', 'Nothing runs.'))),
+      recover: () => Promise.resolve(),
+    },
     history: ({ limit }) =>
       Promise.resolve(
         [

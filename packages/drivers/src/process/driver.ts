@@ -5,12 +5,14 @@ import { type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import { createWorkloadDriver, type WorkloadDriver } from '../activations/driver.ts';
 import type { Ports } from '../activations/ports.ts';
 import { makeFifo, unlinkIfThere } from '../files.ts';
+import type { Executing } from '../supervisor/executing.ts';
 import type { Joining } from '../supervisor/joining.ts';
 import type { GatedStarts, LocalProcesses, SeparateUsers, StartRequest, Supervisor } from '../supervisor/port.ts';
 import { StateAccess, type StateUser } from '../user/keeper.ts';
 import { carriersOf } from './carriers.ts';
 import { findGroupRoom, parseHierarchies } from './control-group.ts';
 import { digestBook } from './digest-book.ts';
+import { Execs } from './exec/execs.ts';
 import { FileDigests } from './file-digests.ts';
 import { findProcess, statusOf } from './find.ts';
 import { openGate } from './gate/open-gate.ts';
@@ -39,6 +41,7 @@ export interface ProcessDriver
     GatedStarts<ProcessHandle>,
     SeparateUsers,
     LocalProcesses<ProcessHandle>,
+    Executing,
     Pick<Joining, 'joined' | 'withoutJoined'> {
   /** The same as `capabilities.provesAllProcessesGone`. */
   readonly endsProvable: boolean;
@@ -72,6 +75,8 @@ export function createProcessSupervisor(
   const stopping = new Set<string>();
   const joinedDeaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS);
   const joins = new Joins({ options, machine, digests, isStopping: (id) => stopping.has(id) }, joinedDeaths, killMs);
+  const execs = new Execs({ options, machine, joins, isStopping: (id) => stopping.has(id) });
+  deaths.subscribe(({ activation }) => execs.endOf(activation, 'service-died'));
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
 
   function ticketOf(activation: string): Ticket | null {
@@ -150,6 +155,7 @@ export function createProcessSupervisor(
       const singleProcess = ticketOf(handle.activation)?.singleProcess === true;
       const fifo = filesOf(handle.activation).alive;
       stopping.add(handle.activation);
+      execs.endOf(handle.activation, 'service-stopped');
       const answer = await stopTree(handle, graceMs, { from, timers, unified, fifo, singleProcess, killMs });
       if (answer.kind !== 'unknown') stopping.delete(handle.activation);
       if (answer.kind === 'gone') await cleanUp(handle.activation, handle.identity.controlGroup);
@@ -165,6 +171,7 @@ export function createProcessSupervisor(
     async forget(activation, found) {
       const files = filesOf(activation);
       const ticket = ticketOf(activation);
+      execs.endOf(activation, 'service-died');
       deaths.forget(activation);
       exits.delete(activation);
       stopping.delete(activation);
@@ -183,7 +190,12 @@ export function createProcessSupervisor(
 
     startJoined: (request) => joins.startJoined(request),
     joined: (activation) => joins.joined(activation),
-    withoutJoined: (activation, graceMs, act) => joins.withoutJoined(activation, graceMs, act),
+    withoutJoined(activation, graceMs, act) {
+      execs.endOf(activation, 'fenced');
+      return joins.withoutJoined(activation, graceMs, act);
+    },
+    startExec: (request) => execs.startExec(request),
+    clearExec: (run, activation) => execs.clearExec(run, activation),
 
     openGate: (handle, { epoch }) => openGate(handle, epoch, { files: filesOf(handle.activation), from, timers }),
     async rehearse(request, signal) {

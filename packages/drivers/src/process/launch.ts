@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
+import { isatty } from 'node:tty';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import { isErrno, messageOf } from '../errors.ts';
@@ -23,6 +24,9 @@ export interface Birth {
   readonly aliveAt: typeof ALIVE_DESCRIPTOR | typeof ALIVE_PAST_LAUNCHER;
 }
 
+/** From util-linux; it becomes the next program unless it leads a process group. */
+export const SETSID = '/usr/bin/setsid';
+
 /** Where a program inherits the fifo that tells its death. */
 export const ALIVE_DESCRIPTOR = 3;
 /**
@@ -36,7 +40,10 @@ export const ALIVE_PAST_LAUNCHER = 20;
  * The clean environment is the contract's. Nobody waits here: pid and death are known at once.
  */
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
-  const [program, ...args] = [...birth.wrapper, ...birth.words.argv];
+  const [input] = birth.stdio ?? [];
+  // Node cannot give a new session its terminal.
+  const session = typeof input === 'number' && isatty(input) ? [SETSID, '--ctty'] : [];
+  const [program, ...args] = [...session, ...birth.wrapper, ...birth.words.argv];
   const appending = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND;
   const log = birth.stdio === undefined ? openSync(birth.log, appending, 0o600) : 'ignore';
   const streams = birth.stdio ?? (['ignore', log, log] as const);
@@ -46,7 +53,7 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
       spawn(program as string, args, {
         cwd: birth.words.cwd,
         env: { ...birth.words.environment },
-        detached: true,
+        detached: session.length === 0,
         stdio: [...streams, ...unopened(birth.aliveAt - ALIVE_DESCRIPTOR), ends.write],
       }),
     );

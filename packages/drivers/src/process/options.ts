@@ -1,5 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
 import type { WorkloadDriverOptions } from '../activations/options.ts';
+import type { Bubblewrap } from '../bubblewrap/find.ts';
 import type { FindSandbox } from './rehearsal/sandbox.ts';
 
 /** What the process driver is made of. Paths are absolute and belong to this machine. */
@@ -15,6 +16,8 @@ export interface ProcessDriverOptions extends WorkloadDriverOptions {
     /** What keeps a program to its copy; by default bubblewrap, where it is in one of the usual places. */
     readonly sandbox?: FindSandbox;
   };
+  /** What makes the state read-only for `idunn exec`; by default `bwrap` in one of the usual places. */
+  readonly bubblewrap?: Bubblewrap;
   /** Who holds a state, where programs have users of their own; without it their states are never opened to them. */
   readonly lease?: Pick<LeasePort, 'read'>;
   /** Look for a control group hierarchy (the default), or do without. */

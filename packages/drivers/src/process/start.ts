@@ -123,7 +123,7 @@ async function startFirst(
 }
 
 /** Makes the activation's groups and sets its limits; on a refusal nothing of them is left. */
-function prepareGroups(
+export function prepareGroups(
   launch: LaunchContract,
   activation: string,
   machine: ProcessHost,

@@ -3,6 +3,7 @@ import type { Outcome } from '@idunn/kernel';
 import type { MemberProcess } from '@idunn/router';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import type { LogLimits } from '../activations/log-file.ts';
+import type { Executing } from './executing.ts';
 import type { Joining } from './joining.ts';
 
 export interface StartRequest extends LaunchRequest {
@@ -23,7 +24,7 @@ export interface RecalledStart {
 /** What each workload driver writes: see docs/drivers.md. The picked methods reach the engine as they are. */
 export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,
-    Partial<GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle> & Joining> {
+    Partial<GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle> & Joining & Executing> {
   readonly capabilities: WorkloadCapabilities;
   /** Runs while the activation is created, to do what would otherwise delay the start. */
   prepare?(activation: string): Promise<void>;

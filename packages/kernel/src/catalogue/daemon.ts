@@ -170,6 +170,48 @@ export const daemonErrors = entries({
     blame: 'user',
     retry: 'retryable',
   },
+  'exec-busy': {
+    reason: 'The limit of concurrent commands is reached.',
+    remedy: 'Close a shell that idunn exec opened, or wait for a command to end; idunn history shows those that run.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'exec-command-missing': {
+    reason: 'The command is not a program that the release’s environment can start.',
+    remedy: 'Name it by its path, absolute or from the release’s directory. For a line of shell, use sh -c.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'exec-ended': {
+    reason: 'Idunn ended the command before it exited by itself.',
+    remedy: 'Check how far it got, and run it again once idunn status shows the target serving.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'exec-not-read-only': {
+    reason: 'This machine cannot make the state read-only for a command.',
+    remedy: 'Install bubblewrap, or run idunn exec --with-lease, which may write the state.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'exec-not-serving': {
+    reason: 'A command runs only beside the admitted process of its target.',
+    remedy: 'Run idunn status to see why none runs; idunn up starts one.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'exec-not-started': {
+    reason: 'The system did not start the command.',
+    remedy: 'Run idunn doctor, and read the daemon log.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'exec-unknown': {
+    reason: 'No command of that id runs.',
+    remedy: 'Run idunn history to see how it ended.',
+    blame: 'user',
+    retry: 'final',
+  },
   'verify-busy': {
     reason: 'The limit of concurrent verifications is reached.',
     remedy: 'Run idunn verify again when one of them has ended.',

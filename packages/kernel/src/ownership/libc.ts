@@ -3,20 +3,31 @@ import type * as Ffi from 'node:ffi';
 const CALLS = {
   getsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'buffer'], return: 'int32' },
   getxattr: { arguments: ['string', 'string', 'buffer', 'uint64'], return: 'int64' },
+  ioctl: { arguments: ['int32', 'uint64', 'buffer'], return: 'int32' },
   mkfifo: { arguments: ['string', 'uint32'], return: 'int32' },
+  pipe2: { arguments: ['buffer', 'int32'], return: 'int32' },
+  ptsname_r: { arguments: ['int32', 'buffer', 'uint64'], return: 'int32' },
   setxattr: { arguments: ['string', 'string', 'buffer', 'uint64', 'int32'], return: 'int32' },
+  unlockpt: { arguments: ['int32'], return: 'int32' },
 } as const;
 
 interface Libc {
   getsockopt(descriptor: number, level: number, name: number, value: Uint32Array, size: Uint32Array): number;
   getxattr(path: string, name: string, value: Buffer, size: bigint): bigint;
+  ioctl(descriptor: number, request: bigint, value: Uint16Array): number;
   mkfifo(path: string, mode: number): number;
+  pipe2(ends: Int32Array, flags: number): number;
+  ptsname_r(descriptor: number, name: Buffer, size: bigint): number;
   setxattr(path: string, name: string, value: Buffer, size: bigint, flags: number): number;
+  unlockpt(descriptor: number): number;
 }
 
 let loaded: Libc | null | undefined;
 
-/** The calls that Node has no function for; `null` in a runtime without `node:ffi`. Each answers -1 when it fails. */
+/**
+ * The calls that Node has no function for; `null` in a runtime without `node:ffi`. `ptsname_r` fails with a positive
+ * number, the others with -1.
+ */
 export function libc(): Libc | null {
   if (loaded !== undefined) return loaded;
   // That the module is experimental is our choice, and no news for who reads the output.

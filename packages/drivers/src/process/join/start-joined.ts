@@ -86,7 +86,7 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
 }
 
 /** Node discards the unread output of a child that exits. */
-const held = (output: Readable | null): Readable | null =>
+export const held = (output: Readable | null): Readable | null =>
   output === null ? null : pipeline(output, new PassThrough(), () => {});
 
 /** Why the activation may not write; `null` if it may. A joined process never compares the row itself. */

@@ -1,0 +1,81 @@
+import type { ExecEvent, ExecInput } from '@idunn/client';
+import { refusal } from '@idunn/kernel';
+import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { lendStreams, windowSize, writeBytes } from '../edge/standard-streams.ts';
+import { EXIT } from '../exit.ts';
+import { printJson } from '../render/print.ts';
+
+export interface ExecOptions extends CommonOptions {
+  readonly withLease?: boolean;
+  readonly reason?: string;
+}
+
+/** What a shell answers for a command that it does not find. */
+const NOT_FOUND = 127;
+
+type Ended = Extract<ExecEvent, { event: 'ended' }>;
+
+/** `idunn exec TARGET [-- COMMAND…]`: exits as the command does. */
+export async function execute(
+  environment: Environment,
+  target: string,
+  command: string[],
+  { withLease = false, reason, ...options }: ExecOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, json } = opened.value;
+  const size = json ? null : windowSize();
+  const terminal = size === null ? null : { ...size, type: environment.variable('TERM') ?? 'dumb' };
+  const events = await client.exec({
+    target,
+    command,
+    withLease,
+    terminal,
+    ...(reason === undefined ? {} : { reason }),
+  });
+  if (!events.ok) {
+    const code = refuse(environment, json, withSuggestion(events.refusal));
+    return events.refusal.code === 'exec-command-missing' ? NOT_FOUND : code;
+  }
+  if (terminal !== null && command.length === 0) {
+    const state = withLease ? 'it may write the state' : 'the state is read-only';
+    environment.err.write(`A shell beside ${target}; ${state}. It ends when that process does.\n`);
+  }
+  const ended = await relay(opened.value, events.value, terminal !== null);
+  if (ended === null) {
+    return refuse(environment, json, refusal('daemon-unreachable', 'The daemon is gone, which ends the command.'));
+  }
+  if (ended.refusal === null) return ended.exitCode ?? EXIT.failed;
+  if (!json) refuse(environment, json, ended.refusal);
+  return EXIT.aborted;
+}
+
+/** Joins our standard streams to the command's until it ends; `null` if the daemon went first. */
+async function relay(
+  { environment, client, json }: Context,
+  events: AsyncIterable<ExecEvent>,
+  wantsTerminal: boolean,
+): Promise<Ended | null> {
+  let takeBack = (): void => {};
+  try {
+    for await (const event of events) {
+      if (event.event === 'started') {
+        if (wantsTerminal && !event.terminal) environment.err.write(NO_TERMINAL);
+        takeBack = lendStreams(event.terminal, async (input: ExecInput) => {
+          const answer = await client.execInput(event.run, input);
+          return answer.ok && answer.value.taken;
+        });
+      }
+      if (json) printJson(environment, event);
+      else if ('data' in event) await writeBytes(event.event, Buffer.from(event.data, 'base64'));
+      if (event.event === 'ended') return event;
+    }
+    return null;
+  } finally {
+    takeBack();
+  }
+}
+
+const NO_TERMINAL = 'The command gets no terminal: for that, run the daemon with Node 26 or newer.\n';

@@ -1,0 +1,100 @@
+import { once } from 'node:events';
+import type { ServerResponse } from 'node:http';
+import type { Readable } from 'node:stream';
+import { API_HEADER, API_VERSION, type DeepReadonly, type ExecEvent, type ExecInput } from '@idunn/client';
+import { execInput, execRequest } from '@idunn/client/schemas';
+import { ok, refusal, refused } from '@idunn/kernel';
+import type { FastifyInstance } from 'fastify';
+import { readBody, send } from '../api/answer.ts';
+import type { KnowsTarget } from '../api/logs-route.ts';
+import type { ApiParts } from '../api/parts.ts';
+import { whoAsks } from '../api/requester.ts';
+import type { ExecSession } from './service.ts';
+
+/** Of one piece of input, in base64. */
+const INPUT_LIMIT_BYTES = 256 * 1024;
+const schema = 'idunn.exec-event/v1';
+
+/**
+ * `POST /v1/execs` answers with the command's events for as long as it runs, and the command runs only while that
+ * answer is open. Input goes by requests of its own, so a signal never waits behind bytes that the command leaves unread.
+ */
+export function execRoutes(
+  server: FastifyInstance,
+  parts: Pick<ApiParts, 'execs' | 'requester'>,
+  knows: KnowsTarget,
+): void {
+  const sessions = new Map<string, ExecSession>();
+  const closing = new AbortController();
+  server.addHook('preClose', async () => {
+    closing.abort();
+    await Promise.allSettled([...sessions.values()].map(({ ended }) => ended));
+  });
+
+  server.post('/v1/execs', async (request, reply) => {
+    const gone = new AbortController();
+    reply.raw.on('close', () => gone.abort());
+    const body = readBody(execRequest, request.body);
+    if (!body.ok) return send(reply, body);
+    const known = await knows(body.value.target);
+    const started = known.ok ? await parts.execs.start(body.value, await whoAsks(parts, request)) : known;
+    if (!started.ok) return send(reply, started);
+    const session = started.value;
+    const over = AbortSignal.any([gone.signal, closing.signal]);
+    const end = (): void => session.end(closing.signal.aborted ? 'daemon-stopped' : 'caller-gone');
+    over.addEventListener('abort', end);
+    if (over.aborted) end();
+    sessions.set(session.run, session);
+    reply.hijack();
+    try {
+      await tell(session, reply.raw, over);
+      // A caller that does not read must not keep the daemon from stopping.
+      if (closing.signal.aborted && reply.raw.writableLength > 0) reply.raw.destroy();
+    } catch (fault) {
+      request.log.error({ err: fault }, 'a command could not be followed');
+      reply.raw.destroy();
+    }
+    sessions.delete(session.run);
+    return reply;
+  });
+
+  server.post<{ Params: { run: string } }>(
+    '/v1/execs/:run',
+    { bodyLimit: INPUT_LIMIT_BYTES },
+    async (request, reply) => {
+      const input = readBody(execInput, request.body);
+      if (!input.ok) return send(reply, input);
+      const session = sessions.get(request.params.run);
+      if (session === undefined)
+        return send(reply, refused(refusal('exec-unknown', `${request.params.run} does not run.`)));
+      return send(reply, ok({ taken: await give(session, input.value) }));
+    },
+  );
+}
+
+async function tell(session: ExecSession, response: ServerResponse, over: AbortSignal): Promise<void> {
+  const write = (event: DeepReadonly<ExecEvent>): boolean => response.write(`${JSON.stringify(event)}\n`);
+  const relay = async (event: 'stdout' | 'stderr', output: Readable | null): Promise<void> => {
+    for await (const bytes of (output ?? []) as AsyncIterable<Buffer>) {
+      if (response.destroyed || (over.aborted && response.writableNeedDrain)) continue;
+      // A caller that does not read holds up its own command only.
+      if (!write({ schema, event, data: bytes.toString('base64') })) {
+        await once(response, 'drain', { signal: over }).catch(() => {});
+      }
+    }
+  };
+  const headers = { 'content-type': 'application/x-ndjson', connection: 'close', [API_HEADER]: String(API_VERSION) };
+  response.writeHead(200, headers);
+  write({ schema, event: 'started', run: session.run, activation: session.activation, terminal: session.hasTerminal });
+  const [end] = await Promise.all([session.ended, relay('stdout', session.stdout), relay('stderr', session.stderr)]);
+  write({ schema, event: 'ended', ...end });
+  response.end();
+}
+
+async function give(session: ExecSession, input: ExecInput): Promise<boolean> {
+  if (input.kind === 'stdin') return session.write(Buffer.from(input.data, 'base64'));
+  if (input.kind === 'end') session.endInput();
+  else if (input.kind === 'resize') session.resize(input);
+  else session.signal(input.signal);
+  return true;
+}

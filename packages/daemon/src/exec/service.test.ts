@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import type { ExecEnd, RunningExec } from '@idunn/drivers';
+import { type Batch, ok, openRecordStore, randomIds, systemClock } from '@idunn/kernel';
+import type { Dossier } from '../verify/dossier.ts';
+import { ExecBook } from './book.ts';
+import { EXEC_KINDS } from './record.ts';
+import { createExecService, EXEC_LIMIT } from './service.ts';
+
+const REQUEST = { target: 'notes', command: ['true'], withLease: false, terminal: null };
+const ADA = { actor: 'login:ada', tenant: 'local' };
+const DOSSIER = { body: { document: { activation: 'act-1' } }, plan: {} } as unknown as Dossier;
+
+/** A store and the commands that run, which outlive each daemon that is made over them. */
+async function world(t: TestContext) {
+  const directory = mkdtempSync(join(tmpdir(), 'idunn-exec-'));
+  const clock = systemClock();
+  const store = await openRecordStore({ file: join(directory, 'records.sqlite'), kinds: EXEC_KINDS, clock });
+  t.after(() => store.close().then(() => rmSync(directory, { recursive: true })));
+  const running = new Map<string, (end: ExecEnd) => void>();
+  const ran: string[] = [];
+  /** It dies before (0, 2) or after (1, 3) its first or second write. */
+  const daemon = (diesAt = Number.POSITIVE_INFINITY) => {
+    let point = 0;
+    const pass = (): void => assert.ok(point++ < diesAt, 'dead');
+    const commit = async (batch: Batch) => {
+      pass();
+      const result = await store.commit(batch);
+      pass();
+      return result;
+    };
+    return createExecService({
+      book: new ExecBook({ commit, get: (key) => store.get(key), list: (...all) => store.list(...all) }, clock),
+      ids: randomIds,
+      engine: { target: async () => null },
+      admitted: async () => DOSSIER,
+      onFault: () => {},
+      workload: {
+        redact: async (_activation, text) => text,
+        clearExec: async (run) => void running.delete(run),
+        async startExec({ run }) {
+          const { promise, resolve } = Promise.withResolvers<ExecEnd>();
+          running.set(run, resolve);
+          ran.push(run);
+          const ended = promise.finally(() => running.delete(run));
+          return ok({ ended, ending: new Promise(() => {}) } as RunningExec);
+        },
+      },
+    });
+  };
+  const told = async (): Promise<string[]> =>
+    (await store.history()).map(({ kind, body }) => (body as { outcome?: string }).outcome ?? kind);
+  return { daemon, running, ran, told };
+}
+
+const COURSES = [
+  { runs: 0, history: [] },
+  { runs: 0, history: ['exec.started', 'daemon-died'] },
+  { runs: 1, history: ['exec.started', 'daemon-died'] },
+  { runs: 1, history: ['exec.started', 'exited'] },
+];
+
+test('I6: with a death around each write, nothing runs unrecorded and each start gets one end', async (t) => {
+  for (const [diesAt, course] of COURSES.entries()) {
+    const { daemon, running, ran, told } = await world(t);
+    const started = await daemon(diesAt)
+      .start(REQUEST, ADA)
+      .catch(() => null);
+    for (const exit of running.values()) exit({ exitCode: 0, cause: null });
+    if (started?.ok) await started.value.ended;
+    for (const next of [daemon(0), daemon(1), daemon()]) await next.recover();
+    assert.deepEqual({ runs: ran.length, history: await told() }, course);
+  }
+});
+
+test('the next daemon ends a command that was left running', async (t) => {
+  const { daemon, running, told } = await world(t);
+  await daemon().start(REQUEST, ADA);
+  await daemon().recover();
+  assert.deepEqual([running.size, await told()], [0, ['exec.started', 'daemon-died']]);
+});
+
+test('past the limit a command is refused, until one has ended', async (t) => {
+  const { daemon, running } = await world(t);
+  const service = daemon();
+  const all = await Promise.all(Array.from({ length: EXEC_LIMIT + 1 }, () => service.start(REQUEST, ADA)));
+  assert.deepEqual(
+    all.flatMap((one) => (one.ok ? [] : [one.refusal.code])),
+    ['exec-busy'],
+  );
+  const [first] = all;
+  assert.ok(first?.ok);
+  running.get(first.value.run)?.({ exitCode: 0, cause: null });
+  await first.value.ended;
+  assert.ok((await service.start(REQUEST, ADA)).ok);
+});

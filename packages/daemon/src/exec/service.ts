@@ -1,0 +1,111 @@
+import type { EngineApi, Requester } from '@idunn/authority';
+import type { ExecRequest } from '@idunn/client';
+import type { ExecCause, ProcessDriver, RunningExec } from '@idunn/drivers';
+import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { OBSERVER_TARGET } from '../ground.ts';
+import type { Dossier } from '../verify/dossier.ts';
+import type { ExecBook } from './book.ts';
+
+/** Commands at once. Each has a keeper, which is a Node process. */
+export const EXEC_LIMIT = 16;
+
+export interface ExecSession extends Omit<RunningExec, 'ended'> {
+  readonly run: string;
+  readonly activation: string;
+  /** Resolves when its end is recorded; `refusal` says why Idunn ended it. */
+  readonly ended: Promise<{ readonly exitCode: number | null; readonly refusal: Refusal | null }>;
+}
+
+export interface ExecService {
+  start(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>>;
+  /** Ends and records what an earlier daemon left. Call it before the first `start`. */
+  recover(): Promise<void>;
+}
+
+export interface ExecMeans {
+  readonly book: ExecBook;
+  readonly ids: Ids;
+  readonly workload: Pick<ProcessDriver, 'startExec' | 'clearExec' | 'redact'>;
+  readonly engine: Pick<EngineApi, 'target'>;
+  readonly admitted: (target: string) => Promise<Dossier | null>;
+  readonly onFault: (fault: unknown) => void;
+}
+
+/** `idunn exec`: runs commands beside what is admitted, and records each. */
+export function createExecService({ book, ids, workload, engine, admitted, onFault }: ExecMeans): ExecService {
+  let running = 0;
+
+  async function begin(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>> {
+    const { target, command, withLease, terminal } = request;
+    if (target === OBSERVER_TARGET) {
+      const remedy = 'Run idunn status observer, or idunn logs observer.';
+      return refused(refusal('exec-not-serving', 'The observer is a part of Idunn and takes no command.', { remedy }));
+    }
+    const dossier = await admitted(target);
+    if (dossier === null || dossier.body === null) {
+      return refused(refusal('exec-not-serving', `Nothing of ${target} is admitted.`));
+    }
+    const { document, release } = dossier.body;
+    const { activation } = document;
+    const { launch, state } = dossier.plan;
+    const run = ids.fresh('exec');
+    const redact = (text: string): Promise<string> => workload.redact(activation, text);
+    // In one piece, so that the secrets are read once. No word holds a zero byte.
+    const words = command.length === 0 ? [] : (await redact(command.join('\0'))).split('\0');
+    const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
+    await book.begin({ run, subject: target, activation }, who, { command: words, withLease });
+    const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal };
+    const started = await workload.startExec(asked).catch((fault: unknown) => {
+      onFault(fault);
+      return refused(refusal('exec-not-started', fault instanceof Error ? fault.message : String(fault)));
+    });
+    if (!started.ok) {
+      await book.end(run, { outcome: 'refused', refusal: started.refusal.code });
+      return started;
+    }
+    // At once: the transaction that ends the command may be over before the command is.
+    const why = started.value.ending.then((cause) => explain(target, cause));
+    const ended = started.value.ended.then(async ({ exitCode, cause }) => {
+      await book.end(run, { outcome: cause ?? 'exited', exitCode }).catch(onFault);
+      return { exitCode, refusal: cause === null ? null : await why };
+    });
+    return ok({ ...started.value, run, activation, ended });
+  }
+
+  async function explain(target: string, cause: ExecCause): Promise<Refusal> {
+    const isAsked = cause !== 'caller-gone' && cause !== 'daemon-stopped';
+    const tx = isAsked ? ((await engine.target(target).catch(() => null))?.transaction ?? null) : null;
+    const by = tx === null || tx.kind === 'continuity' ? '' : ` (${tx.kind} by ${tx.actor}, ${tx.id})`;
+    return refusal('exec-ended', `Idunn ended the command: ${because(target)[cause]}${by}.`, { detail: { cause } });
+  }
+
+  return {
+    async start(request, by) {
+      if (running >= EXEC_LIMIT) return refused(refusal('exec-busy', `${EXEC_LIMIT} commands run already.`));
+      const leave = (): void => void (running -= 1);
+      running += 1;
+      let started: Outcome<ExecSession> | null = null;
+      try {
+        started = await begin(request, by);
+        return started;
+      } finally {
+        if (started?.ok === true) void started.value.ended.then(leave, leave);
+        else leave();
+      }
+    },
+    async recover() {
+      for (const { run, activation } of await book.open()) {
+        const cleared = workload.clearExec(run, activation);
+        await cleared.then(() => book.end(run, { outcome: 'daemon-died', exitCode: null })).catch(onFault);
+      }
+    },
+  };
+}
+
+const because = (target: string): Readonly<Record<ExecCause, string>> => ({
+  fenced: `the process of ${target} that it had joined was fenced`,
+  'service-stopped': `the process of ${target} that it ran beside was stopped`,
+  'service-died': `the process of ${target} that it ran beside has exited`,
+  'caller-gone': 'its caller is gone',
+  'daemon-stopped': 'the daemon is stopping',
+});

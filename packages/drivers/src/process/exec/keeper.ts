@@ -1,0 +1,44 @@
+import { existsSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
+import { text } from 'node:stream/consumers';
+import type { KeeperOrders } from './keeping.ts';
+
+/**
+ * Stands beside one command of `idunn exec`, outside its limits. Its input is a pipe from the daemon, and the end of
+ * that pipe is the daemon's death: it then ends the command.
+ */
+const orders = JSON.parse(process.argv[2] ?? '') as KeeperOrders;
+
+/** How long a database that is locked is tried for, in milliseconds. */
+const PATIENCE_MS = 1_000;
+
+/**
+ * SQLite reads a WAL database on a read-only mount only while its `-wal` and `-shm` files exist. A connection that is
+ * open keeps them there, also beside a program that closes its own after each request. It holds no transaction.
+ */
+function holdOpen(file: string): DatabaseSync | null {
+  try {
+    const database = new DatabaseSync(file, { readOnly: true, timeout: PATIENCE_MS });
+    database.exec('PRAGMA schema_version');
+    return database;
+  } catch {
+    // The command meets the same fault if it needs this database, and says so itself.
+    return null;
+  }
+}
+
+const { runs } = orders;
+// Root opens no file by a name that the program can change.
+if (runs !== null) {
+  process.setgroups?.(runs.stateGid === null ? [] : [runs.stateGid]);
+  process.setegid?.(runs.gid);
+  process.seteuid?.(runs.uid);
+}
+const held = orders.databases.filter((file) => existsSync(file)).map(holdOpen);
+if (runs !== null) process.seteuid?.(0);
+process.stdout.on('error', () => {}).write('ready\n');
+
+await text(process.stdin).catch(() => '');
+for (const database of held) database?.close();
+const [{ systemTimers }, { endGroups }] = await Promise.all([import('@idunn/kernel'), import('./keeping.ts')]);
+await endGroups(orders.groups, systemTimers);
