@@ -7,6 +7,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   authority: 'Transactions, leases and routes',
   drivers: 'Drivers',
   backup: 'Backups and restores',
+  secrets: 'Secrets',
   router: 'The built-in router',
   attendant: 'The attendant',
   workload: 'Workloads',

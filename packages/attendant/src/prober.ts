@@ -18,6 +18,7 @@ import { type ProbeReading, type ProbeResult, sentenceOf } from './model/reading
 import type { AttendedRecord } from './model/record.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt, type Probing } from './probes/probe.ts';
+import { withSecrets } from './probes/with-secrets.ts';
 
 export interface ProberParts {
   readonly machine: Machine;
@@ -160,7 +161,7 @@ export class Prober {
     }
     const { probe, timeoutMs } = this.#contract;
     const { endpoint, socket = null } = this.#activation.launch;
-    const probing: Probing = { probe, timeoutMs, endpoint, socket };
+    const probing: Probing = { probe: withSecrets(probe, this.#activation), timeoutMs, endpoint, socket };
     const { machine } = this.#parts;
     let fromMs = machine.monotonicMs();
     const finding = await this.#parts.turn(this.#kind, () => {

@@ -20,6 +20,7 @@ import { downCommands } from './program-down.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
 import { releaseCommands } from './program-release.ts';
+import { secretCommands } from './program-secret.ts';
 
 const EXAMPLES = `
 First steps:
@@ -230,6 +231,7 @@ export function program(environment: Environment, finish: Finish): Command {
   releaseCommands(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
+  secretCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);
   completionCommands(idunn, environment, finish);
   return idunn;

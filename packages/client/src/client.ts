@@ -20,6 +20,14 @@ import type { Incidents } from './schemas/incidents.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { Verify } from './schemas/sealed.ts';
+import type {
+  RemoveSecretRequest,
+  RotateSecretKeyRequest,
+  SecretChanges,
+  SecretKeyRotated,
+  SecretList,
+  SetSecretsRequest,
+} from './schemas/secrets.ts';
 import type { Status } from './schemas/status.ts';
 import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
@@ -70,6 +78,12 @@ export interface Client {
   createKey(target: string): Promise<Answer<KeyAnswer>>;
   /** Makes the service signer that the target's next deployment brings into service. */
   rotateKey(target: string, reason?: string): Promise<Answer<KeyAnswer>>;
+  /** The secrets of one target, or of all; never a value. */
+  secrets(target?: string): Promise<Answer<SecretList>>;
+  setSecrets(target: string, request: SetSecretsRequest): Promise<Answer<SecretChanges>>;
+  removeSecret(target: string, request: RemoveSecretRequest): Promise<Answer<SecretChanges>>;
+  /** Replaces the machine's key, which encrypts the stored secrets. */
+  rotateSecretKey(request: RotateSecretKeyRequest): Promise<Answer<SecretKeyRotated>>;
   authorizations(target: string): Promise<Answer<Authorizations>>;
   /** Submits a signed release authorization, a DSSE envelope. */
   authorize(target: string, envelope: AuthorizationRequest['envelope']): Promise<Answer<AuthorizationAnswer>>;
@@ -120,6 +134,10 @@ export function createClient(socket: string): Client {
     keys: () => get('/v1/keys'),
     createKey: (target) => post('/v1/keys', { target }),
     rotateKey: (target, reason) => post('/v1/keys/rotate', { target, reason }),
+    secrets: (target) => get(`/v1/secrets${query({ target })}`),
+    setSecrets: (target, request) => post(`/v1/targets/${encodeURIComponent(target)}/secrets`, request),
+    removeSecret: (target, request) => post(`/v1/targets/${encodeURIComponent(target)}/secrets/remove`, request),
+    rotateSecretKey: (request) => post('/v1/secrets/rotate-key', request),
     authorizations: (target) => get(`/v1/targets/${encodeURIComponent(target)}/authorizations`),
     authorize: (target, envelope) => post('/v1/authorizations', { target, envelope }),
     backup: (request) => post('/v1/backups', request),

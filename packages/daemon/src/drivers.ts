@@ -6,6 +6,7 @@ import {
   type BootstrapCorrelator,
   barTo,
   type ChannelDriver,
+  checkReadable,
   createAttendantDriver,
   createBackupDriver,
   createBootstrapCorrelator,
@@ -92,6 +93,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   const sockets = join(directories.runtime, 'observer');
   const stages = stagesDirectory(directories.cache);
 
+  const secrets = { secretStore: ground.secrets, home: machine.account.home, timers };
   const reading = (): Reading => ({ uid: machine.user.uid, ...fleet.last.fleet.source });
   const source = createGitSource({
     git,
@@ -118,8 +120,9 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     authorizations,
     builds,
     runner: createRunner(
-      createHostRunner({ stages, bubblewrap, clock, timers }),
+      createHostRunner({ ...secrets, stages, bubblewrap, clock }),
       createBubblewrapRunner({
+        ...secrets,
         fleet: id,
         stages,
         bubblewrap,
@@ -163,7 +166,9 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     // The files' bytes are what counts, at the very moment of planning.
     async plan(request, signal) {
       const admitted = await admitBindings(ground, request.target);
-      return admitted.ok ? local.plan(request, signal) : admitted;
+      const planned = admitted.ok ? await local.plan(request, signal) : admitted;
+      const readable = planned.ok ? await checkReadable(planned.value.plan, secrets) : planned;
+      return readable.ok ? planned : readable;
     },
     async collect(keep, before) {
       await retireSigners(ground);
@@ -172,6 +177,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   };
   const lease = createSqliteLease();
   const workload = createProcessDriver({
+    ...secrets,
     lease,
     bubblewrap,
     fleet: id,
@@ -285,7 +291,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
 function hiddenFromSteps({ root, directories, bindings }: Fleet): readonly string[] {
   const bound = [...bindings.values()].flatMap(({ binding: { state, secret } }) => [
     ...(state === undefined ? [] : [state.root]),
-    ...Object.values(secret).map(({ file }) => file),
+    ...Object.values(secret).flatMap(({ file }) => file ?? []),
   ]);
   return [root, ...Object.values(directories), ...bound];
 }

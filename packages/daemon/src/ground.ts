@@ -2,7 +2,7 @@ import { access, chmod, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { RECORD_KINDS } from '@idunn/authority';
 import { OPERATOR_SOCKET } from '@idunn/client';
-import { BOOTSTRAP_KIND } from '@idunn/drivers';
+import { BOOTSTRAP_KIND, createSecretStore, SECRET_KINDS, type SecretStore } from '@idunn/drivers';
 import {
   type Clock,
   type Ids,
@@ -45,6 +45,7 @@ export interface Ground {
   readonly operatorSocket: string;
   readonly store: SqliteRecordStore;
   readonly keyring: Keyring;
+  readonly secrets: SecretStore;
   readonly authority: KeyFile;
   readonly log: Logger;
 }
@@ -83,6 +84,11 @@ export async function openGround(
     operatorSocket: socket.value,
     store: store.value,
     keyring,
+    secrets: createSecretStore({
+      records: store.value,
+      keyFile: join(directories.state, 'secrets.key'),
+      clock: machine.clock,
+    }),
     authority: authority.value,
     log,
   });
@@ -127,7 +133,7 @@ async function openStore(file: string, { clock, timers }: DaemonHost): Promise<O
       return ok(
         await openRecordStore({
           file,
-          kinds: [...RECORD_KINDS, AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS],
+          kinds: [...RECORD_KINDS, AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS, ...SECRET_KINDS],
           clock,
         }),
       );

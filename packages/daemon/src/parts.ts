@@ -21,6 +21,7 @@ import { logReader } from './logs/log-reader.ts';
 import { readerCheck } from './reader-check.ts';
 import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
+import { secretParts } from './secrets.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
@@ -130,6 +131,7 @@ export function apiParts(
       admitted: (target) => admittedDossier(store, target),
       onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
+    secrets: secretParts(ground),
     attended: () => attendedByTarget(drivers.attendant, machine.clock),
     doctor: () => doctorChecks(ground, drivers),
     async keys() {

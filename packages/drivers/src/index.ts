@@ -10,6 +10,7 @@ export * from './observer-link/index.ts';
 export * from './process/index.ts';
 export * from './router/index.ts';
 export * from './runner/index.ts';
+export * from './secrets/index.ts';
 export * from './sqlite-lease/index.ts';
 export type * from './supervisor/executing.ts';
 export type * from './supervisor/joining.ts';

@@ -93,6 +93,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${cli}/edge/environment.ts`, rule: 'environment', because: 'is the environment of the command' },
   { path: `${cli}/edge/environment.ts`, rule: 'timers', because: 'is the timers of the command' },
   { path: `${cli}/edge/environment.ts`, rule: 'wall-clock', because: 'is the clock of the command' },
+  { path: `${cli}/edge/secret-input.ts`, rule: 'timers', because: 'waits for the rest of a paste' },
   { path: `${cli}/edge/write-once.ts`, rule: 'write', because: 'writes the files that idunn init proposes' },
   {
     path: `${client}/transport/pause.ts`,

@@ -174,6 +174,7 @@ async function handle(
         state: plan.state,
         health: plan.health,
         start: startKindOf(plan),
+        ...(effect.ahead === true ? { ahead: true } : {}),
         // Where one is stopped before the next starts, its port is free again.
         takenPorts: plan.launch.endpoint === null ? [] : context.takenPorts(standsAlone(plan) ? target : null),
       });

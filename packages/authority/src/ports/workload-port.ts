@@ -23,6 +23,8 @@ export interface MintRequest {
   readonly state: StateContract | null;
   readonly health: HealthContract;
   readonly start: StartKind;
+  /** It is kept for a later restart, so its start reads the secrets again. */
+  readonly ahead?: true;
   /** Ports already promised to living activations of the fleet. */
   readonly takenPorts: readonly number[];
 }
@@ -85,7 +87,7 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> {
    * Once `signal` is aborted its answer is not listened to any more, and it ends as soon as it can.
    */
   rehearse(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<'passed'>>;
-  /** Whether the operator's files hold other secrets now than the activation was given; absent: nobody knows. */
+  /** Whether their sources hold other secrets now than the activation was given; absent: nobody knows. */
   secretsChanged?(activation: string, launch: LaunchContract): Promise<boolean>;
   /** `absent` only when no process of the activation can exist any more. A launch of another target is `unknown`. */
   find(target: string, activation: string): Promise<Evidence<Handle>>;

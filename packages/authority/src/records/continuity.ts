@@ -32,6 +32,8 @@ export const continuitySchema = z.strictObject({
       activation: nameSchema,
       incarnation: incarnationSchema,
       bootId: nameSchema,
+      /** Where there are secrets: the activation that ran when it was minted. */
+      beside: z.exactOptional(nameSchema),
       /** It goes, and is not launched any more: another release is admitted, or newer records launched it. */
       leaving: z.exactOptional(z.literal(true)),
     })

@@ -36,6 +36,8 @@ export interface Environment {
   freshId(prefix: string): string;
   /** Asks a person; `null` when there is nobody to ask. */
   ask(question: string): Promise<string | null>;
+  /** Standard input, up to just past the limit; a terminal is asked without echo. `null`: the person gave up. */
+  secretInput?(prompt: string, limitBytes: number): Promise<Buffer | null>;
 }
 
 const sinkOf = (stream: NodeJS.WriteStream): TextOutput => ({
@@ -83,6 +85,7 @@ export function processEnvironment(): Environment {
     },
     endInterrupted: () => process.exit(130),
     freshId: (prefix) => `${prefix}-${Date.now().toString(16).padStart(12, '0')}-${randomBytes(16).toString('hex')}`,
+    secretInput: async (prompt, limitBytes) => (await import('./secret-input.ts')).readSecretInput(prompt, limitBytes),
     ask: async (question) => {
       if (!process.stdin.isTTY) return null;
       const reader = createInterface({ input: process.stdin, output: process.stderr });

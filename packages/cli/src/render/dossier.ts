@@ -1,5 +1,6 @@
 import type { DossierAnswer, PlanAnswer, SealedReleaseAnswer } from '@idunn/client';
 import { programOf, startOf, wordOf } from './plan.ts';
+import { secretOf } from './secrets.ts';
 import { type Style, signsOf } from './style.ts';
 import { table } from './table.ts';
 import { bytes, duration, plural } from './words.ts';
@@ -70,7 +71,7 @@ function launchRows(plan: PlanAnswer): Row[] {
     ...(launch.program.kind === 'interpreter' ? [['interpreter', launch.program.digest] as const] : []),
     ...(words.length === 0 ? [] : [['args', words.join(' ')] as const]),
     ...Object.entries(launch.environment).map(([name, value]): Row => ['variable', `${name} = ${wordOf(value)}`]),
-    ...launch.secrets.map(({ name }): Row => ['secret', `${name}, as a file`]),
+    ...launch.secrets.map((secret): Row => ['secret', secretOf(secret)]),
     ['start', startOf(plan)],
     ['health', health.kind === 'idunn' ? 'it signs its own presence' : `asked every ${duration(health.intervalMs)}`],
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}, fence ${state.fence}`],

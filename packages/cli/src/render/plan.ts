@@ -1,4 +1,5 @@
 import type { PlanAnswer } from '@idunn/client';
+import { secretOf } from './secrets.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { bytes, duration, plural, short } from './words.ts';
@@ -19,7 +20,10 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       `${artifact.id}: ${artifact.kind} ${artifact.path}`,
     ]),
     ['program', programOf(launch)],
-    ...launch.secrets.map((secret): [string, string] => ['secret', `${secret.name}, as a file`]),
+    ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
+    ...Object.entries(plan.runners).flatMap(([profile, { secrets = [] }]) =>
+      secrets.map((secret): [string, string] => ['secret', `${secretOf(secret)}, for the steps of ${profile}`]),
+    ),
     ...(plan.unasked ?? []).map((name): [string, string] => [
       'not given',
       `${name}: the binding has it, the recipe does not ask for it`,

@@ -11,5 +11,6 @@ export * from './incidents.ts';
 export * from './plan.ts';
 export * from './releases.ts';
 export * from './sealed.ts';
+export * from './secrets.ts';
 export * from './status.ts';
 export * from './transaction.ts';

@@ -31,14 +31,29 @@ const program = z.discriminatedUnion('kind', [
   ]),
 ]);
 
+const anySecret = { name: z.string(), variables: z.exactOptional(z.array(z.string())) };
+const fileSecret = z.object({ ...anySecret, file: z.string() });
+const storedSecret = z.object({ ...anySecret, storedFor: z.string() });
+const secret = z.union([
+  fileSecret,
+  storedSecret,
+  z.object({
+    ...anySecret,
+    command: z.array(z.string()),
+    environment: z.record(z.string(), z.string()),
+    secrets: z.array(z.union([fileSecret, storedSecret])),
+    timeoutMs: z.number(),
+  }),
+]);
+
 const launch = z.object({
   program,
   /** What a start script turns into by `exec`. */
   becomes: z.exactOptional(program),
   args: z.array(launchValue),
   environment: z.record(z.string(), launchValue),
-  /** Names and files of secrets; never a value (F30). */
-  secrets: z.array(z.object({ name: z.string(), file: z.string() })),
+  /** Names and sources of secrets; never a value (F30). */
+  secrets: z.array(secret),
   endpoint: z
     .object({
       protocol: z.enum(['http', 'tcp']),
@@ -77,6 +92,7 @@ const deadlines = z.object({
 const anyRunner = {
   allowedPrograms: z.record(z.string(), z.string()),
   environment: z.record(z.string(), z.string()),
+  secrets: z.exactOptional(z.array(secret)),
   lockfile: z.string().nullable(),
 };
 

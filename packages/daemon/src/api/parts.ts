@@ -14,6 +14,10 @@ import type {
   Keys,
   PlanAnswer,
   Releases,
+  SecretChanges,
+  SecretKeyRotated,
+  SecretList,
+  SetSecretsRequest,
   TargetStatus,
   Verify,
   Version,
@@ -56,6 +60,13 @@ export interface LogReader {
   read(target: string, asked: LogRequest, signal: AbortSignal): AsyncIterable<TimedLine | 'end'>;
 }
 
+export interface SecretParts {
+  list(target: string | undefined): Promise<SecretList>;
+  set(target: string, request: SetSecretsRequest, by: Requester): Promise<Outcome<SecretChanges>>;
+  remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChanges>>;
+  rotateKey(by: Requester): Promise<Outcome<SecretKeyRotated>>;
+}
+
 /** What the API speaks for. Composition fills it; tests fill it with fakes. */
 export interface ApiParts {
   /** Who asks over this connection, as far as it can be proven, and how it is known. */
@@ -86,6 +97,7 @@ export interface ApiParts {
   readonly backups: BackupParts;
   readonly logs: LogReader;
   readonly execs: ExecService;
+  readonly secrets: SecretParts;
   /** What was read last of the programs that are attended, by target. */
   attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
   doctor(): Promise<readonly DoctorCheck[]>;

@@ -22,6 +22,7 @@ import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
+import { secretsRoutes } from './secrets-route.ts';
 import { historyOf, receiptAnswerOf, targetStatusOf, transactionAnswerOf } from './views.ts';
 
 const BODY_LIMIT_BYTES = 64 * 1024;
@@ -182,6 +183,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   planRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);
   execRoutes(server, parts, knows);
+  secretsRoutes(server, parts, knows);
   eventsRoute(server, parts.engine, events);
   return server;
 }

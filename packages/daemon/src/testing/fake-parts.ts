@@ -136,6 +136,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
   return {
     engine,
     clock,
+    secrets: { list: noSecrets, set: noSecrets, remove: noSecrets, rotateKey: noSecrets },
     runsAs: () => Promise.resolve({}),
     version: () =>
       Promise.resolve({
@@ -266,3 +267,5 @@ export function fakeParts(engine: EngineApi): ApiParts {
 
 const buildView = (build: string) =>
   ({ schema: 'idunn.build-view/v1', build, target: 'ghostlight', commit: 'c'.repeat(40) }) as const;
+
+const noSecrets = (): Promise<never> => Promise.reject(new Error('these parts keep no secrets'));

@@ -7,15 +7,16 @@ import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
 import { activationFiles } from './activation-directory.ts';
 import { launchWords } from './launch-words.ts';
-import { type LogLimits, redactorFor, tailOf } from './log-file.ts';
+import { type LogLimits, tailOf } from './log-file.ts';
 import { LogKeeper, scrubLogs } from './log-keeper.ts';
 import { joinedLogs, logPathIn } from './log-names.ts';
 import { forgetOldLogs } from './log-retention.ts';
 import { isAttended, Mint, readActivation } from './mint.ts';
 import type { WorkloadDriverOptions } from './options.ts';
 import type { Ports } from './ports.ts';
+import { Redactors } from './redactors.ts';
 import { removeActivation } from './retire.ts';
-import { secretsChanged } from './secrets.ts';
+import { refreshSecrets, secretsChanged, secretVariables } from './secrets.ts';
 
 /** The engine's workload port, and what the rest of the daemon asks about activations. */
 export interface WorkloadDriver<Handle extends DriverHandle> extends WorkloadPort<Handle> {
@@ -52,7 +53,8 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   const starting = new Map<string, Promise<Outcome<Handle>>>();
   let isClosed = false;
   const filesOf = (activation: string) => activationFiles(options.roots.runtime, activation);
-  const redactorOf = (activation: string) => redactorFor(filesOf(activation).keptSecrets);
+  const redactors = new Redactors(options.roots.runtime, options.secretStore?.given);
+  const redactorOf = (activation: string) => redactors.of(activation);
 
   const logPath = (target: string, activation: string, process?: string): string =>
     logPathIn(options.roots.logs, target, activation, process);
@@ -71,7 +73,10 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   }
 
   async function start(request: LaunchRequest): Promise<Outcome<Handle>> {
-    const prepared = await prepareStart(options, request, logPath(request.target, request.activation.activation));
+    const { activation } = request.activation;
+    const isStale = !mint.justMinted.delete(activation) && request.launch.secrets.length > 0;
+    if (isStale && supervisor.recall(activation) === null) await refreshSecrets(request, filesOf(activation), options);
+    const prepared = await prepareStart(options, request, logPath(request.target, activation));
     return prepared.ok ? supervisor.start(prepared.value) : prepared;
   }
 
@@ -81,14 +86,17 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     if (found.kind === 'seen') throw new Error(`activation ${activation} is retired while it lives`);
     const started = supervisor.recall(activation);
     const log = logPath(target, activation);
+    const redactor = await redactors.known(activation);
     for (const file of [log, ...(await joinedLogs(options.roots.logs, target, activation))]) {
       logs.drop(file);
-      if (started === null) continue;
-      logs.finish(file, started.logLimits);
-      await scrubLogs(file, started.logLimits.files, await redactorOf(activation));
+      if (started !== null) logs.finish(file, started.logLimits);
+      // Also where no start is recalled: a log outlives the runtime directory.
+      await scrubLogs(file, redactor);
     }
+    await redactors.forget(activation);
     await removeActivation(filesOf(activation), () => supervisor.forget(activation, found.kind));
     mint.ports.forget(activation);
+    mint.justMinted.delete(activation);
     if (started !== null) await forgetOldLogs(dirname(log), (other) => isDirectory(filesOf(other).own));
   }
 
@@ -101,6 +109,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
 
   function watch(handle: Handle): void {
     supervisor.watch(handle);
+    redactors.adopt(handle.target, handle.activation);
     try {
       const started = supervisor.recall(handle.activation);
       if (started !== null) {
@@ -146,7 +155,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     isAttended: (activation) => isAttended(options, activation),
     activationDirectory: (activation) => filesOf(activation).own,
     socketPath: (activation) => filesOf(activation).socket,
-    secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets),
+    secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets, options),
     logPath,
     logTail: async (target, id, lines) => tailOf(logPath(target, id), lines, await redactorOf(id)),
     async redact(activation, text) {
@@ -161,7 +170,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   };
 }
 
-/** Fills the slots of a minted activation's command, and makes the directory of its log. */
+/** Fills the slots and secret variables of a minted activation's command, and makes the directory of its log. */
 export async function prepareStart(
   options: WorkloadDriverOptions,
   request: LaunchRequest,
@@ -177,5 +186,7 @@ export async function prepareStart(
   if (!command.ok) return command;
   if (!isDirectory(dirname(log))) await makeDirectory(dirname(log));
   const { logBytes, logFiles } = request.launch.limits;
-  return ok({ ...request, command: command.value, log, logLimits: { bytes: logBytes, files: logFiles } });
+  const secrets = await secretVariables(request.launch.secrets, files.keptSecrets);
+  const words = { ...command.value, environment: { ...command.value.environment, ...secrets } };
+  return ok({ ...request, command: words, log, logLimits: { bytes: logBytes, files: logFiles } });
 }

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import type { MintRequest } from '@idunn/authority';
 import { type Header, type JsonObject, publicKeyOf, type SigningKey } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import type { HealthContract } from '@idunn/release';
 import type { ProbeWords } from './probe-words.ts';
 
 /** Where the observer listens and whose word counts. */
@@ -59,15 +58,17 @@ export function launchDocument(minted: Minted): JsonObject {
           },
     presenceEveryMs: presenceEveryMs(request.expected.health.freshnessMs),
     secrets: launch.secrets.map((secret) => secret.name),
-    ...attended(request.health, probe),
+    ...attended(request, probe),
   };
 }
 
 /** Programs that speak for themselves are told nothing of it. */
-function attended(health: HealthContract, probe: ProbeWords | null): JsonObject {
+function attended({ health, launch }: MintRequest, probe: ProbeWords | null): JsonObject {
   if (health.kind === 'idunn' || probe === null) return {};
   const { intervalMs, timeoutMs, successes, failures } = health;
-  return { attended: { probe: { ...probe }, intervalMs, timeoutMs, successes, failures } };
+  const bound = launch.secrets.flatMap(({ name, variables = [] }) => variables.map((variable) => [variable, name]));
+  const named = probe.kind === 'command' && bound.length > 0 ? { secretVariables: Object.fromEntries(bound) } : {};
+  return { attended: { probe: { ...probe, ...named }, intervalMs, timeoutMs, successes, failures } };
 }
 
 /** The activation record, signed, so that a later daemon can answer a repeated mint from it. */

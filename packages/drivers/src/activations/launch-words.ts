@@ -128,6 +128,10 @@ function slotValue(slot: string, { state, activation, activationDirectory, artif
       return endpointSocketIn(activationDirectory);
     case 'activation-directory':
       return activationDirectory;
+    case 'secret-directory':
+      return join(activationDirectory, 'secrets');
+    case 'secret-file':
+      return join(activationDirectory, 'secrets', id);
     case 'artifact': {
       const [artifact, path] = splitOnce(id, '/');
       return artifact === '' ? null : artifactFile(artifact, path);

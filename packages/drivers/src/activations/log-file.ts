@@ -10,12 +10,12 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
-import { open, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { open } from 'node:fs/promises';
 import { isErrno } from '../errors.ts';
-import { namesIn } from '../files.ts';
+import type { SecretValue } from '../secrets/records.ts';
 import { spansOf, timesOf, writeSpans } from './log-times.ts';
 import { textsOf } from './secret-texts.ts';
+import { keptValues } from './secrets.ts';
 
 /** How much of a log is looked at for its last lines, in bytes. */
 const TAIL_BYTES = 65_536;
@@ -125,10 +125,11 @@ export interface Redactor {
 }
 
 /** Reads the values to hide from an activation's `secrets` directory. */
-export async function redactorFor(secrets: string): Promise<Redactor> {
+export const redactorFor = async (secrets: string): Promise<Redactor> => redactorOf(await keptValues(secrets));
+
+export function redactorOf(secrets: readonly SecretValue[]): Redactor {
   const values: { name: string; value: string }[] = [];
-  for (const name of await namesIn(secrets)) {
-    const bytes = await readFile(join(secrets, name));
+  for (const { name, bytes } of secrets) {
     const encoding = isUtf8(bytes) ? 'utf8' : 'latin1';
     for (const text of textsOf(bytes.toString(encoding))) {
       values.push({ name, value: Buffer.from(text, encoding).toString('latin1') });

@@ -1,10 +1,11 @@
 import { type FSWatcher, statSync, watch } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
 import { isErrno } from '../errors.ts';
-import { unlinkIfThere } from '../files.ts';
-import { type LogLimits, logFiles, type Redactor, rotateIfLarge } from './log-file.ts';
-import { type LogSpan, notedSpans, noteSpan, writeSpans } from './log-times.ts';
+import { namesIn, unlinkIfThere } from '../files.ts';
+import { type LogLimits, type Redactor, rotateIfLarge } from './log-file.ts';
+import { type LogSpan, notedSpans, noteSpan, timesOf, writeSpans } from './log-times.ts';
 
 const LOOK_MS = 250;
 
@@ -92,10 +93,18 @@ function writtenAt(log: string): number | undefined {
 /** Small, because the part of a chunk before each span’s end is redacted once more. */
 const CHUNK_BYTES = 32_768;
 
-/** Takes the secrets out of the kept logs of an ended program, before the secrets themselves are removed. */
-export async function scrubLogs(log: string, files: number, redactor: Redactor): Promise<void> {
-  if (redactor.longest === 0) return;
-  for (const file of logFiles(log, files)) await scrub(file, redactor);
+/**
+ * Takes the secrets out of an ended program's log and its rotated files, before the secrets themselves are removed.
+ * Without a redactor nobody knows what to take out, and the logs are deleted.
+ */
+export async function scrubLogs(log: string, redactor: Redactor | null): Promise<void> {
+  if (redactor?.longest === 0) return;
+  for (const name of await namesIn(dirname(log))) {
+    if (name.replace(/\.\d+$/, '') !== basename(log)) continue;
+    const file = join(dirname(log), name);
+    if (redactor !== null) await scrub(file, redactor);
+    else for (const gone of [timesOf(file), file]) await unlinkIfThere(gone);
+  }
 }
 
 async function scrub(file: string, redactor: Redactor): Promise<void> {

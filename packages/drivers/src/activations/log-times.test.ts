@@ -47,7 +47,7 @@ test('times go with their lines through a rotation and a flood', (t) => {
 
 test('times go with their lines when secrets are taken out', async (t) => {
   const log = written(t, 'a hunter2\n', `${'x'.repeat(40_000)}\n`, 'hunter2 b\n', 'c\n');
-  await scrubLogs(log, 1, { longest: 7, redact: (text) => text.replaceAll('hunter2', '[secret token]') });
+  await scrubLogs(log, { longest: 7, redact: (text) => text.replaceAll('hunter2', '[secret token]') });
   assert.deepEqual(shown(log).toSpliced(1, 1), ['1 a [secret token]\n', '3 [secret token] b\n', '4 c\n']);
 });
 

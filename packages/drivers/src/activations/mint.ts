@@ -1,5 +1,5 @@
 import { lstat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import type { MintRequest } from '@idunn/authority';
 import {
   canonicalJson,
@@ -19,6 +19,8 @@ import {
 import type { Activation } from '@idunn/readiness';
 import { z } from 'zod';
 import { makeDirectory, placePrivate, readIfThere, readOwnIfThere } from '../files.ts';
+import { gatherSecrets } from '../secrets/gather.ts';
+import type { SecretValue } from '../secrets/records.ts';
 import type { Supervisor } from '../supervisor/port.ts';
 import { chooseUser } from '../user/choose.ts';
 import { checkPassable, giveTo, letPass, takeBack } from '../user/give.ts';
@@ -34,7 +36,7 @@ import { activationStatement, launchDocument, type Minted } from './launch-docum
 import type { WorkloadDriverOptions } from './options.ts';
 import { Ports } from './ports.ts';
 import { probeWords } from './probe-words.ts';
-import { type GatheredSecret, gatherSecrets } from './secrets.ts';
+import { placeSecrets, rememberSecrets } from './secrets.ts';
 
 const statementSchema = z.strictObject({
   header: headerSchema,
@@ -54,6 +56,8 @@ export class Mint {
   readonly #options: WorkloadDriverOptions;
   readonly #supervisor: Pick<Supervisor, 'prepare' | 'recall'>;
   readonly ports = new Ports(() => this.#keptPorts());
+  /** Activations whose secrets were read for a start that follows at once. */
+  readonly justMinted = new Set<string>();
   readonly #minting = new Map<string, Promise<Outcome<Activation>>>();
 
   constructor(options: WorkloadDriverOptions, supervisor: Pick<Supervisor, 'prepare' | 'recall'>) {
@@ -103,7 +107,10 @@ export class Mint {
       runs,
     });
     if (!probe.ok) return probe;
+    const kept = await rememberSecrets(this.#options, activation.target, request.activation, keys.value.secrets);
+    if (!kept.ok) return kept;
     await this.#write(files, { request, activation, probe: probe.value }, { ...keys.value, activationSeed }, runs);
+    if (request.ahead !== true) this.justMinted.add(request.activation);
     return ok(activation);
   }
 
@@ -128,7 +135,7 @@ export class Mint {
     const { target, signer: keyId } = request.expected;
     const signer = await this.#options.signerKeyFor(target, keyId);
     if (!signer.ok) return signer;
-    const secrets = await gatherSecrets(request.launch);
+    const secrets = await gatherSecrets(request.launch.secrets, this.#options);
     return secrets.ok ? ok({ signerSeed: seedOf(signer.value), secrets: secrets.value }) : secrets;
   }
 
@@ -150,7 +157,7 @@ export class Mint {
     const attended = said.request.health.kind === 'attended';
     const seeds = attended ? files.keys.attendant : files.keys.program;
     await takeBack(files.directory);
-    for (const secrets of [files.secrets, files.keptSecrets]) await makeDirectory(secrets);
+    await placeSecrets(files, keys.secrets);
     const document = envelope(launchDocument(minted));
     await Promise.all([
       placePrivate(seeds.activation, `${keys.activationSeed}\n`),
@@ -158,9 +165,6 @@ export class Mint {
       placePrivate(files.activation, envelope(activationStatement(minted))),
       this.#supervisor.prepare?.(said.activation.activation),
       ...(attended ? [] : [placePrivate(files.document, document)]),
-      ...keys.secrets.flatMap(({ name, bytes }) =>
-        [files.secrets, files.keptSecrets].map((secrets) => placePrivate(join(secrets, name), bytes)),
-      ),
     ]);
     if (runs !== null) await giveTo(files.directory, runs);
     // Last: a mint without it was never answered, and begins anew.
@@ -223,7 +227,7 @@ export class Mint {
 
 interface Credentials {
   readonly signerSeed: string;
-  readonly secrets: readonly GatheredSecret[];
+  readonly secrets: readonly SecretValue[];
 }
 
 /**

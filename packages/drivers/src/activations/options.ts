@@ -1,8 +1,9 @@
 import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
+import type { SecretSources } from '../secrets/gather.ts';
 import type { ObserverEndpoint } from './launch-document.ts';
 
 /** What every workload driver is made of. Paths are absolute and belong to this machine. */
-export interface WorkloadDriverOptions {
+export interface WorkloadDriverOptions extends SecretSources {
   readonly fleet: string;
   readonly machine: string;
   readonly roots: {

@@ -1,35 +1,51 @@
-import { constants } from 'node:fs';
-import { open, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { PathTrust } from '@idunn/kernel/ownership';
-import type { LaunchContract } from '@idunn/release';
-import { isErrno } from '../errors.ts';
-import { isSegment } from './activation-directory.ts';
+import type { LaunchRequest } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import { pin } from '@idunn/kernel/ownership';
+import type { LaunchContract, SecretGrant } from '@idunn/release';
+import { DRAFT, makeDirectory, namesIn, placePrivate } from '../files.ts';
+import { gatherSecrets, readSecret, type SecretSources, variablesOf } from '../secrets/gather.ts';
+import type { SecretValue } from '../secrets/records.ts';
+import { type ActivationFiles, isSegment } from './activation-directory.ts';
 
-/** Largest file of one secret, in bytes. */
-export const SECRET_LIMIT_BYTES = 65_536;
+/** How long a restart waits for the command of a secret whose last value it has, in milliseconds. */
+const RESTART_PATIENCE_MS = 5_000;
 
-export interface GatheredSecret {
-  readonly name: string;
-  readonly bytes: Buffer;
+/** The values in the authority's own directory of an activation; none where it is gone. */
+export async function keptValues(kept: string): Promise<readonly SecretValue[]> {
+  const names = (await namesIn(kept)).filter((name) => !name.endsWith(DRAFT));
+  return Promise.all(names.map(async (name) => ({ name, bytes: await readFile(join(kept, name)) })));
 }
 
-/** Reads every secret of a launch contract; refused with the first that cannot be had. */
-export async function gatherSecrets({ secrets }: LaunchContract): Promise<Outcome<readonly GatheredSecret[]>> {
-  const gathered: GatheredSecret[] = [];
-  for (const secret of secrets) {
-    if (!isSegment(secret.name)) throw new TypeError('the name of a secret is not one plain path segment');
-    const bytes = await readSecret(secret);
-    if (!bytes.ok) return bytes;
-    gathered.push({ name: secret.name, bytes: bytes.value });
+/** The secret part of an activation's environment. It must never enter a document or a record. */
+export const secretVariables = async (
+  secrets: readonly SecretGrant[],
+  kept: string,
+): Promise<Record<string, string>> =>
+  secrets.some(({ variables }) => variables !== undefined) ? variablesOf(secrets, await keptValues(kept)) : {};
+
+/** Writes each value for the program, and again for the authority. */
+export async function placeSecrets(files: ActivationFiles, values: readonly SecretValue[]): Promise<void> {
+  if (!values.every(({ name }) => isSegment(name))) throw new TypeError('the name of a secret is not one path segment');
+  for (const directory of [files.secrets, files.keptSecrets]) {
+    await makeDirectory(directory);
+    await Promise.all(values.map(({ name, bytes }) => placePrivate(join(directory, name), bytes)));
   }
-  return ok(gathered);
 }
+
+/** Makes the values outlive the runtime directory, before the program can print them. */
+export const rememberSecrets = async (
+  { secretStore }: SecretSources,
+  target: string,
+  activation: string,
+  values: readonly SecretValue[],
+): Promise<Outcome<'kept'>> =>
+  secretStore === undefined || values.length === 0 ? ok('kept') : secretStore.given.keep(target, activation, values);
 
 /** Whether an activation was given other secrets than it would be given now; what cannot be read now is another. */
-export async function secretsChanged(launch: LaunchContract, kept: string): Promise<boolean> {
-  const gathered = await gatherSecrets(launch);
+export async function secretsChanged(launch: LaunchContract, kept: string, sources: SecretSources): Promise<boolean> {
+  const gathered = await gatherSecrets(launch.secrets, sources);
   if (!gathered.ok) return true;
   for (const { name, bytes } of gathered.value) {
     const given = await readFile(join(kept, name)).catch(() => null);
@@ -38,35 +54,33 @@ export async function secretsChanged(launch: LaunchContract, kept: string): Prom
   return false;
 }
 
-/** Reads the operator's file of a secret. A refusal names the secret and its file, never a byte of it. */
-async function readSecret(secret: { readonly name: string; readonly file: string }): Promise<Outcome<Buffer>> {
-  const named = `The file ${secret.file} of secret ${secret.name}`;
-  const untrusted = await new PathTrust().check(secret.file);
-  try {
-    const handle = await open(secret.file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    try {
-      const stat = await handle.stat();
-      if (!stat.isFile()) return refused(refusal('secret-missing', `${named} is not a regular file.`));
-      if ((stat.mode & 0o077) !== 0) {
-        const mode = (stat.mode & 0o777).toString(8);
-        return refused(refusal('secret-readable-by-others', `${named} has mode ${mode}.`));
-      }
-      if (untrusted !== null) {
-        return refused(refusal('secret-missing', `${named} is not read: ${untrusted.because}.`));
-      }
-      if (stat.size > SECRET_LIMIT_BYTES) {
-        return refused(
-          refusal('secret-too-large', `${named} has ${stat.size} bytes; ${SECRET_LIMIT_BYTES} are allowed.`),
-        );
-      }
-      return ok(await handle.readFile());
-    } finally {
-      await handle.close();
-    }
-  } catch (error) {
-    if (!isErrno(error, 'ENOENT', 'EACCES', 'ELOOP', 'ENOTDIR')) throw error;
-    return refused(
-      refusal('secret-missing', `${named} ${isErrno(error, 'ELOOP') ? 'is a symbolic link' : 'cannot be read'}.`),
-    );
+/**
+ * Gives an activation that was minted ahead the values of now, before its start. A secret that cannot be read keeps the
+ * value that it has: a vault that is away keeps no service down (I9).
+ */
+export async function refreshSecrets(
+  { target, activation: { activation }, launch }: LaunchRequest,
+  files: ActivationFiles,
+  sources: SecretSources,
+): Promise<void> {
+  const kept = await keptValues(files.keptSecrets);
+  const reads = launch.secrets.map(async (secret): Promise<readonly SecretValue[]> => {
+    const { name } = secret;
+    const read = await readSecret(hurried(secret), sources);
+    const old = kept.find((one) => one.name === name);
+    return !read.ok || old === undefined || old.bytes.equals(read.value) ? [] : [{ name, bytes: read.value }];
+  });
+  const changed = (await Promise.all(reads)).flat();
+  if (changed.length === 0 || !(await rememberSecrets(sources, target, activation, changed)).ok) return;
+  // A process of the program's user may have put a link here for root to follow.
+  await using given = await pin(files.secrets);
+  if (given?.status.isDirectory() !== true) throw new Error(`${files.secrets} is not a directory`);
+  const owner = launch.identity === undefined ? undefined : given.status;
+  for (const { name, bytes } of changed) {
+    await placePrivate(join(given.path, name), bytes, owner);
+    await placePrivate(join(files.keptSecrets, name), bytes);
   }
 }
+
+const hurried = (secret: SecretGrant): SecretGrant =>
+  'command' in secret ? { ...secret, timeoutMs: Math.min(secret.timeoutMs, RESTART_PATIENCE_MS) } : secret;

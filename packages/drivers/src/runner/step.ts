@@ -4,11 +4,14 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
 import { type RunnerGrant, type RunReport, type RunRequest, stagePaths } from '@idunn/release';
+import { type Redactor, redactorOf } from '../activations/log-file.ts';
+import { gatherSecrets, type SecretSources, variablesOf } from '../secrets/gather.ts';
 import type { Confinement } from './confinement.ts';
 import { type Ended, judge, type KillReason } from './judge.ts';
 import { StepOutput } from './output.ts';
+import { redacted } from './redacted.ts';
 
-export interface StepSurroundings {
+export interface StepSurroundings extends SecretSources {
   /** The authority's stage directory. */
   readonly stages: string;
   readonly clock: Clock;
@@ -17,12 +20,13 @@ export interface StepSurroundings {
 
 /** Runs one step by its confinement, within its limits of time and output. */
 export async function runStep<Grant extends RunnerGrant>(
-  { stages, clock, timers }: StepSurroundings,
+  surroundings: StepSurroundings,
   confinement: Confinement<Grant>,
   request: RunRequest & { readonly grant: Grant },
   signal: AbortSignal,
   line: (text: string) => void,
 ): Promise<Outcome<RunReport>> {
+  const { stages, clock, timers } = surroundings;
   const { step, grant } = request;
   const [name] = step.argv;
   // I11: only a name that the binding admits becomes a program.
@@ -37,11 +41,16 @@ export async function runStep<Grant extends RunnerGrant>(
     const reason = `Step ${step.id}: ${step.cwd} is not a directory inside the source tree.`;
     return refused(refusal('step-not-started', reason));
   }
+  const { secrets = [] } = grant;
+  const values = await gatherSecrets(secrets, surroundings);
+  if (!values.ok) return values;
+  const granted = { ...grant, environment: { ...grant.environment, ...variablesOf(secrets, values.value) } };
+  const redactor = redactorOf(values.value);
   if (signal.aborted) return refused(refusal('work-aborted', `Step ${step.id} was withdrawn.`));
   const log = join(paths.logs, `${step.id}.log`);
   const output = await StepOutput.open(log, step.outputLimitBytes, line);
   const startedMs = clock.monotonicMs();
-  const started = await confinement.start({ request, grant, paths, program, ...inside, line });
+  const started = await confinement.start({ request, grant: granted, paths, program, ...inside, line });
   if (!started.ok) {
     await output.close();
     return started;
@@ -60,8 +69,8 @@ export async function runStep<Grant extends RunnerGrant>(
     const exit = exitOf(child);
     const over = (): void => end('too-much-output');
     const drained = Promise.all([
-      drain(child.stdout, (chunk) => output.add('stdout', chunk), over),
-      drain(child.stderr, (chunk) => output.add('stderr', chunk), over),
+      drain(child.stdout, redactor, (chunk) => output.add('stdout', chunk), over),
+      drain(child.stderr, redactor, (chunk) => output.add('stderr', chunk), over),
     ]);
     const exited = await exit;
     const durationMs = clock.monotonicMs() - startedMs;
@@ -86,9 +95,10 @@ function exitOf(child: ChildProcess): Promise<Ended> {
 
 type StepChunk = (chunk: Buffer) => Promise<'within' | 'over'>;
 
-async function drain(from: Readable | null, add: StepChunk, over: () => void): Promise<void> {
+async function drain(from: Readable | null, redactor: Redactor, add: StepChunk, over: () => void): Promise<void> {
+  if (from === null) return;
   try {
-    for await (const chunk of (from ?? []) as AsyncIterable<Buffer>) if ((await add(chunk)) === 'over') over();
+    for await (const chunk of redacted(from, redactor)) if ((await add(chunk)) === 'over') over();
   } catch (error) {
     // The pipe was destroyed because somebody outside the step held it open.
     if ((error as NodeJS.ErrnoException).code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;

@@ -120,8 +120,8 @@ export const driversErrors = entries({
     retry: 'retryable',
   },
   'secret-too-large': {
-    reason: 'A secret file exceeds the size limit.',
-    remedy: 'Keep at most 65,536 bytes in the file of a secret.',
+    reason: 'A secret exceeds the size limit.',
+    remedy: 'Keep at most 65,536 bytes in a secret.',
     blame: 'user',
     retry: 'final',
   },

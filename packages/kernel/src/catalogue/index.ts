@@ -9,6 +9,7 @@ import { ladderErrors } from './ladder.ts';
 import { readinessErrors } from './readiness.ts';
 import { releaseErrors } from './release.ts';
 import { routerErrors } from './router.ts';
+import { secretsErrors } from './secrets.ts';
 import { workloadErrors } from './workload.ts';
 
 /** Each room's part of the catalogue. */
@@ -19,6 +20,7 @@ export const catalogueByRoom = {
   authority: authorityErrors,
   drivers: driversErrors,
   backup: backupErrors,
+  secrets: secretsErrors,
   router: routerErrors,
   attendant: attendantErrors,
   workload: workloadErrors,
@@ -33,6 +35,7 @@ const parts = {
   ...authorityErrors,
   ...driversErrors,
   ...backupErrors,
+  ...secretsErrors,
   ...routerErrors,
   ...attendantErrors,
   ...workloadErrors,

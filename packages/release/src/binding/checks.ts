@@ -3,6 +3,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import type { BindingShape } from './schema.ts';
+import { checkSecretTables } from './secrets.ts';
 
 /** What must hold between fields of a binding. A field that is itself faulty is left out. */
 export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
@@ -10,6 +11,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkSelection(document, binding),
     ...checkRunners(document, binding),
     ...checkInterpreters(document, binding),
+    ...checkSecretTables(document, binding.secret),
     ...checkEndpoint(document, binding),
     ...checkRoute(document, binding),
     ...checkRollout(document, binding),

@@ -8,18 +8,18 @@ import {
   HOUR_MS,
   id,
   isHostName,
-  launchWord,
-  nameOf,
   objectId,
   port,
   positive,
   program,
   ref,
   relativePath,
+  secretName,
   target,
   timeZone,
   word,
 } from '../configuration/fields.ts';
+import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
 
 const LIST_LIMIT = 256;
 const MEBIBYTE = 1_048_576;
@@ -76,7 +76,7 @@ const runner = z.strictObject({
   /** With `container`: the image by digest. */
   image: word.optional(),
   allowed_programs: z.record(program, absolutePath).default({}),
-  environment: z.record(environmentName, word).default({}),
+  environment: z.record(environmentName, wordOrSecret).default({}),
   network: id.optional(),
   mount: list(runnerMount),
   devices: list(absolutePath),
@@ -231,9 +231,9 @@ export const bindingShape = {
   roots: roots.default({}),
   state: state.optional(),
   workload: workload.default(workload.parse({})),
-  environment: z.record(environmentName, launchWord).default({}),
+  environment: z.record(environmentName, launchWordOrSecret).default({}),
   operator_slot: z.record(id, word).default({}),
-  secret: z.record(nameOf('a secret'), z.strictObject({ file: absolutePath })).default({}),
+  secret: z.record(secretName, secretTable).default({}),
   capabilities: list(contractName),
   external_capability: list(externalCapability),
   endpoint: endpoint.optional(),

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import type { Digest } from '@idunn/kernel';
+import { SECRET_NAME, SECRET_NAME_RULE } from '@idunn/kernel/text';
 import { z } from 'zod';
 import { cronFault, isTimeZone } from '../schedule/schedule.ts';
 import { SLOT } from './slots.ts';
@@ -13,6 +14,7 @@ export const nameOf = (what: string) =>
 
 export const target = nameOf('a target');
 export const id = nameOf('an id');
+export const secretName = z.string().regex(SECRET_NAME, `the name of a secret ${SECRET_NAME_RULE}`);
 
 /** A dotted contract name such as `ghostlight.world`, or a versioned one such as `ghostlight/3`. */
 export const contractName = z
@@ -114,7 +116,7 @@ export const slotName = z
   .regex(
     SLOT,
     'a slot is state-root, state-path:ID, endpoint-host, endpoint-port, endpoint-socket, ' +
-      'activation-directory, artifact:ID, operator:ID',
+      'activation-directory, artifact:ID, operator:ID, secret-file:NAME, secret-directory',
   );
 
 export const launchWord = z.union([word, z.strictObject({ slot: slotName })], 'a text, or { slot = "…" }');

@@ -1,4 +1,5 @@
 import type { Digest } from '@idunn/kernel';
+import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
 
 /** Recipe, binding and source facts, compiled and frozen. Private to the authority: it holds host paths. */
@@ -51,6 +52,8 @@ interface AnyRunnerGrant {
   readonly allowedPrograms: Readonly<Record<string, string>>;
   /** Environment for every step of the profile; nothing else is inherited. */
   readonly environment: Readonly<Record<string, string>>;
+  /** The secrets that every step gets as variables. Absent: none. */
+  readonly secrets?: readonly SecretGrant[];
   /** The file of the source tree that pins what the steps fetch; its digest is in the provenance. */
   readonly lockfile: string | null;
 }
@@ -115,7 +118,7 @@ export type LaunchPart =
   | { readonly literal: string }
   /**
    * `state-path:<store id>`, `state-root`, `endpoint-port`, `endpoint-host`, `activation-directory`, `artifact:<id>`,
-   * `artifact:<id>/<path>`.
+   * `artifact:<id>/<path>`, `secret-file:<name>`, `secret-directory`.
    */
   | { readonly slot: string };
 
@@ -157,8 +160,8 @@ export interface LaunchContract {
   readonly becomes?: LaunchProgram;
   readonly args: readonly LaunchValue[];
   readonly environment: Readonly<Record<string, LaunchValue>>;
-  /** Names of secrets; each becomes a 0600 file `secrets/<name>` of the activation directory (F30). */
-  readonly secrets: readonly { readonly name: string; readonly file: string }[];
+  /** Each becomes a 0600 file `secrets/<name>` of the activation directory, and the value of its variables (F30). */
+  readonly secrets: readonly SecretGrant[];
   readonly endpoint: {
     readonly protocol: 'http' | 'tcp';
     readonly host: '127.0.0.1';

@@ -1,5 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { isSecretReference } from '../binding/secrets.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { type Path } from '../configuration/path.ts';
@@ -85,6 +86,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     artifacts: recipe.artifact.map((artifact) => artifact.id),
     endpoint: service.protocol !== undefined,
     socket: service.socket === true,
+    secrets: service.secrets,
   };
   service.required_environment.forEach((name, index) => {
     const value = own(binding.environment, name);
@@ -93,7 +95,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
       not(path, ['environment'], `[environment] of the binding gives no value to ${name}`);
       return;
     }
-    for (const slot of slotsOf(value)) {
+    for (const slot of isSecretReference(value) ? [] : slotsOf(value)) {
       const needs = slotNeeds(slot, declared) ?? operatorNeeds(slot, binding.operator_slot);
       if (needs !== null) not(path, ['environment', name], `${name} is bound to slot "${slot}", which needs ${needs}`);
     }

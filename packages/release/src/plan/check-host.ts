@@ -47,6 +47,9 @@ function checkPrograms({ binding, document }: BindingDocument, host: HostFacts):
     ...Object.entries(binding.interpreter).flatMap(([name, { path }]) =>
       path === undefined ? [] : missing(['interpreter', name, 'path'], path, host.interpreters[path]),
     ),
+    ...Object.entries(binding.secret).flatMap(([name, { command }]) =>
+      command === undefined ? [] : missing(['secret', name, 'command', 0], command[0], host.programs[command[0]]),
+    ),
     ...Object.entries(binding.runner).flatMap(([profile, { allowed_programs }]) =>
       Object.entries(allowed_programs).flatMap(([name, path]) =>
         missing(['runner', profile, 'allowed_programs', name], path, host.programs[path]),
@@ -57,6 +60,7 @@ function checkPrograms({ binding, document }: BindingDocument, host: HostFacts):
 
 function checkSecrets({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   return Object.entries(binding.secret).flatMap(([name, { file }]) => {
+    if (file === undefined) return [];
     const evidence = host.secrets[file];
     const fault = (message: string): ConfigFault[] => [
       faultAt(document, ['secret', name, 'file'], 'secret-unusable', `${file} ${message}`),

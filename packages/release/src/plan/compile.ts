@@ -14,6 +14,7 @@ import {
   type Steward,
   startKindOf,
 } from '../model/plan.ts';
+import type { SecretGrant } from '../model/secret.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
@@ -26,6 +27,7 @@ import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
+import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 
 export interface PlanInputs {
   readonly fleet: Fleet;
@@ -58,6 +60,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
   const rehearsal = startKindOf({ health, state }) === 'gated' ? compileRehearsal(binding) : null;
   const exposed = rehearsal === null ? [] : checkRehearsal(bound, launch, state, hostFacts);
   if (exposed.length > 0) return refusedFaults(exposed);
+  const runners = compileRunners(recipe, binding);
   return ok({
     schema: 'idunn.plan/v1',
     fleet: fleet.id,
@@ -66,7 +69,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     source: facts,
     bindingDigest: bound.digest,
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
-    runners: compileRunners(recipe, binding),
+    runners,
     steps: recipe.step.map(compileStep),
     artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding)],
     launch,
@@ -82,15 +85,19 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     drainMs: binding.rollout.drain_ms,
     retainReleases: binding.retention.releases,
     signer: hostFacts.signer.value,
-    ...unaskedIn(recipe, binding),
+    ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
   });
 }
 
 /** The program is given none of it: a name has its value in one file, and is asked for in the other. */
-function unaskedIn({ service }: Recipe, { environment, secret }: Binding): Pick<Plan, 'unasked'> {
+function unaskedIn(
+  { service }: Recipe,
+  { environment, secret }: Binding,
+  used: readonly SecretGrant[],
+): Pick<Plan, 'unasked'> {
   const asked = new Set([
     ...(service?.required_environment ?? []).map((name) => `environment.${name}`),
-    ...(service?.secrets ?? []).map((name) => `secret.${name}`),
+    ...used.map(({ name }) => `secret.${name}`),
   ]);
   const given = [
     ...Object.keys(environment).map((name) => `environment.${name}`),

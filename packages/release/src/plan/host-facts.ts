@@ -79,8 +79,11 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
   return {
     target: binding.target,
     interpreters: Object.values(binding.interpreter).flatMap(({ path }) => path ?? []),
-    programs: Object.values(binding.runner).flatMap(({ allowed_programs }) => Object.values(allowed_programs)),
-    secrets: Object.values(binding.secret).map(({ file }) => file),
+    programs: [
+      ...Object.values(binding.runner).flatMap(({ allowed_programs }) => Object.values(allowed_programs)),
+      ...Object.values(binding.secret).flatMap(({ command }) => command?.[0] ?? []),
+    ],
+    secrets: Object.values(binding.secret).flatMap(({ file }) => file ?? []),
     directories: alone ? [] : [...roots, ...Object.values(fleet.directories), fleet.root],
     mounts,
     users: binding.steward === undefined ? [] : [binding.steward.user],

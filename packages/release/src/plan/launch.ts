@@ -5,6 +5,7 @@ import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue } from '../
 import type { Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileIdentity } from './identity.ts';
+import { compileSecrets, withoutSecrets } from './secrets.ts';
 
 /** The artifact that a sealed interpreter is installed as. */
 export const INTERPRETER_ARTIFACT = 'interpreter';
@@ -28,6 +29,9 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   const { from_port: fromPort = fleet.ports.from, to_port: toPort = fleet.ports.to } = binding.endpoint ?? {};
   const { limits } = binding;
   const identity = compileIdentity(binding, host);
+  const variables = Object.fromEntries(
+    service.required_environment.map((name) => [name, granted(binding.environment, name)]),
+  );
   const turned = service.becomes?.artifact ?? service.artifact;
   return {
     program: compileProgram(service, recipe, binding, host),
@@ -36,9 +40,9 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
       : { becomes: compileProgram({ ...service.becomes, artifact: turned }, recipe, binding, host) }),
     args: service.args.map((word) => launchValue(word, binding)),
     environment: Object.fromEntries(
-      service.required_environment.map((name) => [name, launchValue(granted(binding.environment, name), binding)]),
+      Object.entries(withoutSecrets<TemplatePart>(variables)).map(([name, word]) => [name, launchValue(word, binding)]),
     ),
-    secrets: service.secrets.map((name) => ({ name, file: granted(binding.secret, name).file })),
+    secrets: compileSecrets(binding, variables, service.secrets),
     endpoint:
       service.protocol === undefined
         ? null

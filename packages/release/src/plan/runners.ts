@@ -2,6 +2,7 @@ import { NETWORK_VARIABLES } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import type { NetworkProfile, RunnerGrant } from '../model/plan.ts';
 import type { Recipe } from '../recipe/schema.ts';
+import { compileSecrets, withoutSecrets } from './secrets.ts';
 
 type AskedRunner = Recipe['runner'][string];
 
@@ -9,18 +10,22 @@ type AskedRunner = Recipe['runner'][string];
 export const compileRunners = (recipe: Recipe, binding: Binding): Record<string, RunnerGrant> =>
   Object.fromEntries(Object.entries(recipe.runner).map(([name, asked]) => [name, compileRunner(name, asked, binding)]));
 
-function compileRunner(name: string, asked: AskedRunner, { runner, network }: Binding): RunnerGrant {
+function compileRunner(name: string, asked: AskedRunner, binding: Binding): RunnerGrant {
+  const { runner, network } = binding;
   const grant = Object.hasOwn(runner, name) ? runner[name] : undefined;
   if (grant === undefined) throw new TypeError(`an unchecked runner: ${name}`);
-  const of = (table: Readonly<Record<string, string>>, admits: (name: string) => boolean) =>
+  const of = <T>(table: Readonly<Record<string, T>>, admits: (name: string) => boolean) =>
     Object.fromEntries(Object.entries(table).filter(([name]) => admits(name)));
+  // A step gets what its profile asks for; `PATH` and the way to the network are the operator's alone to give.
+  const variables = of(
+    grant.environment,
+    (name) => asked.environment.includes(name) || name === 'PATH' || NETWORK_VARIABLES.includes(name),
+  );
+  const secrets = compileSecrets(binding, variables);
   const common = {
     allowedPrograms: of(grant.allowed_programs, (name) => asked.programs.includes(name)),
-    // A step gets what its profile asks for; `PATH` and the way to the network are the operator's alone to give.
-    environment: of(
-      grant.environment,
-      (name) => asked.environment.includes(name) || name === 'PATH' || NETWORK_VARIABLES.includes(name),
-    ),
+    environment: withoutSecrets<string>(variables),
+    ...(secrets.length === 0 ? {} : { secrets }),
     lockfile: asked.lockfile ?? null,
   };
   if (grant.kind === 'host-native') return { kind: 'host-native', ...common };

@@ -6,9 +6,11 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { type Plan, programsOf } from '../model/plan.ts';
+import type { SecretGrant } from '../model/secret.ts';
 import type { HostFacts } from './host-facts.ts';
 import { checkIdentity, compileIdentity } from './identity.ts';
 import { compileRoute } from './route.ts';
+import { stillGrantsSecret } from './secrets.ts';
 
 /** A place in the binding, whether it still grants what the release uses, and what that is. */
 type Grant = readonly [path: Path, holds: boolean, used: string];
@@ -56,7 +58,11 @@ function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: Ho
       (name): Grant => [['environment'], Object.hasOwn(binding.environment, name), `needs ${name}`],
     ),
     ...launch.secrets.map(
-      ({ name, file }): Grant => [['secret', name], binding.secret[name]?.file === file, `reads it from ${file}`],
+      (secret): Grant => [
+        ['secret', secret.name],
+        stillGrantsSecret(binding, secret),
+        `reads it from ${sourceIn(secret)}`,
+      ],
     ),
     ...capabilities.map(({ name }): Grant => [['capabilities'], binding.capabilities.includes(name), `offers ${name}`]),
     [['workload', 'user'], isEqual(launch.identity ?? null, compileIdentity(binding, host)), `runs as ${users}`],
@@ -66,6 +72,9 @@ function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: Ho
     limit('open_files', launch.limits.openFiles),
   ];
 }
+
+const sourceIn = (secret: SecretGrant): string =>
+  'file' in secret ? secret.file : 'command' in secret ? secret.command.join(' ') : 'the stored secrets';
 
 function placeGrants(
   { machine, state, launch: { endpoint } }: Plan,

@@ -149,6 +149,7 @@ function checkSlots(
     artifacts: artifact?.map((entry) => entry.id) ?? 'unreadable',
     endpoint: service?.protocol !== undefined,
     socket: service?.socket === true,
+    secrets: service?.secrets ?? 'unreadable',
   } as const;
   const filled = (words: readonly TemplatePart[], at: Path): readonly ConfigFault[] =>
     words.flatMap((word, index) =>
@@ -174,6 +175,7 @@ export function slotNeeds(
     readonly artifacts: readonly string[] | 'unreadable';
     readonly endpoint: boolean;
     readonly socket: boolean;
+    readonly secrets: readonly string[] | 'unreadable';
   },
 ): string | null {
   const [kind = '', name = ''] = slot.split(':');
@@ -185,6 +187,8 @@ export function slotNeeds(
       return lacks(declared.state) ? `a [[state.store]] with the id "${name}"` : null;
     case 'artifact':
       return lacks(declared.artifacts) ? `an [[artifact]] with the id "${name}"` : null;
+    case 'secret-file':
+      return lacks(declared.secrets) ? `"${name}" in service.secrets of the recipe` : null;
     case 'endpoint-socket':
       return declared.socket ? null : 'socket = true in [service] of the recipe';
     case 'endpoint-host':

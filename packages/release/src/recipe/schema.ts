@@ -8,11 +8,11 @@ import {
   hostName,
   id,
   launchWord,
-  nameOf,
   positive,
   program,
   relativePath,
   relativePathOrRoot,
+  secretName,
   target,
   word,
 } from '../configuration/fields.ts';
@@ -67,7 +67,7 @@ const service = z.strictObject({
   becomes: z.strictObject({ artifact: id.optional(), ...packaged }).optional(),
   args: z.array(launchWord).max(1_024).default([]),
   required_environment: list(environmentName),
-  secrets: list(nameOf('a secret')),
+  secrets: list(secretName),
   protocol: z.enum(['http', 'h2c', 'tcp']).optional(),
   /** The program listens on a Unix socket, the slot `endpoint-socket`, and on no port. */
   socket: z.boolean().optional(),

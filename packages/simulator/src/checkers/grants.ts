@@ -30,7 +30,7 @@ function beyondLaunch(launch: Plan['launch'] | null, { routed, alone }: TargetSh
     (routed && endpoint.host === '127.0.0.1' && endpoint.fromPort >= ports.fromPort && endpoint.toPort <= ports.toPort);
   return [
     ...(program.kind === 'artifact' ? [] : ['a program of the machine']),
-    ...secrets.map(({ name, file }) => `the secret ${name} of ${file}`),
+    ...secrets.map(({ name }) => `the secret ${name}`),
     ...Object.keys(environment).map((name) => `the variable ${name}`),
     ...args.flatMap((arg) => ('slot' in arg && arg.slot.startsWith('operator:') ? [`the value of ${arg.slot}`] : [])),
     ...(isOwnPort ? [] : [`the ports ${endpoint?.fromPort} to ${endpoint?.toPort}`]),

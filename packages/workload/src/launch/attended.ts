@@ -29,6 +29,8 @@ export type AttendedProbe =
       readonly kind: 'command';
       readonly argv: readonly string[];
       readonly environment: Readonly<Record<string, string>>;
+      /** Further variables, each with the name of the secret that is its value. */
+      readonly secretVariables?: Readonly<Record<string, string>>;
       readonly cwd: string;
     };
 
@@ -62,13 +64,16 @@ function readProbe(probe: FieldReader): AttendedProbe {
     }
     case 'tcp':
       return { kind };
-    case 'command':
+    case 'command': {
+      const secrets = probe.raw('secretVariables');
       return {
         kind,
         argv: probe.list('argv', textItem),
         environment: readTexts(probe.raw('environment'), 'environment'),
+        ...(secrets === undefined ? {} : { secretVariables: readTexts(secrets, 'secretVariables') }),
         cwd: probe.text('cwd'),
       };
+    }
     default:
       throw new ShapeError('launch.attended.probe.kind', 'a known kind of probe');
   }

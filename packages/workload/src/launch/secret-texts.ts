@@ -1,9 +1,10 @@
 /** Shorter values are words of every text; blotting them out would only point at them. */
 const REDACTABLE_CHARACTERS = 6;
+const URL_PASSWORD = /^[a-z][\w+.-]*:\/\/[^:/@\s]*:([^/\s]+)@/i;
 
-/** What a program may print of a secret: the whole, each line, and each string value where the secret is JSON. */
+/** What a program may print of a secret: the whole, each line, each string value of JSON, and a URL's password. */
 export function textsOf(secret: string): readonly string[] {
-  const wholes = [secret, ...stringsIn(secret)];
+  const wholes = [secret, ...stringsIn(secret), URL_PASSWORD.exec(secret)?.[1] ?? ''];
   const texts = wholes.flatMap((whole) => [whole, JSON.stringify(whole.trim()).slice(1, -1), ...whole.split('\n')]);
   return [...new Set(texts.map((text) => text.trim()))].filter((text) => text.length >= REDACTABLE_CHARACTERS);
 }

@@ -64,3 +64,20 @@ test('I6: a spare of another release goes durably before its directory does, and
   assert.ok(gone.kind === 'persist');
   assert.deepEqual(gone.record.spare, fresh);
 });
+
+test('a spare with secrets is replaced once another process runs, whose values may be newer', () => {
+  const plan = { ...OLD.plan, launch: { ...OLD.plan.launch, secrets: [{ name: 'token', storedFor: 'app' }] } };
+  const spare = { activation: 'act-spare', incarnation: INCUMBENT.incarnation, bootId: NOW.bootId };
+  const kept = (held: ContinuityRecord['spare']) =>
+    decideContinuity(evidence({ plan, record: { ...noContinuity('app'), spare: held } }));
+  const first = kept(null);
+  assert.ok(first.kind === 'persist');
+  assert.equal(first.record.spare?.beside, 'act-old');
+  const minting = kept(first.record.spare);
+  assert.ok(minting.kind === 'act' && minting.effect.kind === 'mint' && minting.effect.ahead === true);
+  for (const older of [spare, { ...spare, beside: 'act-before' }]) {
+    const going = kept(older);
+    assert.ok(going.kind === 'persist');
+    assert.deepEqual(going.record.spare, { ...older, leaving: true });
+  }
+});

@@ -22,7 +22,8 @@ export function* keepSpare(e: ContinuityEvidence, replica: Replica): RestartStep
     yield* retrySlowly(e, { kind: 'retire', activation: spare.activation });
   }
   const fresh = { activation: e.fresh.activation, incarnation: replica.incarnation, bootId: e.now.bootId };
-  yield saveRecord({ ...e.record, spare: fresh });
+  const beside = hasSecrets(e) ? { beside: replica.document.activation } : {};
+  yield saveRecord({ ...e.record, spare: { ...fresh, ...beside } });
 }
 
 /** The spare that the next restart may launch; `null` while there is none. */
@@ -31,8 +32,15 @@ export function spareFor(e: ContinuityEvidence, replica: Replica): string | null
   return spare !== null && fits(e, replica) && isUntouched(e) ? spare.activation : null;
 }
 
-const fits = ({ record: { spare }, now }: ContinuityEvidence, { incarnation }: Replica): boolean =>
-  spare !== null && spare.leaving !== true && spare.incarnation === incarnation && spare.bootId === now.bootId;
+function fits(e: ContinuityEvidence, { incarnation, document }: Replica): boolean {
+  const { spare } = e.record;
+  if (spare === null || spare.leaving === true) return false;
+  // A spare falls back on the secrets that it was minted with, so they must not be older than those that run.
+  if (hasSecrets(e) && spare.beside !== document.activation) return false;
+  return spare.incarnation === incarnation && spare.bootId === e.now.bootId;
+}
+
+const hasSecrets = ({ plan }: ContinuityEvidence): boolean => plan.launch.secrets.length > 0;
 
 /** The rows show that nobody launched the spare. Unreadable rows, or rows that name a stranger, do not (I1, I10). */
 function isUntouched(e: ContinuityEvidence): boolean {
@@ -68,6 +76,7 @@ export const mintOf = (replica: Replica, activation: string): EffectOf<'mint'> =
   kind: 'mint',
   subject: deployableOf(replica),
   activation,
+  ahead: true,
 });
 
 function* retrySlowly(e: ContinuityEvidence, effect: EffectOf<'mint'> | EffectOf<'retire'>): RestartSteps {

@@ -49,7 +49,8 @@ export interface EffectShapes {
   rehearse: { asks: { subject: Deployable }; answers: { tookMs: number } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };
-  mint: { asks: { subject: Deployable; activation: string }; answers: Activation };
+  /** `ahead`: of a spare. */
+  mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
   start: { asks: { subject: Deployable; document: Activation }; answers: WorkloadHandle };
   /** What the process is now; `null` when exactly this one is gone. */
   'observe-process': { asks: { handle: WorkloadHandle; release: Digest }; answers: ObservedRuntime | null };

@@ -2,18 +2,17 @@ import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { namesPath, wayToState } from '@idunn/release';
-import { gatherSecrets } from '../../activations/secrets.ts';
+import type { SecretValue } from '../../secrets/records.ts';
 
 /** I7: without a sandbox a program is tried only where everything that it is given leads to the copy. */
-export async function keptToCopy(
+export function keptToCopy(
   { target, launch, state }: RehearsalRequest,
+  secrets: readonly SecretValue[],
   unconfined: string,
-): Promise<Outcome<'kept'>> {
+): Outcome<'kept'> {
   const roots = [state.root, ...(existsSync(state.root) ? [realpathSync(state.root)] : [])];
   const ways = roots.map((root) => wayToState(launch, { ...state, root }));
-  const secrets = await gatherSecrets(launch);
-  if (!secrets.ok) return secrets;
-  const naming = secrets.value.find(({ bytes }) => roots.some((root) => namesPath(bytes.toString(), root)));
+  const naming = secrets.find(({ bytes }) => roots.some((root) => namesPath(bytes.toString(), root)));
   const way =
     ways.find((found) => found !== null) ?? (naming === undefined ? null : `the secret ${naming.name} holds its path`);
   if (way === null) return ok('kept');

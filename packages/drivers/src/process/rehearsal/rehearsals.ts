@@ -8,6 +8,8 @@ import { LogKeeper } from '../../activations/log-keeper.ts';
 import type { Ports } from '../../activations/ports.ts';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { makeCopy } from '../../copy/make-copy.ts';
+import { gatherSecrets } from '../../secrets/gather.ts';
+import type { SecretValue } from '../../secrets/records.ts';
 import { carriersOf } from '../carriers.ts';
 import { findProcess } from '../find.ts';
 import type { ProcessDriverOptions } from '../options.ts';
@@ -78,7 +80,9 @@ export class Rehearsals {
   async #onCopy(request: RehearsalRequest, place: RehearsalPaths, signal: AbortSignal): Promise<Outcome<'passed'>> {
     const { target, rehearsal } = request;
     const sandbox = await this.#findSandbox();
-    const kept = sandbox.ok ? sandbox : await keptToCopy(request, sandbox.refusal.reason);
+    const secrets = await gatherSecrets(request.launch.secrets, this.#site.options);
+    if (!secrets.ok) return secrets;
+    const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
     if (!kept.ok) return kept;
     const { timers } = this.#site.options;
     const wanted = { state: request.state, launch: request.launch, limitBytes: rehearsal.copyLimitBytes };
@@ -98,7 +102,7 @@ export class Rehearsals {
       case 'failed':
         return failed(request, `its state could not be copied: ${copied.because}`);
       case 'copied':
-        return this.#play(request, place, sandbox.ok ? sandbox.value : null, signal);
+        return this.#play(request, place, sandbox.ok ? sandbox.value : null, secrets.value, signal);
     }
   }
 
@@ -106,6 +110,7 @@ export class Rehearsals {
     request: RehearsalRequest,
     place: RehearsalPaths,
     sandbox: string | null,
+    secrets: readonly SecretValue[],
     signal: AbortSignal,
   ): Promise<Outcome<'passed'>> {
     const { options, machine, ports } = this.#site;
@@ -118,6 +123,7 @@ export class Rehearsals {
           : { ...request, state: { ...request.state, root: realpathSync(request.state.root) } },
       place,
       port: port.value,
+      secrets,
       sandbox,
       rehearser: this.#rehearsal.rehearser,
       prlimit: machine.prlimit,

@@ -5,8 +5,9 @@ import type { Activation } from '@idunn/readiness';
 import type { LaunchContract } from '@idunn/release';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import { probeWords } from '../../activations/probe-words.ts';
-import { type GatheredSecret, gatherSecrets } from '../../activations/secrets.ts';
-import { makeDirectory, makeFifo, placePrivate } from '../../files.ts';
+import { placeSecrets } from '../../activations/secrets.ts';
+import { makeFifo, placePrivate } from '../../files.ts';
+import type { SecretValue } from '../../secrets/records.ts';
 import { chooseUser } from '../../user/choose.ts';
 import { giveTo } from '../../user/give.ts';
 import { type RunsAs, userWords } from '../../user/words.ts';
@@ -22,6 +23,7 @@ export interface Staging {
   readonly request: RehearsalRequest;
   readonly place: RehearsalPaths;
   readonly port: number | null;
+  readonly secrets: readonly SecretValue[];
   /** `bwrap`, or `null`: the program then sees its copy under the copy's own path, and the network. */
   readonly sandbox: string | null;
   readonly rehearser: readonly [string, ...string[]];
@@ -41,12 +43,10 @@ export interface StagedRehearsal {
  * secrets are the real ones.
  */
 export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>> {
-  const { request, place, sandbox } = staging;
+  const { request, place, sandbox, secrets } = staging;
   const { launch, health, target, release } = request;
   const wrapper = openFilesWords(launch.limits, staging.prlimit);
   if (!wrapper.ok) return wrapper;
-  const secrets = await gatherSecrets(launch);
-  if (!secrets.ok) return secrets;
   const activation = activationOf(staging);
   const state = sandbox === null ? { ...request.state, root: place.copy } : request.state;
   const { artifactFile } = staging;
@@ -55,7 +55,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const probe = probeWords(health, site);
   if (!probe.ok) return probe;
   if (probe.value === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
-  await furnish(place, secrets.value, runs);
+  await furnish(place, secrets, runs);
   const looking = {
     schema: 'idunn.rehearsal-orders/v1',
     probe: probe.value,
@@ -87,13 +87,10 @@ const activationOf = ({ request: { target, release, launch }, place, port }: Sta
 
 async function furnish(
   { files, copy }: RehearsalPaths,
-  secrets: readonly GatheredSecret[],
+  secrets: readonly SecretValue[],
   runs: RunsAs | null,
 ): Promise<void> {
-  for (const directory of [files.secrets, files.keptSecrets]) {
-    await makeDirectory(directory);
-    for (const { name, bytes } of secrets) await placePrivate(join(directory, name), bytes);
-  }
+  await placeSecrets(files, secrets);
   if (runs !== null) for (const directory of [files.directory, copy]) await giveTo(directory, runs);
   await makeFifo(files.alive);
   await placePrivate(files.launch, '{}\n');

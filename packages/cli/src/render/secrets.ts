@@ -1,0 +1,47 @@
+import type { PlanAnswer, SecretChanges, SecretList } from '@idunn/client';
+import type { Style } from './style.ts';
+import { table } from './table.ts';
+
+type Granted = PlanAnswer['launch']['secrets'][number];
+
+/** How a secret reaches its program, and where from. */
+export function secretOf(secret: Granted): string {
+  const given = `${secret.name}, as ${secret.variables?.join(' and ') ?? 'a file'}`;
+  if ('file' in secret) return given;
+  return `${given}, ${'command' in secret ? `from ${secret.command[0]}` : 'stored'}`;
+}
+
+export function renderSecrets({ secrets }: SecretList, style: Style): string[] {
+  if (secrets.length === 0) return ['No secrets. idunn secret set TARGET NAME stores one.'];
+  return table([
+    ['TARGET', 'NAME', 'SOURCE', 'VERSION', 'CHANGED', 'BY', ''].map((title) => style.dim(title)),
+    ...secrets.map(({ target, name, source, bound, version, changedAt, changedBy }) => [
+      target,
+      name,
+      source,
+      `${version ?? '-'}`,
+      changedAt ?? '-',
+      changedBy ?? '-',
+      source === 'stored' && version === null ? style.bold('not set') : bound ? '' : 'unbound',
+    ]),
+  ]);
+}
+
+export const renderChanges = ({ target, changes }: SecretChanges): string[] =>
+  changes.map(({ name, change, version }) => `${name} of ${target}: ${change} (version ${version})`);
+
+/** What is left to do before a program has the new values. */
+export function nextSteps({ target, changes }: SecretChanges): string[] {
+  const unbound = changes.filter(({ bound }) => !bound).map(({ name }) => name);
+  const lines = unbound.map((name) => `  ${name.toUpperCase().replaceAll(/\W/g, '_')} = { secret = "${name}" }`);
+  const isStale = changes.some(({ change, inUse }) => inUse && change !== 'unchanged');
+  return [
+    ...(isStale ? [`A running process keeps the old value. idunn restart ${target} hands over to a new one.`] : []),
+    ...(unbound.length === 0
+      ? []
+      : [
+          'Not bound yet. For variables, add to [environment] of the binding and to required_environment of the recipe:',
+          ...lines,
+        ]),
+  ];
+}

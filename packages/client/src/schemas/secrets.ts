@@ -1,0 +1,63 @@
+import { SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from '@idunn/kernel/text';
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+
+const name = z.string().regex(SECRET_NAME, `the name of a secret ${SECRET_NAME_RULE}`);
+const value = z
+  .base64()
+  .refine((text) => Buffer.byteLength(text, 'base64') <= SECRET_LIMIT_BYTES, `at most ${SECRET_LIMIT_BYTES} bytes`);
+
+/** The only document that holds values. No answer does (F30). */
+export const setSecretsRequest = z.strictObject({
+  ...reasonShape,
+  secrets: z
+    .array(z.strictObject({ name, value }))
+    .min(1)
+    .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
+  /** Refuses a name that has no value yet. */
+  existing: z.boolean().optional(),
+});
+export type SetSecretsRequest = z.infer<typeof setSecretsRequest>;
+
+export const removeSecretRequest = z.strictObject({ ...reasonShape, name });
+export type RemoveSecretRequest = z.infer<typeof removeSecretRequest>;
+
+export const rotateSecretKeyRequest = z.strictObject(reasonShape);
+export type RotateSecretKeyRequest = z.infer<typeof rotateSecretKeyRequest>;
+
+export const secretList = z.object({
+  schema: z.literal('idunn.secrets/v1'),
+  secrets: z.array(
+    z.object({
+      target: z.string(),
+      name: z.string(),
+      source: z.enum(['stored', 'file', 'command']),
+      /** The binding takes the secret from this source. */
+      bound: z.boolean(),
+      /** `null`, as the next two, where no value is stored. */
+      version: z.int().nullable(),
+      changedAt: z.string().nullable(),
+      changedBy: z.string().nullable(),
+    }),
+  ),
+});
+export type SecretList = z.infer<typeof secretList>;
+
+export const secretChanges = z.object({
+  schema: z.literal('idunn.secret-changes/v1'),
+  target: z.string(),
+  changes: z.array(
+    z.object({
+      name: z.string(),
+      change: z.enum(['created', 'changed', 'unchanged', 'removed']),
+      version: z.int(),
+      bound: z.boolean(),
+      /** The admitted release reads it when it starts. */
+      inUse: z.boolean(),
+    }),
+  ),
+});
+export type SecretChanges = z.infer<typeof secretChanges>;
+
+export const secretKeyRotated = z.object({ schema: z.literal('idunn.secret-key/v1'), reencrypted: z.int() });
+export type SecretKeyRotated = z.infer<typeof secretKeyRotated>;

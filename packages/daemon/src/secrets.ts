@@ -1,0 +1,85 @@
+import type { SecretChanges, SecretList } from '@idunn/client';
+import type { SecretChange } from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
+import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
+import type { SecretParts } from './api/parts.ts';
+import type { Ground } from './ground.ts';
+import { admittedDossier } from './verify/dossier.ts';
+
+type Listed = SecretList['secrets'][number];
+
+const NO_VALUE = { version: null, changedAt: null, changedBy: null } as const;
+
+const sourceOf = (secret: SecretGrant): Listed['source'] =>
+  'file' in secret ? 'file' : 'command' in secret ? 'command' : 'stored';
+
+const isStored = (secrets: readonly SecretGrant[], name: string): boolean =>
+  secrets.some((secret) => secret.name === name && 'storedFor' in secret);
+
+/** The stored secrets, held against the bindings as they were last read and against what is admitted. */
+export function secretParts({ secrets, fleet, store }: Ground): SecretParts {
+  const boundFor = (target: string): readonly SecretGrant[] => {
+    const bound = fleet.last.fleet.bindings.get(target);
+    return bound === undefined ? [] : boundSecrets(bound.binding);
+  };
+  const usedBy = async (target: string): Promise<readonly SecretGrant[]> =>
+    withCommandSecrets((await admittedDossier(store, target))?.plan.launch.secrets ?? []);
+
+  async function answerOf(target: string, changes: readonly SecretChange[]): Promise<SecretChanges> {
+    const [bound, used] = [boundFor(target), await usedBy(target)];
+    return {
+      schema: 'idunn.secret-changes/v1',
+      target,
+      changes: changes.map((one) => ({ ...one, bound: isStored(bound, one.name), inUse: isStored(used, one.name) })),
+    };
+  }
+
+  return {
+    async list(only) {
+      const stored = (await secrets.list(only)).map(({ target, name, version, changedAtMs, changedBy }): Listed => {
+        const bound = isStored(boundFor(target), name);
+        const changedAt = new Date(changedAtMs).toISOString();
+        return { target, name, source: 'stored', bound, version, changedAt, changedBy };
+      });
+      const others = (only === undefined ? fleet.last.targets : [only]).flatMap((target) =>
+        boundFor(target)
+          .filter(({ name }) => !stored.some((one) => one.bound && one.target === target && one.name === name))
+          .map((secret): Listed => ({ target, name: secret.name, source: sourceOf(secret), bound: true, ...NO_VALUE })),
+      );
+      const all = [...stored, ...others].toSorted(
+        (a, b) => a.target.localeCompare(b.target) || a.name.localeCompare(b.name),
+      );
+      return { schema: 'idunn.secrets/v1', secrets: all };
+    },
+    async set(target, request, by) {
+      const values = request.secrets.map(({ name, value }) => ({ name, bytes: Buffer.from(value, 'base64') }));
+      // Whoever rotates a leaked value must not believe that it is replaced when the binding never reads the store.
+      const elsewhere = boundFor(target).find(
+        (one) => !('storedFor' in one) && values.some(({ name }) => name === one.name),
+      );
+      if (elsewhere !== undefined) {
+        const reason = `The binding of ${target} takes ${elsewhere.name} from a ${sourceOf(elsewhere)}.`;
+        return refused(refusal('secret-not-stored', reason));
+      }
+      const stored = request.existing === true ? await secrets.list(target) : values;
+      const unset = values.find(({ name }) => !stored.some((one) => one.name === name));
+      if (unset !== undefined) {
+        const remedy = `Run idunn secret list ${target}, or idunn secret set ${target} ${unset.name}.`;
+        return refused(refusal('secret-not-set', `${target} has no stored secret ${unset.name}.`, { remedy }));
+      }
+      const changes = await secrets.set(target, values, by);
+      return changes.ok ? ok(await answerOf(target, changes.value)) : changes;
+    },
+    async remove(target, name, by) {
+      if (isStored(await usedBy(target), name)) {
+        return refused(refusal('secret-in-use', `${target} could not be restarted without ${name}.`));
+      }
+      const removed = await secrets.remove(target, name, by);
+      return removed.ok ? ok(await answerOf(target, [removed.value])) : removed;
+    },
+    async rotateKey(by) {
+      const rotated = await secrets.rotateKey(by);
+      return rotated.ok ? ok({ schema: 'idunn.secret-key/v1', reencrypted: rotated.value }) : rotated;
+    },
+  };
+}

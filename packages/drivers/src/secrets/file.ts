@@ -1,0 +1,38 @@
+import { constants } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
+import { SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
+import { isErrno } from '../errors.ts';
+
+/** Reads a file that no other user can read or replace. A refusal calls it `named`, and never holds a byte of it. */
+export async function readSecretFile(file: string, named: string): Promise<Outcome<Buffer>> {
+  const untrusted = await new PathTrust().check(file);
+  try {
+    const handle = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    try {
+      const stat = await handle.stat();
+      if (!stat.isFile()) return refused(refusal('secret-missing', `${named} is not a regular file.`));
+      if ((stat.mode & 0o077) !== 0) {
+        const mode = (stat.mode & 0o777).toString(8);
+        return refused(refusal('secret-readable-by-others', `${named} has mode ${mode}.`));
+      }
+      if (untrusted !== null) {
+        return refused(refusal('secret-missing', `${named} is not read: ${untrusted.because}.`));
+      }
+      if (stat.size > SECRET_LIMIT_BYTES) {
+        return refused(
+          refusal('secret-too-large', `${named} has ${stat.size} bytes; ${SECRET_LIMIT_BYTES} are allowed.`),
+        );
+      }
+      return ok(await handle.readFile());
+    } finally {
+      await handle.close();
+    }
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'EACCES', 'ELOOP', 'ENOTDIR')) throw error;
+    return refused(
+      refusal('secret-missing', `${named} ${isErrno(error, 'ELOOP') ? 'is a symbolic link' : 'cannot be read'}.`),
+    );
+  }
+}

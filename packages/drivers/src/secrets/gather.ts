@@ -1,0 +1,69 @@
+import { isUtf8 } from 'node:buffer';
+import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { bareLine } from '@idunn/kernel/text';
+import type { SecretGrant } from '@idunn/release';
+import { runSecretCommand } from './command.ts';
+import { readSecretFile } from './file.ts';
+import type { SecretValue } from './records.ts';
+import { notSet, type SecretStore } from './store.ts';
+
+/** What it takes to read secrets. */
+export interface SecretSources {
+  /** Without one, no secret is stored. */
+  readonly secretStore?: SecretStore;
+  /** The home directory of the daemon's user, where commands find their configuration. */
+  readonly home?: string;
+  readonly timers: Timers;
+}
+
+/** Commands that run at once for one launch or step. */
+const AT_ONCE = 8;
+
+/** The present value of one secret, whatever its source. A refusal never holds a byte of it. */
+export async function readSecret(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
+  const read = await readSource(secret, sources);
+  const [variable] = secret.variables ?? [];
+  if (!read.ok || variable === undefined || (isUtf8(read.value) && !read.value.includes(0))) return read;
+  return refused(refusal('secret-not-text', `The secret ${secret.name} is not text that ${variable} could hold.`));
+}
+
+async function readSource(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
+  if ('file' in secret) return readSecretFile(secret.file, `The file ${secret.file} of secret ${secret.name}`);
+  if ('storedFor' in secret) {
+    return sources.secretStore?.read(secret.storedFor, secret.name) ?? notSet(secret.storedFor, [secret.name]);
+  }
+  const needed = await gatherSecrets(secret.secrets, sources);
+  if (!needed.ok) return needed;
+  const home = sources.home === undefined ? {} : { HOME: sources.home };
+  const environment = { ...home, ...secret.environment, ...variablesOf(secret.secrets, needed.value) };
+  return runSecretCommand(secret, environment, sources.timers);
+}
+
+/** Reads every secret; refused with the first that cannot be had. */
+export async function gatherSecrets(
+  secrets: readonly SecretGrant[],
+  sources: SecretSources,
+): Promise<Outcome<readonly SecretValue[]>> {
+  const values: SecretValue[] = [];
+  for (let from = 0; from < secrets.length; from += AT_ONCE) {
+    const some = secrets.slice(from, from + AT_ONCE);
+    const reads = some.map(async (secret) => ({ name: secret.name, read: await readSecret(secret, sources) }));
+    for (const { name, read } of await Promise.all(reads)) {
+      if (!read.ok) return read;
+      values.push({ name, bytes: read.value });
+    }
+  }
+  return ok(values);
+}
+
+/** The environment variables that the secrets are bound to. */
+export const variablesOf = (secrets: readonly SecretGrant[], values: readonly SecretValue[]): Record<string, string> =>
+  Object.fromEntries(
+    secrets.flatMap(({ name, variables = [] }) =>
+      variables.map((variable) => {
+        const value = values.find((one) => one.name === name);
+        if (value === undefined) throw new Error(`the value of secret ${name} is not kept`);
+        return [variable, bareLine(value.bytes).toString()];
+      }),
+    ),
+  );

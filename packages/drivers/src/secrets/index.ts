@@ -1,0 +1,4 @@
+export { checkReadable } from './check.ts';
+export { readSecret, type SecretSources } from './gather.ts';
+export { SECRET_KINDS, type SecretValue } from './records.ts';
+export { createSecretStore, type SecretChange, type SecretStore, type SecretStoreOptions } from './store.ts';

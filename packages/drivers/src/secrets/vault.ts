@@ -1,0 +1,106 @@
+import {
+  type Batch,
+  type HistoryDraft,
+  type Outcome,
+  ok,
+  type RecordKind,
+  type RecordStore,
+  refusal,
+  refused,
+  type StoredRecord,
+} from '@idunn/kernel';
+import { decrypt, encrypt, freshKey, type MachineKeys, readKeys, writeKeys } from './machine-key.ts';
+import { GIVEN_SECRET_KIND, SECRET_KIND } from './records.ts';
+
+/** Records that are read or written at once. */
+const PAGE = 500;
+
+export type VaultRecords = Pick<RecordStore, 'get' | 'list' | 'commit'>;
+
+/** Encrypted records and their key. Work is done in turn, so that none meets a key in the middle of its rotation. */
+export class Vault {
+  readonly records: VaultRecords;
+  readonly #keyFile: string;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(records: VaultRecords, keyFile: string) {
+    this.records = records;
+    this.#keyFile = keyFile;
+  }
+
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#last.then(work);
+    this.#last = done.catch(() => null);
+    return done;
+  }
+
+  /** The first write makes the key. */
+  async keysToWrite(): Promise<Outcome<MachineKeys>> {
+    const keys = await readKeys(this.#keyFile);
+    return keys.ok && keys.value.length === 0 ? writeKeys(this.#keyFile, [freshKey()]) : keys;
+  }
+
+  async open(record: StoredRecord): Promise<Outcome<Buffer>> {
+    const keys = await readKeys(this.#keyFile);
+    if (!keys.ok) return keys;
+    const bytes = plainOf(keys.value, record);
+    if (bytes !== null) return ok(bytes);
+    const why = keys.value.length === 0 ? 'is missing' : 'is not the key that encrypted it';
+    return refused(
+      refusal('secret-key-unusable', `The secret ${record.key.id} cannot be read: ${this.#keyFile} ${why}.`),
+    );
+  }
+
+  /** The records of one owner, or all of the kind. */
+  async all({ space, kind }: RecordKind, owner?: string): Promise<readonly StoredRecord[]> {
+    const found: StoredRecord[] = [];
+    for (;;) {
+      const after = found.at(-1)?.key.id;
+      const page = await this.records.list(space, kind, {
+        limit: PAGE,
+        ...(owner === undefined ? {} : { prefix: `${owner}/` }),
+        ...(after === undefined ? {} : { after }),
+      });
+      found.push(...page);
+      if (page.length < PAGE) return found;
+    }
+  }
+
+  /** A batch of up to a page is atomic; the history goes with the last page. */
+  async commit({ mutations, history = [] }: Batch): Promise<void> {
+    for (let from = 0; from === 0 || from < mutations.length; from += PAGE) {
+      const isLast = from + PAGE >= mutations.length;
+      const batch = { mutations: mutations.slice(from, from + PAGE), history: isLast ? history : [] };
+      if (batch.mutations.length + batch.history.length === 0) return;
+      const result = await this.records.commit(batch);
+      if (result.kind !== 'committed') throw new Error('it is not known whether the secrets were written');
+    }
+  }
+
+  /**
+   * Encrypts everything under a new key. The old keys stay in the file until the last record is rewritten, so a death
+   * at any point loses nothing (I6). Refused while a stored secret cannot be read: its key may yet be found.
+   */
+  async rotateKey(entry: HistoryDraft): Promise<Outcome<number>> {
+    const old = await readKeys(this.#keyFile);
+    if (!old.ok) return old;
+    const stored = await this.all(SECRET_KIND);
+    const lost = stored.find((record) => plainOf(old.value, record) === null);
+    const opened = lost === undefined ? null : await this.open(lost);
+    if (opened?.ok === false) return opened;
+    const keys = await writeKeys(this.#keyFile, [freshKey(), ...old.value]);
+    if (!keys.ok) return keys;
+    const mutations = [...stored, ...(await this.all(GIVEN_SECRET_KIND))].flatMap((record) => {
+      const { key, generation, value } = record;
+      const bytes = plainOf(old.value, record);
+      if (bytes === null) return [];
+      return [{ key, expect: generation, next: { ...value, encrypted: encrypt(keys.value, key, bytes) } }];
+    });
+    await this.commit({ mutations, history: [entry] });
+    const only = await writeKeys(this.#keyFile, keys.value.slice(0, 1));
+    return only.ok ? ok(stored.length) : only;
+  }
+}
+
+const plainOf = (keys: MachineKeys, { key, value: { encrypted } }: StoredRecord): Buffer | null =>
+  typeof encrypted === 'string' ? decrypt(keys, key, encrypted) : null;

@@ -1,0 +1,47 @@
+import { z } from 'zod';
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import { absolutePath, durationMs, environmentName, secretName, slotName, word } from '../configuration/fields.ts';
+
+const reference = z.strictObject({ secret: secretName });
+
+/** The value of a variable that is a secret's. Without a `[secret.NAME]` table the secret is a stored one. */
+export type SecretReference = z.infer<typeof reference>;
+
+export const isSecretReference = (value: unknown): value is SecretReference =>
+  typeof value === 'object' && value !== null && 'secret' in value;
+
+export const wordOrSecret = z.union([word, reference], 'a text, or { secret = "NAME" }');
+export const launchWordOrSecret = z.union(
+  [word, z.strictObject({ slot: slotName }), reference],
+  'a text, { slot = "…" } or { secret = "NAME" }',
+);
+
+/** `[secret.NAME]`: where the value comes from. */
+export const secretTable = z.strictObject({
+  file: absolutePath.optional(),
+  stored: z.literal(true).optional(),
+  command: z.tuple([absolutePath], word).optional(),
+  environment: z.record(environmentName, wordOrSecret).optional(),
+  timeout_ms: durationMs(120_000).optional(),
+});
+type Tables = Readonly<Record<string, z.infer<typeof secretTable>>>;
+
+export function checkSecretTables(document: Document, tables: Tables = {}): readonly ConfigFault[] {
+  return Object.entries(tables).flatMap(([name, table]) => {
+    const fault = (field: readonly string[], message: string): ConfigFault => {
+      const path = ['secret', name, ...field];
+      return faultAt(document, path, 'invalid-value', `${path.join('.')}: ${message}`);
+    };
+    if ([table.file, table.stored, table.command].filter((source) => source !== undefined).length !== 1) {
+      return [fault([], 'a secret has exactly one of file, command and stored = true')];
+    }
+    if (table.command === undefined) {
+      const idle = (['environment', 'timeout_ms'] as const).filter((field) => table[field] !== undefined);
+      return idle.map((field) => fault([field], 'it belongs to a command'));
+    }
+    return Object.entries(table.environment ?? {})
+      .filter(([, value]) => isSecretReference(value) && tables[value.secret]?.command !== undefined)
+      .map(([variable]) => fault(['environment', variable], 'a command gets only stored secrets and files'));
+  });
+}

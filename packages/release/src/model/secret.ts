@@ -1,0 +1,26 @@
+/** A secret that the binding grants: its name and its source, never its value (F30). */
+export type SecretGrant = FileSecret | StoredSecret | CommandSecret;
+
+interface AnySecret {
+  readonly name: string;
+  /** The environment variables that get its value. Absent: none. */
+  readonly variables?: readonly string[];
+}
+
+export interface FileSecret extends AnySecret {
+  readonly file: string;
+}
+
+export interface StoredSecret extends AnySecret {
+  /** The target that `idunn secret set` stored it for. */
+  readonly storedFor: string;
+}
+
+/** The value is what a command of the operator's prints. */
+export interface CommandSecret extends AnySecret {
+  readonly command: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  /** What the command itself needs, such as the token of a vault. */
+  readonly secrets: readonly (FileSecret | StoredSecret)[];
+  readonly timeoutMs: number;
+}

@@ -1,0 +1,67 @@
+import { digestJson } from '@idunn/kernel';
+import type { Binding } from '../binding/schema.ts';
+import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
+import type { Plan } from '../model/plan.ts';
+import type { SecretGrant } from '../model/secret.ts';
+
+const COMMAND_TIMEOUT_MS = 15_000;
+
+type Variables<Word> = Readonly<Record<string, Word | SecretReference>>;
+
+/** The variables whose values a plan may hold. */
+export const withoutSecrets = <Word>(variables: Variables<Word>): Record<string, Word> =>
+  Object.fromEntries(
+    Object.entries(variables).filter((entry): entry is [string, Word] => !isSecretReference(entry[1])),
+  );
+
+const referredBy = (variables: Variables<unknown>): readonly (readonly [variable: string, secret: string])[] =>
+  Object.entries(variables).flatMap(([variable, value]) =>
+    isSecretReference(value) ? [[variable, value.secret]] : [],
+  );
+
+/** The grants of the secrets that `variables` refer to, and of those in `names`. */
+export function compileSecrets(
+  binding: Binding,
+  variables: Variables<unknown>,
+  names: readonly string[] = [],
+): readonly SecretGrant[] {
+  const references = referredBy(variables);
+  const referred = new Set(references.map(([, name]) => name).filter((name) => !names.includes(name)));
+  return [...names, ...referred].map((name) => {
+    const own = references.filter(([, secret]) => secret === name).map(([variable]) => variable);
+    return { ...sourceOf(binding, name), ...(own.length === 0 ? {} : { variables: own }) };
+  });
+}
+
+function sourceOf(binding: Binding, name: string): SecretGrant {
+  const table = Object.hasOwn(binding.secret, name) ? binding.secret[name] : undefined;
+  if (table?.file !== undefined) return { name, file: table.file };
+  if (table?.command === undefined) return { name, storedFor: binding.target };
+  const { command, environment = {}, timeout_ms: timeoutMs = COMMAND_TIMEOUT_MS } = table;
+  const secrets = compileSecrets(binding, environment).flatMap((secret) => ('command' in secret ? [] : [secret]));
+  return { name, command, environment: withoutSecrets(environment), secrets, timeoutMs };
+}
+
+/** Every secret that a binding names anywhere. */
+export function boundSecrets(binding: Binding): readonly SecretGrant[] {
+  const holders = [binding, ...Object.values(binding.runner), ...Object.values(binding.secret)];
+  const referred = holders.flatMap(({ environment = {} }) => referredBy(environment).map(([, name]) => name));
+  return compileSecrets(binding, {}, [...new Set([...Object.keys(binding.secret), ...referred])]);
+}
+
+/** Whether a binding still offers the service a secret of an earlier plan, from the same source (I11). */
+export function stillGrantsSecret(binding: Binding, secret: SecretGrant): boolean {
+  const offered = [...Object.keys(binding.secret), ...referredBy(binding.environment).map(([, name]) => name)];
+  const digestOf = (grant: SecretGrant): string => digestJson({ ...grant, variables: [] });
+  return offered.includes(secret.name) && digestOf(sourceOf(binding, secret.name)) === digestOf(secret);
+}
+
+/** The secrets of a plan's service and build steps. */
+export const plannedSecrets = ({ launch, runners }: Pick<Plan, 'launch' | 'runners'>): readonly SecretGrant[] => [
+  ...launch.secrets,
+  ...Object.values(runners).flatMap(({ secrets = [] }) => secrets),
+];
+
+/** These secrets, and those that their commands need. */
+export const withCommandSecrets = (secrets: readonly SecretGrant[]): readonly SecretGrant[] =>
+  secrets.flatMap((secret) => ('command' in secret ? [secret, ...secret.secrets] : [secret]));
