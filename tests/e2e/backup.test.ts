@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { realpathSync } from 'node:fs';
+import { mkdir, readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import type { BackupAnswer } from '@idunn/client';
 import * as schemas from '@idunn/client/schemas';
+import { addAttended } from './lib/attended.ts';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
-import { ask, writers } from './lib/world.ts';
+import { ask, journal, json, writers } from './lib/world.ts';
 
 async function backUp(fleet: Fleet, ...words: readonly string[]): Promise<BackupAnswer> {
   const { code, out, err } = await fleet.idunn('backup', ...words, '--json');
@@ -22,9 +24,56 @@ const incidentsOf = async ({ client }: Fleet): Promise<readonly string[]> => {
   return answer.value.incidents.map(({ code }) => code);
 };
 
+/** An unmodified program: each POST adds a row to its database and a file to its uploads. */
+const NOTES = `import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { DatabaseSync } from 'node:sqlite';
+const [port, file, uploads] = process.argv.slice(2);
+mkdirSync(uploads, { recursive: true });
+const database = new DatabaseSync(file);
+database.exec('CREATE TABLE IF NOT EXISTS notes (id TEXT)');
+createServer((request, response) => {
+  if (request.method === 'POST') {
+    database.prepare('INSERT INTO notes VALUES (?)').run(request.url.slice(1));
+    writeFileSync(uploads + request.url, 'an upload');
+  }
+  const rows = database.prepare('SELECT id FROM notes').all().map(({ id }) => id);
+  response.end(JSON.stringify({ rows, files: readdirSync(uploads) }));
+}).listen(Number(port), '127.0.0.1');
+process.on('SIGTERM', () => process.exit(0));
+`;
+
+/** Binds that program in a fleet, with an empty state root; answers its address. */
+async function addNotes(fleet: Fleet): Promise<string> {
+  const port = Number(new URL(fleet.url).port) + 18;
+  const root = join(fleet.work, 'notes');
+  await mkdir(root);
+  const store = (id: string, kind: string, path: string): string =>
+    `[[state.store]]\nid = "${id}"\nkind = "${kind}"\npath = "${path}"\n`;
+  const args = '[{ slot = "endpoint-port" }, { slot = "state-path:db" }, { slot = "state-path:uploads" }]';
+  await addAttended(fleet, {
+    target: 'notes',
+    files: { 'notes.mjs': NOTES },
+    service: `path = "notes.mjs"\ninterpreter = "node"\nargs = ${args}\nprotocol = "http"\nrouted = true`,
+    health: 'kind = "http"\npath = "/"\ninterval_ms = 200\ntimeout_ms = 1000\nfreshness_ms = 5000',
+    recipe: `[state]\nschema = "notes/1"\n${store('db', 'sqlite', 'notes.db')}${store('uploads', 'files', 'uploads')}`,
+    interpreter: { name: 'node', path: realpathSync(process.execPath) },
+    port,
+    binding: `\n[state]\nroot = "${root}"\n`,
+  });
+  return `http://127.0.0.1:${port}`;
+}
+
+/** Restores, and answers what the command printed. */
+async function restore(fleet: Fleet, target: string, file: string): Promise<string> {
+  const { code, out, err } = await fleet.idunn('restore', target, '--from', file);
+  assert.equal(code, 0, out + err);
+  return out;
+}
+
 test('backups and restores of real services', async (t) => {
   const fleet = await makeFleet(t);
-  await fleet.daemon();
+  const daemon = await fleet.daemon();
   assert.equal((await fleet.up('ghostlight')).code, 0);
   await ask(fleet.url, '/events', { id: 'first', text: 'before the backup' });
   const file = join(fleet.work, 'my world.tar.gz');
@@ -43,6 +92,69 @@ test('backups and restores of real services', async (t) => {
     const again = await fleet.idunn('backup', 'ghostlight', '--to', file);
     assert.deepEqual([again.code, /replaces nothing/.test(again.err)], [3, true]);
     assert.match((await fleet.idunn('backup', 'ghostlight', '--verify', file)).out, /verified/);
+  });
+
+  const ids = async (): Promise<readonly string[]> => (await journal(fleet.url)).map(({ id }) => id);
+
+  await t.test('I7: a damaged file is refused, and the same process serves on', async () => {
+    const cut = join(fleet.work, 'cut.tar.gz');
+    await writeFile(cut, (await readFile(file)).subarray(0, -20));
+    const before = await json(fleet.url, '/version');
+    const { code, out } = await fleet.idunn('restore', 'ghostlight', '--from', cut);
+    assert.deepEqual([code, /backup-damaged/.test(out), await json(fleet.url, '/version')], [3, true, before]);
+  });
+
+  await t.test('a restore brings the service back on the backup, and its own copy undoes it', async () => {
+    await ask(fleet.url, '/events', { id: 'later', text: 'after the backup' });
+    const before = await ids();
+    const kept = /kept in (.+)/.exec(await restore(fleet, 'ghostlight', file))?.[1] ?? '';
+    const restored = await ids();
+    assert.deepEqual([restored[0], restored.includes('later')], ['first', false]);
+    assert.equal((await ask(fleet.url, '/events', { id: 'on', text: 'it writes on' })).status, 201);
+    await restore(fleet, 'ghostlight', kept);
+    assert.deepEqual(await ids(), before);
+  });
+
+  await t.test(
+    'I6: a ruined state is restored and kept as it was, though the daemon is killed on the way',
+    async () => {
+      const { stores } = await backUp(fleet, 'ghostlight', '--to', `${fleet.work}/`);
+      assert.equal((await fleet.idunn('down', 'ghostlight')).code, 0);
+      const asked = await fleet.client.command({ kind: 'restore', operationId: 'ruined', target: 'ghostlight', file });
+      assert.ok(asked.ok);
+      const root = join(fleet.work, 'world');
+      const database = join(root, stores[0]?.path ?? '');
+      await truncate(`${database}-wal`);
+      await writeFile(database, 'ruined');
+      await until(
+        () => fleet.client.transaction(asked.value.transaction),
+        (view) => view.ok && view.value.phase !== 'planned' && view.value.phase !== 'queued',
+      );
+      process.kill(daemon, 'SIGKILL');
+      await fleet.daemon();
+      const { code, out } = await fleet.idunn('restore', 'ghostlight', '--from', file, '--operation-id', 'ruined');
+      assert.equal(code, 0, out);
+      assert.equal(await readFile(join(/kept in (.+)/.exec(out)?.[1] ?? '', stores[0]?.path ?? ''), 'utf8'), 'ruined');
+      assert.equal((await fleet.up('ghostlight')).code, 0);
+      assert.ok(!(await ids()).includes('later'));
+      assert.ok(!(await readdir(root)).some((name) => /incoming|restoring/.test(name)));
+    },
+  );
+
+  await t.test('an unmodified program moves with its database and its files into a fresh fleet', async (its) => {
+    const url = await addNotes(fleet);
+    assert.equal((await fleet.up('notes')).code, 0);
+    await ask(url, '/one', {});
+    const taken = await backUp(fleet, 'notes');
+    const other = await makeFleet(its);
+    const otherUrl = await addNotes(other);
+    await other.daemon();
+    assert.match((await other.idunn('restore', 'notes', '--from', file)).out, /backup-foreign/);
+    assert.match(await restore(other, 'notes', taken.file), /idunn up notes starts it/);
+    assert.equal((await other.up('notes')).code, 0);
+    assert.deepEqual(await json(otherUrl, '/two', {}), { rows: ['one', 'two'], files: ['one', 'two'] });
+    await restore(other, 'notes', taken.file);
+    assert.deepEqual(await json(otherUrl, '/three', {}), { rows: ['one', 'three'], files: ['one', 'three'] });
   });
 
   await t.test(

@@ -33,6 +33,7 @@ export type { DriverHandle, ProcessHandle } from './ports/handle.ts';
 export type * from './ports/lease-port.ts';
 export type * from './ports/link-port.ts';
 export type * from './ports/observer-port.ts';
+export type * from './ports/restore-port.ts';
 export type * from './ports/route-port.ts';
 export type * from './ports/workload-port.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';

@@ -71,6 +71,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
   });
   const backups = composeBackups(ground, drivers, engine);
   engine.subscribe((event) => {
+    if (event.event === 'outcome') drivers.backup.discard(event.transaction);
     if (event.event === 'outcome' && event.outcome === 'admitted') backups.scheduler.look();
     notifiers.hear(event);
     events.append(event);
@@ -103,9 +104,10 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
       keeper.stop();
       notifiers.stop();
       self.stop();
-      await Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
+      const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
       await server.close();
       await engine.stop();
+      await backupsEnded;
       drivers.channel.closeAll();
       drivers.attendant.letGo();
       drivers.link.close();
@@ -162,6 +164,7 @@ async function engineOver(
   const local: MachinePorts = {
     release: drivers.release,
     workload: drivers.workload,
+    restore: drivers.backup,
     channel: openingFirst(
       channelsOf(drivers.channel, drivers.attendant, (activation) => drivers.workload.isAttended(activation)),
       (activation) => drivers.workload.openState(activation),

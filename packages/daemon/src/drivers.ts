@@ -46,6 +46,7 @@ import {
   releaseDirectory,
   stagesDirectory,
 } from '@idunn/release';
+import { backupDirectory, backupSettings } from './backups/settings.ts';
 import type { FleetReading } from './fleet/fleet-source.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
@@ -205,6 +206,8 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   const backup = createBackupDriver({
     scratch: machine.user.uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
+    directoryOf: (target) =>
+      backupDirectory(backupSettings(directories, target, fleet.last.fleet.bindings.get(target)?.binding)),
     timers,
     log: (text) => ground.log.warn({ part: 'backups' }, text),
   });

@@ -13,12 +13,14 @@ type Synchronous<Port> = {
 }[keyof Port];
 
 /** A port with another synchronous answer does not compile here: a connection could not carry it. */
-const LOCAL_COPY: Record<{ [Port in keyof MachinePorts]: Synchronous<MachinePorts[Port]> }[keyof MachinePorts], true> =
-  {
-    capabilities: true,
-    presence: true,
-    listened: true,
-  };
+const LOCAL_COPY: Record<
+  { [Port in keyof MachinePorts]-?: Synchronous<Required<MachinePorts>[Port]> }[keyof MachinePorts],
+  true
+> = {
+  capabilities: true,
+  presence: true,
+  listened: true,
+};
 
 const throughJson = (value: unknown): unknown => (value === undefined ? value : JSON.parse(JSON.stringify(value)));
 

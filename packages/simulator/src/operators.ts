@@ -1,5 +1,6 @@
 import type { EngineApi, TransactionResult } from '@idunn/authority';
 import { StoreFault } from '@idunn/kernel';
+import { BACKUPS } from './ports/restore.ts';
 import type { Scenario } from './scenario.ts';
 import type { Strike } from './strikes.ts';
 import type { VirtualTime } from './virtual-time.ts';
@@ -77,7 +78,12 @@ export class Operators {
     const engine = this.#engine();
     if (engine === null) return;
     const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local' };
-    if (order.kind === 'restart' || order.kind === 'down') {
+    if (order.kind === 'restore') {
+      const { kind, target, file = BACKUPS.good } = order;
+      const taken = await this.#asked(engine, { ...about, kind, target, file });
+      if (taken === null) return;
+      if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
+    } else if (order.kind === 'restart' || order.kind === 'down') {
       const taken = await this.#asked(engine, { ...about, kind: order.kind, target: order.target });
       if (taken === null) return;
       if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);

@@ -68,8 +68,10 @@ export interface Scenario {
   /** What operators ask for beside deployments. */
   readonly orders: readonly {
     readonly atMs: number;
-    readonly kind: 'cancel' | 'expire' | 'restart' | 'down';
+    readonly kind: 'cancel' | 'expire' | 'restart' | 'restore' | 'down';
     readonly target: string;
+    /** What a restore reads; a good backup by default. */
+    readonly file?: string;
   }[];
   readonly observerDown: readonly { readonly fromMs: number; readonly untilMs: number }[];
   /** Another authority, with records of its own, over the same state root. */

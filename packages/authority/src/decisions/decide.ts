@@ -7,6 +7,7 @@ import { handoverContext } from './handover/progress.ts';
 import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
 import { beginRestart } from './operator/restarting.ts';
+import { beginRestore } from './operator/restore-state.ts';
 import { beginRollback } from './operator/rolling-back.ts';
 import { takeToStop } from './operator/stop-everything.ts';
 import { takeOver } from './operator/takeover.ts';
@@ -76,6 +77,8 @@ function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decisi
       return beginRollback(tx, e, request.to);
     case 'takeover':
       return takeOver(tx, e, request.confirm);
+    case 'restore':
+      return beginRestore(tx, e, request.file);
     case 'restart':
       return beginRestart(tx, e);
     case 'down':

@@ -21,6 +21,8 @@ export type Command = Requester & {
     | { readonly kind: 'restart' }
     /** Drains and stops every process. Nothing restarts them until the next deployment. */
     | { readonly kind: 'down' }
+    /** Replaces the state by the backup in `file`, an absolute path on the target's machine. */
+    | { readonly kind: 'restore'; readonly file: string }
   );
 
 /** Ends another transaction: `cancel` before its fence, `expire` in a phase that lasts too long. */
@@ -60,7 +62,7 @@ export interface WaitNote {
 
 export interface TransactionView {
   readonly id: string;
-  readonly kind: 'deploy' | 'rollback' | 'takeover' | 'restart' | 'continuity' | 'down';
+  readonly kind: 'deploy' | 'rollback' | 'takeover' | 'restart' | 'continuity' | 'restore' | 'down';
   readonly target: string;
   readonly actor: string;
   readonly tenant: string;

@@ -141,6 +141,8 @@ function requestOf(command: Command): Exclude<TransactionRecord['request'], { ki
       return { kind: 'rollback', to: command.to };
     case 'takeover':
       return { kind: 'takeover', confirm: command.confirm };
+    case 'restore':
+      return { kind: 'restore', file: command.file };
     case 'restart':
       return { kind: 'restart' };
     case 'down':

@@ -60,6 +60,9 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     }
     case 'rehearse':
       return rehearse(context, effect);
+    case 'verify-backup':
+    case 'replace-state':
+      return restore(context, effect);
     case 'stage-route': {
       const { route } = await planOf(context, effect);
       return route === null ? unfit(effect) : ports.route.stage(target, route, effect.members);
@@ -223,6 +226,20 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
   const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
   const passed = await machine.workload.rehearse(request, signal);
   return passed.ok ? ok({ tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
+}
+
+async function restore(
+  context: Performing,
+  effect: EffectOf<'verify-backup'> | EffectOf<'replace-state'>,
+): Promise<Outcome<unknown>> {
+  const { machine, target, signal } = context;
+  if (machine.restore === undefined) {
+    return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
+  }
+  const plan = await planOf(context, effect);
+  return effect.kind === 'verify-backup'
+    ? machine.restore.verify({ id: effect.restore, plan, file: effect.file }, signal)
+    : machine.restore.replace({ ...effect.request, plan }, signal);
 }
 
 /** The lease connection's part. */

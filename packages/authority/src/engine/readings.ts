@@ -27,7 +27,7 @@ const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean 
 /** The plan of the state, or in `planned` the one that was just compiled. */
 export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
   const { state } = run.tx;
-  if (state.phase === 'planned') {
+  if (state.phase === 'planned' && state.plan === undefined) {
     const answer = run.effects.answers['plan'];
     return answer?.outcome.ok === true ? (answer.outcome.value as EffectResult<'plan'>).plan : null;
   }

@@ -23,6 +23,7 @@ export const INCIDENT_CODES = [
   'projection-foreign',
   'restart-overdue',
   'restarted-too-often',
+  'restore-unfinished',
   'route-certificate-expiring',
   'route-certificate-unusable',
   'router-unreachable',

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { restoreRequestSchema } from './restore.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** The durable answer to one command (I12). Its generation is the state version that it was accepted at. */
@@ -13,6 +14,7 @@ export const operationSchema = z.strictObject({
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
     z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
     z.strictObject({ kind: z.literal('restart') }),
+    restoreRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),
   ]),

@@ -48,6 +48,8 @@ export const targetSchema = z.strictObject({
   restart: nameSchema.nullable(),
   /** A deployment that is ready to take the target from a restart: one that cannot prove its route gives way. */
   awaitedBy: nameSchema.nullable(),
+  /** When a restore last ended that had stopped every process. */
+  restoredAt: momentSchema.exactOptional(),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first; the first one is at work. */

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { OUTCOMES } from '../model/phase.ts';
 import { handoverSchema } from './handover.ts';
 import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
+import { restoreIntentSchema, restoreRequestSchema } from './restore.ts';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
 const phase = <P extends string>(name: P) => ({ phase: z.literal(name) });
@@ -27,7 +28,8 @@ const requestsSchema = z.strictObject({
 /** A deployment. Each state carries exactly what is known in it. */
 export const deployStateSchema = z.discriminatedUnion('phase', [
   z.strictObject({ ...phase('queued') }),
-  z.strictObject({ ...phase('planned') }),
+  /** `plan`: a restore has chosen whose state it replaces. */
+  z.strictObject({ ...phase('planned'), plan: digestSchema.exactOptional() }),
   z.strictObject({ ...phase('materialized'), plan: digestSchema }),
   z.strictObject({ ...phase('sealed'), plan: digestSchema, subject: deployableSchema.nullable() }),
   z.strictObject({ ...phase('expected-published'), subject: deployableSchema }),
@@ -45,7 +47,12 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
   z.strictObject({ ...phase('draining'), admitted: replicaSchema, leaving: z.array(replicaSchema).max(8).readonly() }),
   z.strictObject({ ...phase('complete') }),
   /** The target is taken, and all of its processes end. `plan`: of the release that served last, if one did. */
-  z.strictObject({ ...phase('stopping'), plan: digestSchema.exactOptional(), gone: z.boolean() }),
+  z.strictObject({
+    ...phase('stopping'),
+    plan: digestSchema.exactOptional(),
+    gone: z.boolean(),
+    restore: restoreIntentSchema.exactOptional(),
+  }),
   z.strictObject({
     ...phase('aborting'),
     outcome: z.enum(['aborted', 'cancelled', 'expired']),
@@ -104,6 +111,7 @@ export const transactionSchema = z.strictObject({
     z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
     /** The operator's: the same release as a new activation. */
     z.strictObject({ kind: z.literal('restart') }),
+    restoreRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
     /** Continuity's own. `stranded`: nothing is launched, and what serves without an admission is led to it. */
     z.strictObject({ kind: z.literal('continuity'), cause: z.enum(['died', 'failed', 'rebooted', 'stranded']) }),

@@ -97,6 +97,7 @@ function leave(
 /** A repeat must be the same request. */
 function choiceOf(request: CommandRequest): string {
   if (request.kind === 'up' && request.ref !== null) return ` --ref ${request.ref}`;
+  if (request.kind === 'restore') return ` --from '${request.file.replaceAll("'", "'\\''")}'`;
   return request.kind === 'rollback' && request.to !== null ? ` --to ${request.to}` : '';
 }
 

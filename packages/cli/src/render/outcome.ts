@@ -6,6 +6,7 @@ import { duration, plural, short } from './words.ts';
 /** The end of a transaction: one sentence that says what is admitted now, then the reason if it did not go well. */
 export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
   const reason = event.refusal === null ? [] : renderRefusal(event.refusal, style);
+  if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
   return [(request === 'down' ? downHeadline(event, style) : null) ?? headline(event, style), ...reason];
 }
 
@@ -14,6 +15,18 @@ function downHeadline({ outcome, target, durationMs }: OutcomeEvent, style: Styl
   const back = `idunn up ${target} starts it again.`;
   if (outcome === 'done') return `${start} is down after ${duration(durationMs)}, and its state is kept; ${back}`;
   return outcome === 'unchanged' ? `${start} was down already; ${back}` : null;
+}
+
+function restoreHeadline({ outcome, target, incarnation, durationMs }: OutcomeEvent, style: Style): string | null {
+  const signs = signsOf(style);
+  const state = `the state of ${style.bold(target)}`;
+  if (outcome === 'aborted' || outcome === 'cancelled') {
+    const back = outcome === 'aborted' && incarnation !== null ? ', and Idunn starts it again' : '';
+    return `${style.bad(`${signs.no} ${outcome}:`)} ${state} is as it was before${back}.`;
+  }
+  if (outcome !== 'done') return null;
+  const next = incarnation === null ? `idunn up ${target} starts it` : 'Idunn starts it again';
+  return `${style.good(`${signs.yes} done:`)} ${state} is restored after ${duration(durationMs)}; ${next}.`;
 }
 
 function headline(event: OutcomeEvent, style: Style): string {

@@ -141,7 +141,9 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
       progress = fold(progress, followed);
       erase();
       for (const { line, end } of newlyOver(before, progress)) {
-        printLines(out, [fit(renderPhase(line, end, style), out.columns)]);
+        const text = renderPhase(line, end, style);
+        // The last note may name a file, which is of no use when it is cut.
+        printLines(out, [line.phase === 'complete' ? text : fit(text, out.columns)]);
       }
       if (progress.outcome !== null && before.outcome === null) {
         printLines(out, renderOutcome(progress.outcome, style, progress.request));

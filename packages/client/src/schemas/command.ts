@@ -35,6 +35,8 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable() }),
   z.strictObject({ ...asked, kind: z.literal('takeover'), confirm: z.string().min(1).max(255) }),
   z.strictObject({ ...asked, kind: z.literal('restart') }),
+  /** `file` is an absolute path of the daemon's machine. */
+  z.strictObject({ ...asked, kind: z.literal('restore'), file: z.string().startsWith('/').max(4_096) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
   z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained }),
   /** Ends another transaction: before its fence, or in a phase that lasts too long. */

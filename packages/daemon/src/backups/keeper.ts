@@ -1,4 +1,4 @@
-import { mkdir, stat, unlink } from 'node:fs/promises';
+import { stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { askedEntry, keyOf, type RecordOf, type Requester } from '@idunn/authority';
 import { type BackupFile, type BackupListing, type BackupManifest, fileNameOf, listBackups } from '@idunn/drivers';
@@ -6,7 +6,7 @@ import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
-import { type BackupSettings, backupSettings } from './settings.ts';
+import { type BackupSettings, backupDirectory, backupSettings } from './settings.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
@@ -56,11 +56,8 @@ export class BackupKeeper {
     const { fleet, source, state, launch } = plan.value;
     const takenAt = new Date(clock.wallMs()).toISOString();
     const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, revision: source.commit };
-    // If it cannot be made, the driver says so when it writes there.
-    if (to === undefined && settings.isOwn)
-      await mkdir(settings.directory, { recursive: true, mode: 0o700 }).catch(() => {});
     const isFile = to !== undefined && !to.endsWith('/') && (await stat(to).catch(() => null))?.isDirectory() !== true;
-    const file = isFile ? to : join(to ?? settings.directory, fileNameOf(about));
+    const file = isFile ? to : join(to ?? (await backupDirectory(settings)), fileNameOf(about));
     const taken = await this.#drivers.backup.take({ id: ids.fresh('backup'), state, launch, file, about }, signal);
     if (!taken.ok) return taken;
     const { bytes, manifest } = taken.value;

@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Binding, Directories, Schedule } from '@idunn/release';
 
@@ -21,4 +22,10 @@ export function backupSettings(directories: Directories, target: string, binding
     schedule: cron === undefined ? null : { cron, timeZone: zone ?? 'UTC' },
     keep: keep ?? KEEP,
   };
+}
+
+/** The directory for a new backup. If it is missing and cannot be made, the driver says so when it writes there. */
+export async function backupDirectory({ directory, isOwn }: BackupSettings): Promise<string> {
+  if (isOwn) await mkdir(directory, { recursive: true, mode: 0o700 }).catch(() => {});
+  return directory;
 }

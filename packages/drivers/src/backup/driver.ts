@@ -1,12 +1,14 @@
+import type { RestorePort } from '@idunn/authority';
 import type { Outcome, Timers } from '@idunn/kernel';
 import { messageOf } from '../errors.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
+import { type RestoreMeans, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
 import { type BackupRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
-export interface BackupOptions {
+export interface BackupOptions extends Pick<RestoreMeans, 'directoryOf'> {
   /** Where states are copied and unpacked. Under root, the users of workloads must be able to pass to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;
@@ -14,18 +16,21 @@ export interface BackupOptions {
   readonly log: (text: string) => void;
 }
 
-export interface BackupDriver {
+export interface BackupDriver extends RestorePort {
   take(request: BackupRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  /** A transaction has ended. If it was a restore, what it has unpacked goes. */
+  discard(transaction: string): void;
   /** Gives up the copies that are under way, and waits until they are cleared away. */
   close(): Promise<void>;
 }
 
 /** Makes the driver, which first removes what a dead daemon left unfinished. */
-export function createBackupDriver({ scratch: root, lease, timers, log }: BackupOptions): BackupDriver {
+export function createBackupDriver({ scratch: root, lease, directoryOf, timers, log }: BackupOptions): BackupDriver {
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
+  const restorer = new Restorer({ scratch, lease, directoryOf });
   const closed = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closed.signal]);
   const turns = new Map<string, Promise<unknown>>();
@@ -49,6 +54,10 @@ export function createBackupDriver({ scratch: root, lease, timers, log }: Backup
       await scratch.end(request.id);
       return verified;
     },
+    // These two end with the engine's own signal. It ignores their answers then, so a shutdown aborts no restore.
+    verify: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.verify(request, signal)),
+    replace: (request, signal) => inTurn(stateOf(request.plan).root, () => restorer.replace(request, signal)),
+    discard: (id) => void restorer.discard(id).catch((error: unknown) => log(messageOf(error))),
     async close() {
       closed.abort();
       await Promise.all(turns.values());

@@ -9,6 +9,7 @@ import type { CopySite } from '../copy/run-program.ts';
 import { isErrno, messageOf } from '../errors.ts';
 import { namesIn } from '../files.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
+import { isRestoring } from '../sqlite-lease/exchange.ts';
 import { OWN_FILES } from '../sqlite-lease/lease-carriers.ts';
 import type { BackupFile } from './directory.ts';
 import type { BackupFacts } from './manifest.ts';
@@ -17,6 +18,11 @@ import type { Scratch } from './scratch.ts';
 
 /** So many undeclared names are reported. */
 const UNDECLARED_LIMIT = 10;
+const UNDECLARED = 'is left out: the recipe does not declare it as a store';
+
+/** The backup holds its stores faithfully. */
+export const isComplete = ({ manifest }: BackupFile): boolean =>
+  manifest.flaws.every((flaw) => flaw.endsWith(UNDECLARED));
 
 export interface BackupRequest {
   /** Names the work's directory and its draft. */
@@ -45,6 +51,7 @@ export async function takeBackup(
     const copy = join(await scratch.begin(id, draft), 'copy', 'state');
     const unusable = await beginDraft(request, draft);
     if (unusable !== null) return unwritable(file, unusable);
+    if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
     if (!state.stores.some(({ path }) => existsSync(join(state.root, path)))) {
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }
@@ -108,7 +115,7 @@ async function undeclaredIn({ root, stores }: StateContract): Promise<readonly s
     .filter((name) => !name.startsWith(OWN_FILES) && !declared.has(name))
     .filter((name) => !declared.has(name.replace(/-(?:wal|shm|journal)$/, '')))
     .slice(0, UNDECLARED_LIMIT)
-    .map((name) => `${name} is left out: the recipe does not declare it as a store`);
+    .map((name) => `${name} ${UNDECLARED}`);
 }
 
 /** The lease row knows which schema was written last. A state without a row has the schema of its build. */

@@ -2,7 +2,8 @@ import { stat } from 'node:fs/promises';
 import type { LeasePort, LeaseRows, OwnerClaim, SwapAnswer, SwapRequest } from '@idunn/authority';
 import { type Evidence, type Outcome, systemTimers, type Timers, unknown } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { WorkerLink } from './worker-link.ts';
+import type { ExchangeRequest, FinishRequest } from './exchange.ts';
+import { WorkerLink, type WorkerMethod } from './worker-link.ts';
 
 /** Threads at most; states on further disks share. */
 const WORKER_LIMIT = 8;
@@ -13,6 +14,9 @@ const REMEMBERED_ROOTS = 10_000;
 
 /** The lease port on SQLite in WAL mode. */
 export interface SqliteLease extends LeasePort {
+  /** The steps of `exchange.ts`. They run in the disk's thread, so that no reading opens a store between two renames. */
+  exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>>;
+  finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>>;
   /** Closes the connections and ends the threads. */
   close(): Promise<void>;
 }
@@ -71,6 +75,14 @@ class ThreadedLease implements SqliteLease {
     return this.#call('writeClaim', state, claim, over);
   }
 
+  exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>> {
+    return this.#call('exchange', state, request);
+  }
+
+  finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>> {
+    return this.#call('finishExchange', state, request);
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#links.values()].map((link) => link.close()));
     this.#links.clear();
@@ -94,7 +106,7 @@ class ThreadedLease implements SqliteLease {
     });
   }
 
-  async #call<T>(method: keyof LeasePort, state: StateContract, ...more: readonly unknown[]): Promise<T> {
+  async #call<T>(method: WorkerMethod, state: StateContract, ...more: readonly unknown[]): Promise<T> {
     const link = await this.#linkOf(state.root);
     // The worker runs the same port: what it answers is what the method's type says.
     return (await link.call(method, state, ...more)) as T;

@@ -1,14 +1,18 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { readClaimFile } from './claim-file.ts';
+import { isRestoring } from './exchange.ts';
 import { leaseCarriers, OWN_FILES } from './lease-carriers.ts';
 import { inspectDirectory, inspectStore } from './store-file.ts';
 
 /**
  * Looks at every store of a state, and answers the ids of the databases with a lease row whose file is there. Refused
- * when a store is unfit, bears a name of Idunn's own, or carried a row before and is missing. Nothing is made.
+ * during a restore, and when a store is unfit, bears a name of Idunn's own, or carried a row before and is missing.
+ * Nothing is made.
  */
 export function inspectState(state: StateContract): Outcome<ReadonlySet<string>> {
+  if (isRestoring(state))
+    return refused(refusal('restore-unfinished', `A restore is exchanging the stores in ${state.root}.`));
   const there = new Set<string>();
   const claim = readClaimFile(state.root);
   for (const store of state.stores) {

@@ -15,6 +15,7 @@ import {
 } from '@idunn/kernel';
 import type { StateContract, StateStore } from '@idunn/release';
 import { claimedAbove, readClaimFile, readOwnerClaim, syncDirectory, writeOwnerClaim } from './claim-file.ts';
+import { type ExchangeRequest, exchange, type FinishRequest, finishExchange } from './exchange.ts';
 import { inspectState } from './inspect-state.ts';
 import { formerCarriers, leaseCarriers } from './lease-carriers.ts';
 import { placeOf, type SwapPosition } from './place.ts';
@@ -136,6 +137,16 @@ export class LeaseStores implements LeasePort {
 
   async writeClaim(state: StateContract, claim: OwnerClaim, over: OwnerClaim | null): Promise<Outcome<'written'>> {
     return writeOwnerClaim(state, claim, over);
+  }
+
+  async exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>> {
+    this.#warm.closeIn(state.root);
+    return exchange(state, request);
+  }
+
+  async finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>> {
+    this.#warm.closeIn(state.root);
+    return finishExchange(state, request);
   }
 
   close(): void {

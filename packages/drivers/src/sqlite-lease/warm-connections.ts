@@ -22,6 +22,15 @@ export class WarmConnections {
     return connection;
   }
 
+  /** Closes the connections to the stores of one state. */
+  closeIn(root: string): void {
+    for (const [path, connection] of this.#open) {
+      if (!path.startsWith(join(root, '/'))) continue;
+      this.#open.delete(path);
+      connection.close();
+    }
+  }
+
   close(): void {
     for (const connection of this.#open.values()) connection.close();
     this.#open.clear();

@@ -3,9 +3,11 @@ import { Worker } from 'node:worker_threads';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/release';
 
+export type WorkerMethod = keyof LeasePort | 'exchange' | 'finishExchange';
+
 export interface WorkerCall {
   readonly id: number;
-  readonly method: keyof LeasePort;
+  readonly method: WorkerMethod;
   readonly args: readonly [StateContract, ...unknown[]];
 }
 
@@ -38,7 +40,7 @@ export class WorkerLink {
     this.#worker.on('exit', () => this.#end(new Error('the lease worker ended')));
   }
 
-  call(method: keyof LeasePort, state: StateContract, ...more: readonly unknown[]): Promise<unknown> {
+  call(method: WorkerMethod, state: StateContract, ...more: readonly unknown[]): Promise<unknown> {
     const id = ++this.#calls;
     this.#worker.ref();
     const answered = new Promise<unknown>((resolve, reject) => {

@@ -55,4 +55,24 @@ export const backupErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'store-immovable': {
+    reason: 'A store cannot be replaced by renaming it inside the state root.',
+    remedy:
+      'Make the state root writable and free of mount points and links on the way to a store; then restore again.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'restore-failed': {
+    reason: 'The backup could not be put in place. The state is as it was.',
+    remedy: 'Remove the cause, and run idunn restore again.',
+    blame: 'system',
+    retry: 'final',
+  },
+  'restore-unfinished': {
+    reason: 'A restore has begun to exchange the stores and cannot finish. Nothing starts on them meanwhile.',
+    remedy:
+      'Repair the state root’s disk or permissions; the restore then finishes. If none is under way, run idunn restore.',
+    blame: 'system',
+    retry: 'retryable',
+  },
 });

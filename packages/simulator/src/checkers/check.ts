@@ -9,6 +9,7 @@ import { cut } from './cut.ts';
 import { disclosed } from './disclosed.ts';
 import { staysDown } from './down.ts';
 import { endings } from './endings.ts';
+import { exchangedAlone } from './exchange.ts';
 import { freezes } from './freezes.ts';
 import { gated } from './gated.ts';
 import { grants } from './grants.ts';
@@ -37,6 +38,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...crashProof(judged),
   ...incumbent(judged),
   ...gated(judged.world),
+  ...exchangedAlone(judged),
   ...apart(judged),
   ...cut(judged),
   ...freezes(judged),

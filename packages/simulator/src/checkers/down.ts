@@ -5,15 +5,17 @@ import { mayLie, mayOvertake } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /** The target record that a durable write holds beside the intent to stop everything; `null` for any other entry. */
-export function stopIntent(entry: Entry): TargetRecord | null {
+export function stopIntent(entry: Entry, kinds: ReadonlySet<string> = ENDS): TargetRecord | null {
   if (entry.kind !== 'durable') return null;
   const next = (kind: string): unknown => entry.mutations.find(({ key }) => key.kind === kind)?.next ?? null;
   const tx = next('transaction') as TransactionRecord | null;
-  const isIntent = tx?.state.phase === 'stopping' && !tx.state.gone && ENDS.has(tx.request.kind);
+  const isIntent = tx?.state.phase === 'stopping' && !tx.state.gone && kinds.has(tx.request.kind);
   return isIntent ? (next('target') as TargetRecord | null) : null;
 }
 
 const ENDS: ReadonlySet<string> = new Set(['down']);
+/** A restore stops everything too, and the target comes back by itself. */
+export const RESTORES: ReadonlySet<string> = new Set(['restore']);
 
 /** Targets that were taken down and not deployed since, each with the place of that intent in the ledger. */
 function downSince({ ledger }: World): ReadonlyMap<string, number> {

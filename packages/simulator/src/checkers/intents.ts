@@ -1,7 +1,7 @@
 import type { RecordOf, TargetRecord, TransactionRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
-import { stopIntent } from './down.ts';
+import { RESTORES, stopIntent } from './down.ts';
 import type { Violation } from './judged.ts';
 
 /** What was written down before it was done. */
@@ -20,7 +20,7 @@ export class Announced {
 
   take(entry: Extract<Entry, { kind: 'durable' }>): void {
     const { mutations, atMs } = entry;
-    const stopped = stopIntent(entry);
+    const stopped = stopIntent(entry) ?? stopIntent(entry, RESTORES);
     if (stopped !== null) this.#stop(stopped, atMs);
     for (const { key, next } of mutations) {
       if (next === null) continue;

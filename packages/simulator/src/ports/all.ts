@@ -11,6 +11,7 @@ import { fakeLease } from './lease.ts';
 import type { Life } from './life.ts';
 import { fakeObserver } from './observer.ts';
 import { fakeRelease } from './release.ts';
+import { fakeRestore } from './restore.ts';
 import { fakeRoute } from './route.ts';
 import { withUnreadable } from './unreadable.ts';
 import { fakeWorkload } from './workload.ts';
@@ -47,6 +48,7 @@ export function fakePorts(
       workload: fakeWorkload(world, life, (target) => shapes[target]?.fleet ?? OUR_FLEET),
       channel: fakeChannel(world, life),
       lease: fakeLease(world, life),
+      restore: fakeRestore(world, life),
       route: fakeRoute(world, life, clients),
       freeze: fakeFreeze(world, life),
       observerFor: () => observer,

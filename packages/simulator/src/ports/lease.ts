@@ -13,14 +13,15 @@ const FILE = 'lease';
 
 const targetOf = (state: StateContract): string => state.root.slice('/state/'.length);
 
+export const storesOf = (state: StateContract): readonly string[] =>
+  state.lease === 'file' ? [FILE] : state.stores.map(({ id }) => id);
+
 const isOwn = (one: OwnerClaim, other: OwnerClaim): boolean => one.fleet === other.fleet && one.target === other.target;
 
 /** The rows of simulated stores. With several, a crash may come between any two of them. */
 export function fakeLease(world: World, life: Life): LeasePort {
   const rootOf = (state: StateContract): StateRoot => world.stateOf(targetOf(state));
   const placeOf = (state: StateContract): Map<string, LeaseRow> => rootOf(state)[state.lease];
-  const storesOf = (state: StateContract): readonly string[] =>
-    state.lease === 'file' ? [FILE] : state.stores.map(({ id }) => id);
   const rowsOf = (state: StateContract): LeaseRows => Object.fromEntries(placeOf(state));
   const set = (state: StateContract, store: string, row: LeaseRow): void => {
     placeOf(state).set(store, row);

@@ -9,6 +9,8 @@ import type { Pace } from './pace.ts';
 export type Deed =
   | { readonly kind: 'write'; readonly request: number; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'row'; readonly store: string; readonly epoch: number; readonly activation: string | null }
+  /** A restore begins to exchange the stores of a target, or has made them whole. */
+  | { readonly kind: 'exchange'; readonly target: string; readonly isWhole: boolean }
   | { readonly kind: 'granted'; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'routed'; readonly activations: readonly string[] }
   | {

@@ -15,6 +15,8 @@ export interface StateRoot {
   /** Beside the claim, for a program that compares nothing. */
   readonly file: Map<string, LeaseRow>;
   claim: OwnerClaim | null;
+  /** The last restore that has begun to exchange the stores. */
+  restore?: { readonly id: string; readonly isWhole: boolean };
 }
 
 export interface Route {

@@ -7,6 +7,7 @@ import { swapOf } from '../handover/fence.ts';
 import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { BEST_EFFORT_ATTEMPTS, bestEffort, repeat, type Steps } from '../steps/steps.ts';
+import { replaceState } from './restore-state.ts';
 import { stopEverything } from './stop-everything.ts';
 
 /** `stopping`: every process ends. That is recorded before anything that could find them again is deleted (I6). */
@@ -15,6 +16,7 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
     yield* stopEverything(tx, e);
     return persist({ ...state, gone: true });
   }
+  if (tx.request.kind === 'restore') return yield* replaceState(tx, e, state, tx.request.file);
   yield* revokeLease(e);
   yield* retireReplicas(e);
   return stayDown(tx, e, state);

@@ -6,7 +6,7 @@ import { incumbentsOf } from '../checks/lease-at-hand.ts';
 import { endIsProvable } from '../checks/strategy.ts';
 import { awaitRequests, endProcess } from '../recovery/clearing.ts';
 import { nextLookMs } from '../steps/deadline.ts';
-import { type Decision, enter, persist, wait } from '../steps/decision.ts';
+import { enter, type Persist, persist, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, retryAfter, retryAtMs, retryForever, type Steps } from '../steps/steps.ts';
@@ -18,7 +18,7 @@ const UNRECORDED_GRACE_MS = 10_000;
  * Takes the target in order to stop all of its processes. A restart is asked to give way first, so that a release which
  * keeps failing can be stopped too. The commit that enters `stopping` is the intent (I6).
  */
-export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Decision> {
+export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Persist> {
   const { takenBy, restart, awaitedBy, draining } = e.target;
   const other = takenBy ?? restart ?? draining[0];
   if (other !== undefined) {

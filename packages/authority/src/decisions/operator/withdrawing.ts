@@ -9,7 +9,13 @@ import { decideBy } from '../steps/steps.ts';
 type Kind = NonNullable<TransactionRecord['withdrawal']>['kind'];
 
 /** An operator cannot cancel continuity's restart (I9). */
-const CANCELLABLE: ReadonlySet<TransactionRecord['request']['kind']> = new Set(['up', 'takeover', 'restart', 'down']);
+const CANCELLABLE: ReadonlySet<TransactionRecord['request']['kind']> = new Set([
+  'up',
+  'takeover',
+  'restart',
+  'restore',
+  'down',
+]);
 
 /**
  * Why a transaction cannot be cancelled or expired; `null` if it can. The engine asks this in the compare-and-swap that

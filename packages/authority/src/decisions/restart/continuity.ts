@@ -55,12 +55,12 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   }
 }
 
-/** A newly admitted release starts without the back-off of the release before it. A restart is no admission. */
+/** A newly admitted release starts without the back-off of the release before it. So does a restored state. */
 export function recordOfAdmission(record: ContinuityRecord, target: TargetRecord, now: Moment): ContinuityRecord {
-  const { admitted, stranded } = target;
+  const { admitted, stranded, restoredAt } = target;
   const last = record.anchor ?? record.charged.at(-1);
-  if (admitted === null || stranded !== null || last === undefined) return record;
-  if (!isBefore(last, admitted.admittedAt, now)) return record;
+  const fresh = [stranded === null ? admitted?.admittedAt : undefined, restoredAt];
+  if (last === undefined || !fresh.some((at) => at !== undefined && isBefore(last, at, now))) return record;
   return { ...record, streak: 0, charged: [], anchor: null, deferral: null };
 }
 

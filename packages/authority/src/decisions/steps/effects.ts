@@ -5,6 +5,7 @@ import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
+import type { Replaced, ReplaceRequest, VerifiedBackup } from '../../ports/restore-port.ts';
 import type { RouteMember, RouteState, Staged } from '../../ports/route-port.ts';
 import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
@@ -90,6 +91,9 @@ export interface EffectShapes {
   };
   demote: { asks: { incarnation: IncarnationKey; activation: string }; answers: 'acknowledged' };
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
+  /** `restore` is the id of the transaction. */
+  'verify-backup': { asks: { restore: string; plan: Digest; file: string }; answers: VerifiedBackup };
+  'replace-state': { asks: { plan: Digest; request: Omit<ReplaceRequest, 'plan'> }; answers: Replaced };
   retire: { asks: { activation: string }; answers: 'retired' };
   /** Leaves the plan's route without members, and reads it back. */
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
@@ -112,7 +116,15 @@ export interface EffectAnswer {
   readonly attempts: number;
 }
 
-const OVERTAKEN: ReadonlySet<EffectKind> = new Set(['plan', 'materialize', 'seal', 'rehearse', 'open-channel']);
+const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
+  'plan',
+  'materialize',
+  'seal',
+  'rehearse',
+  'verify-backup',
+  'replace-state',
+  'open-channel',
+]);
 
 /** Decisions do not wait for these effects, which can take minutes and can be aborted safely. */
 export const isLong = (kind: EffectKind): boolean => OVERTAKEN.has(kind);
@@ -124,6 +136,8 @@ export function effectKey(effect: Effect): string {
     case 'materialize':
     case 'seal':
     case 'rehearse':
+    case 'verify-backup':
+    case 'replace-state':
     case 'prepare-lease':
     case 'release-route':
     case 'hold-route':

@@ -1,0 +1,89 @@
+import { refusal } from '@idunn/kernel';
+import { planDigest } from '@idunn/release';
+import type { RestoreIntent } from '../../records/restore.ts';
+import { lastServed, onDuty } from '../../records/target.ts';
+import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
+import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
+import { deadlineMs, isPast } from '../steps/deadline.ts';
+import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
+import type { EffectOf } from '../steps/effects.ts';
+import { type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
+import { ask, attempt, type Fallible, fail, failOn, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
+import { takeToStop } from './stop-everything.ts';
+
+/** `idunn restore`, up to its intent. Until then the service is untouched, and a failure rejects the request (I7). */
+export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: string): Fallible<Decision> {
+  const digest = tx.state.phase === 'planned' ? tx.state.plan : undefined;
+  if (digest === undefined) return yield* choosePlan(tx, e);
+  const plan = planOf(e, digest);
+  if (plan.state === null) yield fail(refusal('backup-not-accepted', `${tx.target} keeps no state.`));
+  const claim = judgeClaim(tx, e, plan);
+  if (claim.kind === 'refused') return yield fail(claim.why);
+  if (claim.kind === 'unknown')
+    return yield fail(refusal('claim-unreadable', `Nothing is restored: ${claim.because}.`));
+  yield* failOn(unprovableEnd(e, incumbentsOf(e)));
+  const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
+  const backup = yield* attempt(e, { kind: 'verify-backup', restore: tx.id, plan: digest, file }, verifying);
+  const taking = yield* takeToStop(tx, e);
+  // The rows may be unreadable: a damaged state is what backups are for.
+  const inRows = e.rows.kind === 'seen' ? Object.values(e.rows.value).map((row) => row.epoch) : [];
+  const epoch = Math.max(e.target.highestEpoch, claim.highestEpoch, backup.epoch, ...inRows) + 1;
+  const over = e.claim.kind === 'seen' && !isOwnClaim(plan, e.claim.value) ? e.claim.value : null;
+  const restore: RestoreIntent = { digest: backup.digest, stateSchema: backup.stateSchema, epoch, over };
+  return {
+    ...taking,
+    state: { phase: 'stopping', plan: digest, gone: false, restore },
+    entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}` }],
+    target: { ...taking.target, highestEpoch: epoch },
+  };
+}
+
+/** The release that served last opens the state next. In a fresh fleet, that is what `idunn up` would deploy. */
+function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
+  const last = lastServed(e.target);
+  if (last !== null) return persist({ phase: 'planned', plan: last.plan });
+  const untilMs = deadlineMs(tx, 'planned', null);
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'No plan could be made in time.'));
+  const what = 'the source and its plan';
+  const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });
+  const digest = planDigest(plan);
+  const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
+  return persist({ phase: 'planned', plan: digest }, { extra: [{ kind: 'plan', id: digest, value }] });
+}
+
+/**
+ * Replaces the state once every process is gone. The target stays taken until the state is whole, old or new. Then
+ * continuity restarts what is on duty (I9).
+ */
+export function* replaceState(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  state: StateOf<'stopping'>,
+  file: string,
+): Steps<Decision> {
+  const { plan, restore } = state;
+  if (plan === undefined || restore === undefined) throw new Error('a restore stops nothing without its intent');
+  const asked = { id: tx.id, file, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
+  const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request: { ...asked, ...restore } };
+  if (isRunning(e, effect)) yield wait('the copy of the old state, and its replacement', 'it ends by itself');
+  const answered = yield* ask(e, effect);
+  const { outcome } = answered;
+  // Continuity restarts it without a back-off: it was stopped on purpose, and a bad state may be why it kept dying.
+  const target = { restoredAt: e.now };
+  const duty = onDuty(e.target);
+  if (outcome.ok) {
+    const { keptIn } = outcome.value;
+    const kept = keptIn.length === 0 ? {} : { note: `the state before is kept in ${keptIn.join(' and ')}` };
+    const extra = [{ kind: 'takeover', id: tx.target, value: null }] as const;
+    const entered = [{ phase: 'complete', ...kept }] as const;
+    return conclude({ phase: 'complete' }, 'done', resultAbout(duty, null), { entered, target, extra });
+  }
+  const { code, reason, remedy } = outcome.refusal;
+  // A driver that threw may have begun (I10).
+  if (code !== 'restore-unfinished' && code !== 'driver-fault') {
+    return conclude(state, 'aborted', resultAbout(duty, outcome.refusal), { target });
+  }
+  const unfinished = { wakeAtMs: retryAtMs(answered), incident: 'restore-unfinished' } as const;
+  return retryAfter(e, effect, wait(`the replacement of the state: ${reason}`, remedy, unfinished));
+}

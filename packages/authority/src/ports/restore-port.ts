@@ -1,0 +1,50 @@
+import type { Outcome } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
+import type { OwnerClaim } from './lease-port.ts';
+
+export interface RestoreRequest {
+  /** The id of the transaction. */
+  readonly id: string;
+  /** Its state is replaced, and its build must accept the backup. */
+  readonly plan: Plan;
+  /** An absolute path on the target's machine. */
+  readonly file: string;
+}
+
+/** What a backup that passed every check says of itself. */
+export interface VerifiedBackup {
+  readonly digest: string;
+  readonly takenAt: string;
+  readonly stateSchema: string;
+  readonly epoch: number;
+}
+
+export interface ReplaceRequest extends RestoreRequest {
+  /** The file must still have the content that was verified. */
+  readonly digest: string;
+  /** Of the new lease rows, which name nobody, and of the owner claim. */
+  readonly epoch: number;
+  readonly stateSchema: string;
+  /** The claim of another owner that the operator has taken over. */
+  readonly over: OwnerClaim | null;
+  /** Who asked and when, for the copy of the old state. */
+  readonly actor: string;
+  readonly askedAtMs: number;
+}
+
+export interface Replaced {
+  /** The files or directories that hold the old state; none if there was no store. */
+  readonly keptIn: readonly string[];
+}
+
+/** Puts a backup in the place of a state. */
+export interface RestorePort {
+  /** Reads and checks the whole file. It does not touch the state. */
+  verify(request: RestoreRequest, signal: AbortSignal): Promise<Outcome<VerifiedBackup>>;
+  /**
+   * Called only when every process of the target is gone. A repeat under the same id finishes the work, or finds it
+   * done. After the refusal `restore-unfinished` no lease can be read until a repeat succeeds. After any other refusal
+   * the old state is whole.
+   */
+  replace(request: ReplaceRequest, signal: AbortSignal): Promise<Outcome<Replaced>>;
+}

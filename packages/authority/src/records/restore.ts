@@ -1,0 +1,24 @@
+import { z } from 'zod';
+import { epochSchema, nameSchema } from './words.ts';
+
+export const restoreRequestSchema = z.strictObject({ kind: z.literal('restore'), file: z.string().min(1).max(4_096) });
+
+/** The intent of a restore, durable before any process stops (I6). */
+export const restoreIntentSchema = z.strictObject({
+  /** Of the content that was verified. */
+  digest: nameSchema,
+  stateSchema: z.string(),
+  /** Of the new lease rows. */
+  epoch: epochSchema,
+  /** The claim of another owner that the operator has taken over. */
+  over: z
+    .strictObject({
+      schema: z.literal('idunn.owner-claim/v1'),
+      fleet: nameSchema,
+      target: nameSchema,
+      stateId: nameSchema,
+      highestEpoch: epochSchema,
+    })
+    .nullable(),
+});
+export type RestoreIntent = z.infer<typeof restoreIntentSchema>;

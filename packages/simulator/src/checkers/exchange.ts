@@ -1,0 +1,24 @@
+import type { Judged, Violation } from './judged.ts';
+
+/** I1: no process of a target lives or starts while a restore exchanges its stores, and every exchange ends. */
+export function exchangedAlone({ world, ended }: Judged): readonly Violation[] {
+  const living = new Set<string>();
+  const torn = new Set<string>();
+  const found: Violation[] = [];
+  for (const entry of world.ledger.entries) {
+    if (entry.kind === 'started') living.add(entry.activation);
+    if (entry.kind === 'ended') living.delete(entry.activation);
+    if (entry.kind === 'exchange') torn[entry.isWhole ? 'delete' : 'add'](entry.target);
+    if (entry.kind !== 'started' && entry.kind !== 'exchange') continue;
+    for (const id of torn.size === 0 ? [] : living) {
+      if (!torn.has(world.activations.get(id)?.target ?? '')) continue;
+      found.push({ of: 'I1', atMs: entry.atMs, detail: `${id} lives while its stores are exchanged` });
+    }
+  }
+  const left = (target: string): Violation => ({
+    of: 'I6',
+    atMs: world.time.nowMs,
+    detail: `${target} is half restored`,
+  });
+  return [...found, ...(ended ? [...torn].map(left) : [])];
+}

@@ -1,0 +1,50 @@
+import type { RestorePort } from '@idunn/authority';
+import { ok, refusal, refused } from '@idunn/kernel';
+import type { World } from '../world/world.ts';
+import { storesOf } from './lease.ts';
+import type { Life } from './life.ts';
+
+/** Simulated backup files. `damaged` fails its check; `vanishing` passes it, and is gone when it is needed. */
+export const BACKUPS = { good: '/backups/good', damaged: '/backups/damaged', vanishing: '/backups/vanishing' } as const;
+/** The epoch that every simulated backup was taken under, perhaps in another fleet. */
+export const BACKUP_EPOCH = 40;
+
+/** Replaces the rows of simulated stores one by one, so that a crash may come between any two. */
+export function fakeRestore(world: World, life: Life): RestorePort {
+  return {
+    verify: ({ file, plan }) =>
+      life.effect('verify-backup', () =>
+        file === BACKUPS.damaged
+          ? refused(refusal('backup-damaged', `${file} has another digest.`))
+          : ok({ digest: file, takenAt: 'yesterday', stateSchema: plan.state?.schema ?? '', epoch: BACKUP_EPOCH }),
+      ),
+    async replace({ id, file, plan: { fleet, target, state }, epoch, stateSchema }) {
+      if (state === null) throw new TypeError(`${target} keeps no state`);
+      if (file === BACKUPS.vanishing) return refused(refusal('backup-unreadable', `${file} does not exist.`));
+      const root = world.stateOf(target);
+      const { stateId } = state;
+      const step = (name: string, work: () => void): Promise<void> =>
+        life.effect(name, () => {
+          if (root.restore?.id !== id || !root.restore.isWhole) work();
+        });
+      await step('begin-exchange', () => {
+        root.claim = { schema: 'idunn.owner-claim/v1', fleet, target, stateId, highestEpoch: epoch };
+        root.restore = { id, isWhole: false };
+        root[state.lease].clear();
+        world.ledger.note({ kind: 'claimed', root: target, fleet });
+        world.ledger.note({ kind: 'exchange', target, isWhole: false });
+      });
+      for (const store of storesOf(state)) {
+        await step('place-store', () => {
+          root[state.lease].set(store, { stateId, epoch, activation: null, release: null, stateSchema, nonce: null });
+          world.ledger.note({ kind: 'row', store: `${target}/${store}`, epoch, activation: null });
+        });
+      }
+      await step('end-exchange', () => {
+        root.restore = { id, isWhole: true };
+        world.ledger.note({ kind: 'exchange', target, isWhole: true });
+      });
+      return ok({ keptIn: [`/backups/${id}`] });
+    },
+  };
+}

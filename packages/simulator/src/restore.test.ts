@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { BACKUP_EPOCH, BACKUPS } from './ports/restore.ts';
+import { run } from './run.ts';
+import { CALM, GATED, type Scenario, scenarioOf } from './scenario.ts';
+import { dice } from './seed.ts';
+import type { TargetShape } from './world/sources.ts';
+import type { World } from './world/world.ts';
+
+const ROWS: TargetShape = { stores: 1, routed: true };
+
+const restoring = (shape: TargetShape = ROWS, file: string = BACKUPS.good): Scenario => ({
+  ...CALM,
+  seed: 1,
+  shapes: { app: shape },
+  deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],
+  orders: [{ atMs: 600, kind: 'restore', target: 'app', file }],
+});
+
+/** Whether the stores are those of the backup, and whether the process that the lease names serves. */
+function standing(world: World): readonly [isRestored: boolean, serves: boolean] {
+  const { restore, rows, file } = world.stateOf('app');
+  const holder = world.processes.get(world.named('app')?.activation ?? '');
+  const serves = holder?.alive === true && world.route('app')?.members[0]?.activation === holder.id;
+  return [
+    restore?.isWhole === true && [...rows.values(), ...file.values()].every(({ epoch }) => epoch > BACKUP_EPOCH),
+    serves,
+  ];
+}
+
+for (const [what, shape] of [
+  ['with two stores', { stores: 2, routed: true }],
+  ['behind a gate', GATED],
+] as const) {
+  test(`I1, I6: a target ${what} is restored through a death at every write and effect, and serves again`, async () => {
+    const calm = await run(restoring(shape));
+    let deaths = 0;
+    for (let crashAt = calm.begun[1] ?? 0; crashAt <= calm.points; crashAt += 1) {
+      const { violations, world, crashes } = await run({ ...restoring(shape), crashAt });
+      deaths += crashes;
+      assert.deepEqual([crashAt, violations, standing(world)], [crashAt, [], [true, true]]);
+    }
+    assert.ok(deaths > 20, `${deaths} crash points`);
+  });
+}
+
+test('I7: a damaged backup stops nothing; one that fails after the stop brings the old state back', async () => {
+  for (const [file, launches] of [
+    [BACKUPS.damaged, 1],
+    [BACKUPS.vanishing, 2],
+  ] as const) {
+    const { violations, world } = await run(restoring(ROWS, file));
+    assert.deepEqual([violations, standing(world), world.ledger.of('started').length], [[], [false, true], launches]);
+  }
+});
+
+test('a fresh fleet is restored first and deployed afterwards, above the epoch of the backup', async () => {
+  const deploys = [{ target: 'app', atMs: 2_000, behaviour: 'good', revision: 1 }] as const;
+  const { violations, world } = await run({ ...restoring(), deploys });
+  assert.deepEqual([violations, standing(world)], [[], [true, true]]);
+});
+
+test('a target that is down is restored, and stays down', async () => {
+  const { orders, ...scenario } = restoring();
+  const { violations, world } = await run({
+    ...scenario,
+    orders: [{ atMs: 400, kind: 'down', target: 'app' }, ...orders],
+  });
+  assert.deepEqual([violations, standing(world)], [[], [true, false]]);
+});
+
+const SEEDS = Number(process.env['RESTORE_SEEDS'] ?? 30);
+
+test('a target is restored amid whatever else befalls it, and no invariant is broken', async () => {
+  for (let seed = 1; seed <= SEEDS; seed += 1) {
+    const { restored: _restored, rival: _rival, ...scenario } = scenarioOf(seed);
+    const order = { atMs: dice(seed).between(100, 9_000), kind: 'restore', target: 'app' } as const;
+    const { violations } = await run({ ...scenario, orders: [...scenario.orders, order] });
+    assert.deepEqual([seed, violations], [seed, []]);
+  }
+});
