@@ -35,7 +35,8 @@ const SQL = `import { createInterface } from 'node:readline';
 import { DatabaseSync } from 'node:sqlite';
 const database = new DatabaseSync(process.env.DATABASE, { timeout: 5000 });
 for await (const line of createInterface({ input: process.stdin })) {
-  try { console.log(JSON.stringify(database.prepare(line).get() ?? 'done')); } catch (error) { console.log(error.message); }
+  try { console.log(JSON.stringify(database.prepare(line).get() ?? 'done')); }
+  catch (error) { console.log(error.message); }
 }
 `;
 

@@ -3,7 +3,7 @@ import type { ExecInput } from '@idunn/client';
 type Signal = Extract<ExecInput, { kind: 'signal' }>['signal'];
 const SIGNALS: readonly Signal[] = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'];
 
-/** The size of this process's terminal; `null` if any standard stream is redirected, whose bytes must stay as they are. */
+/** The size of our terminal; `null` if any standard stream is redirected, whose bytes must stay as they are. */
 export function windowSize(): { readonly columns: number; readonly rows: number } | null {
   const { stdin, stdout, stderr } = process;
   return stdin.isTTY && stdout.isTTY && stderr.isTTY ? { columns: stdout.columns, rows: stdout.rows } : null;

@@ -17,7 +17,7 @@ const schema = 'idunn.exec-event/v1';
 
 /**
  * `POST /v1/execs` answers with the command's events for as long as it runs, and the command runs only while that
- * answer is open. Input goes by requests of its own, so a signal never waits behind bytes that the command leaves unread.
+ * answer is open. Input goes by requests of its own, so a signal never waits behind bytes that nobody reads.
  */
 export function execRoutes(
   server: FastifyInstance,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { randomIds } from '@idunn/kernel';
+import { libc } from '@idunn/kernel/ownership';
 import type { LaunchContract } from '@idunn/release';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { createSqliteLease } from '../../sqlite-lease/driver.ts';
@@ -15,6 +16,8 @@ import { codeOf, must, RELEASE } from '../testing/bench.ts';
 import { readOnlyWords } from './read-only.ts';
 
 const confining = { skip: !(await readOnlyWords(findBubblewrap(), [], null)).ok };
+const joining = { skip: confining.skip || process.getuid?.() !== 0 };
+const withTerminals = { skip: confining.skip || libc() === null };
 
 /** A main process that holds the lease, and a way to run a line of shell beside it. */
 async function serving(
@@ -76,9 +79,8 @@ test('it has the limits of the program, and ends when that dies', confining, asy
   assert.equal(codeOf(await start('true')), 'exec-not-serving');
 });
 
-test('I1: a fence ends a command with the lease and leaves one that only reads', confining, async (t) => {
+test('I1: a fence ends a command with the lease and leaves one that only reads', joining, async (t) => {
   const { bench, handle, start } = await serving(t);
-  if (!bench.driver.endsProvable) return t.skip('no control groups here');
   const [reader, writer] = [must(await start('cat')), must(await start('cat', { withLease: true }))];
   await bench.driver.withoutJoined(handle.activation, 1_000, async () => {});
   assert.deepEqual(await writer.ended, { exitCode: 143, cause: 'fenced' });
@@ -86,11 +88,10 @@ test('I1: a fence ends a command with the lease and leaves one that only reads',
   assert.deepEqual(await reader.ended, { exitCode: 0, cause: null });
 });
 
-test('a terminal follows the window, and one that is full blocks nothing else', confining, async (t) => {
+test('a terminal follows the window, and one that is full blocks nothing else', withTerminals, async (t) => {
   const { start } = await serving(t);
   const line = 'stty raw -echo; trap "stty size; exit" WINCH; echo ready; sleep 1000 & wait';
   const running = must(await start(line, { terminal: { columns: 80, rows: 24, type: 'xterm' } }));
-  if (!running.hasTerminal) return t.skip('no node:ffi here');
   await once(running.stdout, 'readable');
   const output = text(running.stdout);
   const taken = running.write(Buffer.alloc(1_000_000, 'a'));
