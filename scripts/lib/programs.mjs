@@ -7,6 +7,7 @@ export const PROGRAMS = [
   'drivers/backup/archiver',
   'drivers/bubblewrap/egress/forwarder',
   'drivers/copy/copier',
+  'drivers/process/exec/keeper',
   'drivers/process/gate/launcher',
   'drivers/sqlite-lease/worker',
   'kernel/store/sqlite/thread',
