@@ -13,7 +13,7 @@ export interface HistoryOptions extends CommonOptions {
 const LINES_DEFAULT = 30;
 const PAGE_ENTRIES = 1_000;
 /** The short form looks no further back. */
-const PAGES_LIMIT = 50;
+const PAGES_LIMIT = 20;
 
 /** `idunn history [SUBJECT]`: of the fleet, or of one target or transaction. */
 export async function history(

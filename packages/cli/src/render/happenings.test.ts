@@ -83,6 +83,21 @@ test('restarts, commands, incidents, freezes and kinds that are new have a line 
   );
 });
 
+test('routine that repeats is one line, until somebody does something', () => {
+  const job = (name: string, detail: string | null = null): Drafted => [
+    'job.ended',
+    { job: name, outcome: detail === null ? 'succeeded' : 'failed', detail },
+    'schedule',
+  ];
+  assert.deepEqual(lines(job('a'), job('b'), job('a', 'exit code 1'), job('a'), up, job('a')), [
+    'job b|schedule|succeeded|',
+    'job a|schedule|failed: exit code 1|',
+    'job a|schedule|succeeded (2 times)|',
+    'deploy|login:ada|queued|hotfix',
+    'job a|schedule|succeeded|',
+  ]);
+});
+
 test('the command reads back to the beginning of what it shows', async (t) => {
   const steps = Array.from({ length: 999 }, (): Drafted => ['transaction.progress', { transaction: 'a' }]);
   const entries = entriesOf([up, ...steps, ['transaction.outcome', { transaction: 'a', outcome: 'aborted' }]]);

@@ -33,11 +33,32 @@ const ENDS = /^(?:exec\.ended|incident\.closed)$/;
 /** What happened, oldest first, out of entries that come newest first. What began before the entries is left out. */
 export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly Happening[] {
   const groups = Map.groupBy(entries.toReversed(), keyOf);
-  return [...groups.values()].flatMap(([first, ...rest]) => {
+  const all = [...groups.values()].flatMap(([first, ...rest]) => {
     if (first === undefined || STEPS.test(first.kind) || ENDS.test(first.kind)) return [];
     const { at, subject, actor: who } = first;
     return [{ at, subject, who, why: text(bodyOf(first)['reason']), transaction: null, ...tell([first, ...rest]) }];
   });
+  return folded(all);
+}
+
+/** Who acts without being asked. */
+const ROUTINE: ReadonlySet<string> = new Set(['idunn', 'schedule']);
+
+/** A job of every minute must not push out what people did: between two other lines, equal routine is one line. */
+function folded(all: readonly Happening[]): readonly Happening[] {
+  const lines = new Map<string, { readonly last: Happening; readonly times: number }>();
+  let stretch = 0;
+  for (const one of all) {
+    const isRoutine = ROUTINE.has(one.who) && one.transaction === null;
+    if (!isRoutine) stretch += 1;
+    const key = JSON.stringify([stretch, isRoutine, one.subject, one.what, one.outcome, one.why]);
+    const times = (lines.get(key)?.times ?? 0) + 1;
+    lines.delete(key);
+    lines.set(key, { last: one, times });
+  }
+  return [...lines.values()].map(({ last, times }) =>
+    times === 1 ? last : { ...last, outcome: `${last.outcome} (${times} times)` },
+  );
 }
 
 /** Entries with one key are about one thing. */
@@ -69,7 +90,7 @@ function tell(entries: Entries): Told {
       const [noun = '', verb = ''] = last.kind.split('.');
       const end = bodyOf(last);
       const what = words(noun, NAMES.map((name) => short(text(body[name]))).find((name) => name !== '') ?? '');
-      return { what, outcome: withCode(text(end['outcome']) || verb, codeIn(end)) };
+      return { what, outcome: withCode(text(end['outcome']) || verb, codeIn(end) || text(end['detail']).slice(0, 60)) };
     }
   }
 }
