@@ -96,7 +96,7 @@ routed = true\nsecrets = ["token"]\nrequired_environment = ["DATABASE"]`,
   });
   const words = [IDUNN, '--fleet', fleet.directory, 'exec'];
   const start = (...more: readonly string[]) => begin(NODE, [...words, ...more]);
-  const fed = (input: string | Buffer, ...more: readonly string[]) => {
+  const fed = (input: string | Uint8Array, ...more: readonly string[]) => {
     const started = start(...more);
     started.child.stdin.end(input);
     return started.ended;
