@@ -42,8 +42,6 @@ export function releaseParts(
 
   async function listed(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Listed> {
     const { build, revision: commit, release, incarnation, transaction } = admission;
-    const previous = chooseRelease(record, null);
-    const isPrevious = previous.ok && previous.value.release === release;
     const planned = await planOf(record, admission, signal);
     const asked = await read('transaction', transaction);
     return {
@@ -51,7 +49,7 @@ export function releaseParts(
       commit,
       release,
       incarnation,
-      role: isPrevious ? 'previous' : release === record.admitted?.release ? 'admitted' : 'earlier',
+      role: roleOf(record, admission),
       admittedAt: new Date(admission.admittedAt.wallMs).toISOString(),
       actor: asked?.actor ?? null,
       reason: asked?.reason ?? null,
@@ -86,4 +84,11 @@ export function releaseParts(
       return { ...plan, difference: { release, commit, changes: planChanges(running.plan, plan), changedSecrets } };
     },
   };
+}
+
+function roleOf(record: TargetRecord, { release }: Admission): Listed['role'] {
+  const previous = chooseRelease(record, null);
+  if (previous.ok && previous.value.release === release) return 'previous';
+  if (release === record.admitted?.release) return 'admitted';
+  return release === record.down?.last?.release ? 'down' : 'earlier';
 }

@@ -11,8 +11,8 @@ export const releases = z.object({
       commit: z.string(),
       release: digest,
       incarnation: incarnationKey,
-      /** A rollback that names no release goes to `previous`. */
-      role: z.enum(['admitted', 'previous', 'earlier']),
+      /** A rollback that names no release goes to `previous`. `down` served until the target was taken down. */
+      role: z.enum(['admitted', 'down', 'previous', 'earlier']),
       /** Of its latest admission. */
       admittedAt: instant,
       actor: z.string().nullable(),

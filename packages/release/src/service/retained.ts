@@ -31,13 +31,17 @@ export async function checkRetained(
     return isGone ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
   }
   const host = await ports.host.look(hostQuestions(fleet, bound));
+  const resealing = (why: Refusal): Outcome<never> => refused({ ...why, remedy: `Seal its commit again: ${rebuild}` });
+  // No edit of the binding brings a signer back, so this is told first.
+  const rotated = otherSigner(plan, host);
+  if (rotated !== null) return resealing(rotated);
   const faults = withdrawnGrants(plan, fleet, bound, host);
   if (faults.length > 0) {
     const remedy = `Grant it again in the binding, or build the commit under today’s binding: ${rebuild}`;
     return refused({ ...faultsRefusal(faults), remedy });
   }
-  const changed = changedOnHost(plan, host);
-  if (changed !== null) return refused({ ...changed, remedy: `Seal its commit again: ${rebuild}` });
+  const changed = otherInterpreter(plan, host);
+  if (changed !== null) return resealing(changed);
   if (!isProven(source, bound.binding.source)) {
     const contained = await resolve(sourceRequest(bound.binding, 'pinned-object', source.commit));
     if (!contained.ok) return contained;
@@ -49,14 +53,18 @@ export async function checkRetained(
 const isProven = (facts: Plan['source'], { origin, ref, minimum_revision: minimum }: Binding['source']): boolean =>
   facts.origin === origin && facts.ref === ref && [facts.minimumRevision, facts.commit].includes(minimum);
 
-/** The seal covers the host's interpreter and the signer, and neither is kept with the release (I2). */
-function changedOnHost({ target, launch, signer }: Plan, host: HostFacts): Refusal | null {
+/** The seal covers the host's interpreter, which is not kept with the release (I2). */
+function otherInterpreter({ launch }: Plan, host: HostFacts): Refusal | null {
   for (const program of programsOf(launch)) {
     if (program.kind !== 'interpreter' || program.origin !== 'host') continue;
     const found = host.interpreters[program.path];
     if (found?.kind === 'seen' && found.value === program.digest) continue;
     return refusal('interpreter-changed', `${program.path} is not the interpreter that the release was sealed with.`);
   }
+  return null;
+}
+
+function otherSigner({ target, signer }: Plan, host: HostFacts): Refusal | null {
   if (host.signer.kind === 'seen' && host.signer.value.keyId === signer.keyId) return null;
   const why = host.signer.kind === 'unknown' ? `cannot be read: ${host.signer.because}` : 'was replaced since the seal';
   return refusal('grant-withdrawn', `The signer of ${target} ${why}.`);
