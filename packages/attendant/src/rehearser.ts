@@ -34,6 +34,9 @@ const ordersSchema = z.strictObject({
   argv: z.array(z.string()).min(1),
   environment: z.record(z.string(), z.string()),
   cwd: z.string(),
+  companions: z
+    .array(z.strictObject({ name: z.string(), argv: z.array(z.string()), cwd: z.string(), settleMs: z.int() }))
+    .default([]),
   probe,
   endpoint: z.strictObject({ host: z.string(), port: z.int() }).nullable(),
   socket: z.string().nullable().default(null),
@@ -54,19 +57,24 @@ const orders = ordersSchema.parse(JSON.parse(readFileSync(ordersFile, 'utf8')));
 const machine = realMachine;
 let newest = bad('it has not been probed yet');
 let over = false;
+let isHealthy = false;
 
 const program = begin(orders);
-machine.after(orders.timeoutMs, () =>
+const withdrawTimeout = machine.after(orders.timeoutMs, () =>
   end(false, { ...newest, said: `${newest.said}; ${orders.timeoutMs} ms are over` }),
 );
 program.on('error', (error) => end(false, bad(`it cannot be started: ${error.message}`)));
 program.on('exit', (code, signal) => {
-  const how = code === null ? `was ended by ${signal}` : `ended with ${code}`;
-  end(false, { ...newest, said: `the program ${how} before it was healthy; last look: ${newest.said}` });
+  const when = isHealthy ? 'beside its further processes' : 'before it was healthy';
+  end(false, { ...newest, said: `the program ${howEnded(code, signal)} ${when}; last look: ${newest.said}` });
 });
 await look();
 
-function begin({ argv: [file = '', ...args], cwd, environment }: Orders): ChildProcess {
+function begin({
+  argv: [file = '', ...args],
+  cwd,
+  environment,
+}: Pick<Orders, 'argv' | 'cwd' | 'environment'>): ChildProcess {
   return spawn(file, args, { cwd, env: environment, stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
@@ -77,9 +85,26 @@ async function look(): Promise<void> {
   for (let pauseMs = FIRST_PAUSE_MS; !over; pauseMs = Math.min(2 * pauseMs, longestMs)) {
     newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
     health = judge(health, newest.good, { successes, failures: successes });
-    if (health.verdict === 'good') return end(true, newest);
+    if (health.verdict === 'good') return accompany();
     await new Promise<void>((resolve) => void machine.after(pauseMs, resolve));
   }
+}
+
+/** As in a deployment, the companions start once the program is healthy. */
+function accompany(): void {
+  isHealthy = true;
+  withdrawTimeout();
+  for (const { name, argv, cwd } of orders.companions) {
+    const failed = (how: string): void => end(false, bad(`its process ${name} ${how}`));
+    begin({ argv, cwd, environment: orders.environment })
+      .on('error', (error) => failed(`cannot be started: ${error.message}`))
+      .on('exit', (code, signal) => failed(howEnded(code, signal)));
+  }
+  machine.after(Math.max(0, ...orders.companions.map(({ settleMs }) => settleMs)), () => end(true, newest));
+}
+
+function howEnded(code: number | null, signal: string | null): string {
+  return code === null ? `was ended by ${signal}` : `ended with ${code}`;
 }
 
 /** It may see the whole machine, and a port of it. */

@@ -27,6 +27,7 @@ export {
   phaseRow,
 } from './model/phase-table.ts';
 export type * from './ports/channel-port.ts';
+export type * from './ports/companion-port.ts';
 export type { EngineOptions, EnginePorts, FleetPorts, MachinePorts } from './ports/engine-ports.ts';
 export type * from './ports/freeze-port.ts';
 export type { DriverHandle, ProcessHandle } from './ports/handle.ts';

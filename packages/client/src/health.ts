@@ -10,7 +10,8 @@ export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>
   if (current === undefined || current.present === null || !current.present.fresh) {
     return target.incidents.length > 0 ? 'unhealthy' : 'unknown';
   }
-  return presentHealth(current, target.incidents.length > 0);
+  const isPartial = target.admitted.companions?.some(({ state }) => state !== 'running') === true;
+  return presentHealth(current, isPartial || target.incidents.length > 0);
 }
 
 function presentHealth(current: DeepReadonly<IncarnationStatus>, incident: boolean): TargetHealth {

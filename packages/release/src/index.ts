@@ -34,6 +34,7 @@ export { type Fleet, routeName } from './fleet/fleet.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export type { NotifierFile } from './fleet/schema.ts';
+export { type Companion, companionLaunch, longestSettleMs } from './model/companion.ts';
 export type * from './model/plan.ts';
 export { startKindOf } from './model/plan.ts';
 export type * from './model/sealed-release.ts';
@@ -60,7 +61,7 @@ export {
   signedProvenance,
 } from './seal/provenance.ts';
 export { readReleaseRecord } from './seal/record.ts';
-export { buildDigest, releaseDigest, sealRelease } from './seal/seal.ts';
+export { buildDigest, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
 export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
 export type { InstalledTarget } from './service/installed-target.ts';
 export { createLocalReleaseService, type LocalReleaseOptions, stagesDirectory } from './service/local.ts';

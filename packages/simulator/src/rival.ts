@@ -73,6 +73,7 @@ export class Rival {
     const [first, second] = [world.listeners, this.#ears];
     world.listeners = {
       died: (...told) => (first.died(...told), second.listeners.died(...told)),
+      companionEnded: (...told) => (first.companionEnded(...told), second.listeners.companionEnded(...told)),
       correlated: (...told) => (first.correlated(...told), second.listeners.correlated(...told)),
       said: (...told) => (first.said(...told), second.listeners.said(...told)),
       firstWrite: (...told) => (first.firstWrite(...told), second.listeners.firstWrite(...told)),

@@ -139,6 +139,15 @@ export interface StopView {
   readonly clearedBy: string;
 }
 
+/** A further process of the admitted activation. `detail` says how it ended, or why it cannot be seen. */
+export interface CompanionView {
+  readonly name: string;
+  readonly state: 'starting' | 'running' | 'ended' | 'unknown';
+  readonly pid: number | null;
+  readonly restarts: number;
+  readonly detail: string | null;
+}
+
 /** One target, as `idunn.status/v1` carries it (documented in the client package). */
 export interface TargetView {
   readonly target: string;
@@ -150,6 +159,7 @@ export interface TargetView {
     readonly revision: string;
     readonly activation: string;
     readonly processes: readonly { readonly pid: number }[];
+    readonly companions?: readonly CompanionView[];
     readonly admittedAt: string;
   } | null;
   /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */

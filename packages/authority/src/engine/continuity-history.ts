@@ -24,6 +24,9 @@ export function continuityHistory(
     const phases = log.map(({ phase, note }) => draft('transaction.phase', { transaction: id, phase, note }));
     return [draft('continuity.restart', { transaction: id, cause }), ...phases];
   }
+  const ended = record.companions === before?.companions ? undefined : record.companions?.ends.at(-1);
+  if (ended !== undefined)
+    return [draft('process.ended', { name: ended.name, outcome: ended.how, streak: ended.streak })];
   if (record.deferral !== null && before?.deferral !== record.deferral) {
     return [draft('continuity.deferred', { code: record.deferral.code, reason: record.deferral.reason })];
   }

@@ -5,6 +5,7 @@ import type { Effect, EffectKind, EffectOf, EffectResult } from '../decisions/st
 import type { ChannelPort } from '../ports/channel-port.ts';
 import { type FleetPorts, type MachinePorts } from '../ports/engine-ports.ts';
 import type { LeasePort, LeaseRows } from '../ports/lease-port.ts';
+import { startCompanion } from './companions.ts';
 import { emptyRoute } from './empty-route.ts';
 import { Journal } from './journal.ts';
 import type { Library } from './library.ts';
@@ -63,6 +64,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'verify-backup':
     case 'replace-state':
       return restore(context, effect);
+    case 'start-companion':
+      return startCompanion(context, effect, await planOf(context, effect.subject));
     case 'stage-route': {
       const { route } = await planOf(context, effect);
       return route === null ? unfit(effect) : ports.route.stage(target, route, effect.members);
@@ -320,11 +323,11 @@ async function durableRows(port: LeasePort, state: StateContract): Promise<Outco
 
 async function autopsy(
   { machine, target }: Performing,
-  { activation, word }: EffectOf<'autopsy'>,
+  { activation, word, process }: EffectOf<'autopsy'>,
 ): Promise<EffectResult<'autopsy'>> {
   return {
-    exit: await machine.workload.lastExit(activation),
-    log: await machine.workload.logTail(target, activation, LAST_LINES),
+    exit: process !== undefined ? null : await machine.workload.lastExit(activation),
+    log: await machine.workload.logTail(target, activation, LAST_LINES, process),
     presence: lastPresence(machine.channel, activation) ?? relayed(word),
     reading: (await machine.channel.lastReading?.(activation)) ?? null,
   };

@@ -52,6 +52,7 @@ const QUIET: ReadonlySet<Effect['kind']> = new Set([
   'publish-activation',
   'observe-process',
   'in-flight',
+  'start-companion',
 ]);
 
 /** Whether an effect has made the readings stale. A refused or uncertain effect may still have happened. */

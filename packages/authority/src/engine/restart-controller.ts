@@ -11,6 +11,7 @@ import { type ContinuityRecord, noContinuity } from '../records/continuity.ts';
 import type { Replica } from '../records/replica.ts';
 import { onDuty, type TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
+import { readCompanions } from './companions.ts';
 import { continuityHistory } from './continuity-history.ts';
 import type { EngineCore } from './core.ts';
 import { type EffectMemory, EffectRunner } from './effect-runner.ts';
@@ -54,6 +55,7 @@ export class RestartController {
   #record: Versioned<ContinuityRecord> | null = null;
   #loaded = false;
   #process: Evidence<ObservedRuntime> = NOT_READ;
+  #companions: NonNullable<ContinuityEvidence['companions']> = NOT_READ;
   /** Counts looks and dropped readings, so that the result of an overtaken look is not kept. */
   #asked = 0;
   #hold: ContinuityEvidence['hold'] = NOT_READ;
@@ -103,6 +105,7 @@ export class RestartController {
 
   dropReadings(): void {
     this.#process = NOT_READ;
+    this.#companions = NOT_READ;
     this.#asked += 1;
   }
 
@@ -170,6 +173,7 @@ export class RestartController {
         else if (decision.at === 'rows') await this.#lookAtRows(evidence);
         else if (decision.at === 'route') this.#route = (await readOnRequest(reader, evidence, 'route')).route;
         else if (decision.at === 'projected') this.#projected = await this.#readProjected(evidence);
+        else if (replica !== null && decision.at === 'companions') await this.#lookAtCompanions(replica, evidence.plan);
         else if (replica !== null) await this.look(replica);
         return true;
       }
@@ -196,6 +200,7 @@ export class RestartController {
       plan,
       head: this.#host.head,
       process: this.#process,
+      companions: this.#companions,
       presence: machineFor(ports, target.target).channel.presence(activation),
       word: ports.observerFor(this.#host.target).read(replica.incarnation),
       hold: this.#hold,
@@ -220,6 +225,12 @@ export class RestartController {
     this.#lease = rows.kind === 'unknown' && before !== null ? before : { rows, holder };
   }
 
+  async #lookAtCompanions(replica: Replica, plan: Plan): Promise<void> {
+    const asked = this.#asked;
+    const runs = await readCompanions(this.#core.ports, replica, plan);
+    if (asked === this.#asked) this.#companions = runs;
+  }
+
   async #readProjected({ word }: ContinuityEvidence): Promise<ContinuityEvidence['projected']> {
     const activation = word.kind === 'seen' ? word.value.activation : null;
     if (activation === null) return null;
@@ -231,6 +242,7 @@ export class RestartController {
     if (this.#heard?.activation !== activation) {
       this.#heard = { activation, sinceMs: this.#core.ports.clock.monotonicMs() };
       this.#process = NOT_READ;
+      this.#companions = NOT_READ;
       this.#forgetLease();
     }
     return this.#heard.sinceMs;
@@ -291,7 +303,7 @@ export class RestartController {
       target: this.#host.target,
       progress: () => undefined,
       onAnswer: ({ effect }) => {
-        if (effect.kind === 'end-process') this.dropReadings();
+        if (effect.kind === 'end-process' || effect.kind === 'start-companion') this.dropReadings();
         this.#host.wake();
       },
     });
@@ -310,6 +322,7 @@ export class RestartController {
       this.#cancelTimer = null;
       // A process that could not be judged is looked at again; one that lives is told of by its death.
       if (this.#process.kind === 'unknown') this.dropReadings();
+      this.#companions = NOT_READ;
       if (concerns.some(({ code }) => OF_ROWS.has(code))) {
         this.#previousLease = this.#lease;
         this.#lease = LEASE_NOT_READ;

@@ -11,6 +11,7 @@ import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { IncarnationView, StopView, TargetView } from './api.ts';
+import { companionsView } from './companions.ts';
 import type { EngineCore } from './core.ts';
 import { isoAt, isoAtMs, kindOf, noteOf } from './show.ts';
 
@@ -80,11 +81,12 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const run = shown === undefined ? undefined : actor.runs.get(shown);
   const steward = await stewardOf(core, run?.tx, plan);
   const { lease, workload } = machineFor(ports, target);
-  const [rows, route, stops, process] = await Promise.all([
+  const [rows, route, stops, process, companions] = await Promise.all([
     state === null ? null : lease.read(state),
     contract === null ? null : ports.route.read(contract.name),
     stopsOn(core, target, steward),
     admitted === null ? null : workload.observe(admitted.handle, admitted.release),
+    companionsView(ports, admitted, plan),
   ]);
   const unread = [...stops.unread];
   if (rows?.kind === 'unknown') unread.push({ code: 'lease-row-unreadable', detail: rows.because });
@@ -106,6 +108,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
             revision: admitted.revision,
             activation: admitted.document.activation,
             processes: process?.kind === 'seen' ? processesOf(process.value) : [],
+            ...companions,
             admittedAt: isoAt(admitted.admittedAt),
           },
     ...downOf(record),

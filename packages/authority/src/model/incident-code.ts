@@ -20,6 +20,7 @@ export const INCIDENT_CODES = [
   'observer-unreachable',
   'operator-required',
   'presence-lapsed',
+  'process-down',
   'projection-foreign',
   'restart-overdue',
   'restarted-too-often',
@@ -37,7 +38,7 @@ export type IncidentCode = (typeof INCIDENT_CODES)[number];
 
 /** What cannot be looked at shows no end of what was seen of it (I10). */
 const HIDES: { readonly [code in IncidentCode]?: readonly IncidentCode[] } = {
-  'admitted-unjudged': ['admitted-process-lost', 'presence-lapsed'],
+  'admitted-unjudged': ['admitted-process-lost', 'presence-lapsed', 'process-down'],
   'claim-unreadable': ['foreign-claim', 'lease-row-unexpected'],
   'lease-row-unreadable': ['lease-row-unexpected'],
 };

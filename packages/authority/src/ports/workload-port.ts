@@ -1,6 +1,7 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { HealthContract, LaunchContract, RehearsalContract, StartKind, StateContract } from '@idunn/release';
+import type { CompanionPort } from './companion-port.ts';
 import type { DriverHandle, RunningLaunch, WorkloadHandle } from './handle.ts';
 
 export type { RunningLaunch, WorkloadHandle };
@@ -64,13 +65,17 @@ export type Exit = {
   readonly signal: string | null;
 };
 
-export type WorkloadEvent = { readonly kind: 'died'; readonly target: string; readonly activation: string };
+export type WorkloadEvent = {
+  readonly kind: 'died' | 'companion-ended';
+  readonly target: string;
+  readonly activation: string;
+};
 
 /**
  * Starts, finds, observes and stops processes. Every call may be repeated; none takes the caller's word for an
  * identity.
  */
-export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> {
+export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> extends Partial<CompanionPort> {
   /** Left out: it proves ends and gates, and nothing survives a reboot. */
   readonly capabilities?: WorkloadCapabilities;
   /**
@@ -102,8 +107,8 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> {
   stop(handle: Handle, graceMs: number): Promise<StopAnswer>;
   /** Removes the activation directory; the activation can never be used again. */
   retire(target: string, activation: string): Promise<void>;
-  /** The last lines of the activation's log, secrets never among them. */
-  logTail(target: string, activation: string, lines: number): Promise<readonly string[]>;
+  /** The last lines of the activation's log, or of a companion's, secrets never among them. */
+  logTail(target: string, activation: string, lines: number, process?: string): Promise<readonly string[]>;
   /** How the activation's process ended; `null` while it lives, and where another daemon had started it. */
   lastExit(activation: string): Promise<Exit | null>;
   /** Watches a (perhaps re-adopted) process: one `died` event when it has ended. */

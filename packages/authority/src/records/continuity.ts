@@ -9,6 +9,16 @@ export const CHARGED_LIMIT = 6;
  */
 export const ISSUED_LIMIT = 16;
 
+/** The last end of one companion; `streak` counts the runs in a row that did not last. */
+const companionEndSchema = z.strictObject({
+  name: nameSchema,
+  run: z.int().positive(),
+  how: z.string(),
+  streak: z.int().positive(),
+  at: momentSchema,
+});
+export type CompanionEnd = z.infer<typeof companionEndSchema>;
+
 /** Continuity's own record of one target. When the next attempt is due follows from nothing else (I9). */
 export const continuitySchema = z.strictObject({
   schema: z.literal('idunn.continuity/v1'),
@@ -38,6 +48,8 @@ export const continuitySchema = z.strictObject({
       leaving: z.exactOptional(z.literal(true)),
     })
     .nullable(),
+  /** Counts only while this activation is on duty. */
+  companions: z.exactOptional(z.strictObject({ activation: nameSchema, ends: z.array(companionEndSchema).readonly() })),
 });
 export type ContinuityRecord = z.infer<typeof continuitySchema>;
 

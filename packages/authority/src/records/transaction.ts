@@ -114,7 +114,10 @@ export const transactionSchema = z.strictObject({
     restoreRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
     /** Continuity's own. `stranded`: nothing is launched, and what serves without an admission is led to it. */
-    z.strictObject({ kind: z.literal('continuity'), cause: z.enum(['died', 'failed', 'rebooted', 'stranded']) }),
+    z.strictObject({
+      kind: z.literal('continuity'),
+      cause: z.enum(['died', 'failed', 'rebooted', 'stranded', 'process-ended']),
+    }),
   ]),
   /** An operator's word that ends it, durable before anything is undone. */
   withdrawal: z

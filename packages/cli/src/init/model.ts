@@ -69,6 +69,13 @@ export interface ProposedService extends Packaged {
   readonly becomes?: Packaged;
 }
 
+/** `[[process]]` of a recipe. */
+export interface ProposedProcess {
+  readonly id: string;
+  readonly program: ProposedService;
+  readonly args: readonly ProposedArgument[];
+}
+
 /** How the program is built and started, as its kind of repository shows it. */
 export interface ProposedLaunch {
   readonly kind: 'node' | 'python' | 'go' | 'static' | 'words';
@@ -91,6 +98,7 @@ export interface ProposedLaunch {
 /** Everything that the two files say. */
 export interface Proposal extends ProposedLaunch {
   readonly target: string;
+  readonly processes: readonly ProposedProcess[];
   readonly health: ProposedHealth;
   readonly stores: readonly Store[];
   readonly schema: string;

@@ -11,6 +11,7 @@ import { launched } from './guess/launched.ts';
 import { manifestFault } from './guess/manifest.ts';
 import { embedsWorkload, guessNode } from './guess/node.ts';
 import { withoutVariables } from './guess/plain-words.ts';
+import { guessProcesses } from './guess/processes.ts';
 import { guessPython } from './guess/python.ts';
 import { guessStores } from './guess/state.ts';
 import { guessStatic } from './guess/static.ts';
@@ -43,6 +44,9 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   doubts.push(...given.doubts, ...(told ? [] : unreached(launch, given.variables, stores)));
   guesses.push(...health.guesses);
   doubts.push(...health.doubts);
+  const further = guessProcesses(facts, launch);
+  guesses.push(...further.guesses);
+  doubts.push(...further.doubts);
   const forking = forks(facts);
   const several = launch.several ?? (forking === null ? null : `${forking} may start others`);
   const singleProcess = !facts.controlGroups && several === null;
@@ -62,6 +66,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   return answered({
     ...launch,
     target,
+    processes: further.processes,
     health: health.value,
     stores,
     schema: contract?.schema ?? `${target}/1`,

@@ -169,3 +169,18 @@ test('an interpreter and what a start script turns into are written as the recip
   assert.match(text, /interpreter = "sh"\n#[^\n]*\ninterpreter_args = \["-e"\]/);
   assert.match(text, /\[service\.becomes\]\npath = "web\.py"\ninterpreter = "python3"\nmodule = "web"\n/);
 });
+
+test('the entries of a Procfile beside web become processes, and what cannot is said', () => {
+  const Procfile =
+    'web: node web.js\r\nmail_worker: python3 work.py --queue mail\r\nrelease: node migrate.js\r\nodd: a | b\r\n';
+  const facts = factsOf({ Procfile, 'web.js': '', 'work.py': '', 'migrate.js': '' });
+  const proposal = proposed(facts, 'node', 'web.js');
+  const table =
+    '[[process]]\nid = "mail-worker"\npath = "work.py"\ninterpreter = "python3"\nargs = ["--queue", "mail"]\n';
+  assert.ok(recipeText(proposal, '').includes(table), recipeText(proposal, ''));
+  assert.match(bindingText(proposal, facts, PLACES).text, /\[interpreter\.python3\]/);
+  const doubted = ({ doubts }: Proposal) => doubts.flatMap(({ what }) => /^Procfile says "(\w+)/.exec(what)?.[1] ?? []);
+  assert.deepEqual(doubted(proposal), ['release', 'odd']);
+  const without = proposed({ ...facts, controlGroups: false }, 'node', 'web.js');
+  assert.deepEqual([without.processes, doubted(without)], [[], ['mail_worker', 'release', 'odd']]);
+});

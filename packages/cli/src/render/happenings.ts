@@ -101,6 +101,7 @@ const NAMES = ['name', 'job', 'commit'] as const;
 const CAUSES: Body = {
   died: 'the process exited',
   failed: 'the process failed',
+  'process-ended': 'one of its further processes ended',
   rebooted: 'the machine rebooted',
   stranded: 'it served without an admission',
 };

@@ -20,6 +20,7 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       `${artifact.id}: ${artifact.kind} ${artifact.path}`,
     ]),
     ['program', programOf(launch)],
+    ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
     ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
     ...Object.entries(plan.runners).flatMap(([profile, { secrets = [] }]) =>
       secrets.map((secret): [string, string] => ['secret', `${secretOf(secret)}, for the steps of ${profile}`]),
@@ -78,7 +79,14 @@ function healthOf({ health }: PlanAnswer): string {
 const rehearsalOf = ({ timeoutMs, copyLimitBytes }: NonNullable<PlanAnswer['rehearsal']>): string =>
   `on a copy of the state of at most ${bytes(copyLimitBytes)}, healthy within ${duration(timeoutMs)}`;
 
-export function programOf({ program, becomes }: PlanAnswer['launch']): string {
+function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {
+  const { name, args, settleMs, onExit } = companion;
+  const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
+  const restarted = onExit === 'restart-target' ? 'the target' : 'it alone';
+  return `${name}: ${programOf(companion)}${words}; must run ${duration(settleMs)}; if it ends, ${restarted} restarts`;
+}
+
+export function programOf({ program, becomes }: Pick<PlanAnswer['launch'], 'program' | 'becomes'>): string {
   return becomes === undefined ? startedBy(program) : `${startedBy(program)}, which turns into ${startedBy(becomes)}`;
 }
 

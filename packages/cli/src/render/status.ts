@@ -78,6 +78,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...authorityLines(target, signs),
     ...(target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : []),
     ...attendedLines(target, nowMs, style),
+    ...companionLines(target, style),
     ...continuityLines(target, nowMs, style),
     ...target.incidents.map((one) => incidentText(one, nowMs, style)),
   ];
@@ -149,6 +150,14 @@ function attendedLines({ attended }: TargetStatus, nowMs: number, style: Style):
     const verdict = good ? 'good' : style.bad(`bad, ${plural(inARow, 'time')} in a row`);
     const shown = good || body === null || body.trim() === '' ? '' : `: ${body.replaceAll(/\s+/g, ' ').trim()}`;
     return `probe   ${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
+  });
+}
+
+function companionLines({ admitted }: TargetStatus, style: Style): string[] {
+  return (admitted?.companions ?? []).map(({ name, state, pid, restarts, detail }) => {
+    const said = printable(state === 'unknown' ? `cannot be seen: ${detail}` : (detail ?? state));
+    const facts = [...(pid === null ? [] : [`pid ${pid}`]), ...(restarts === 0 ? [] : [plural(restarts, 'restart')])];
+    return `process ${name} ${[state === 'running' ? said : style.note(said), ...facts].join(', ')}`;
   });
 }
 

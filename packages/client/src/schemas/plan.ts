@@ -75,6 +75,20 @@ const launch = z.object({
     }),
   ),
   singleProcess: z.boolean(),
+  /** Further processes beside the main one. */
+  companions: z.exactOptional(
+    z.array(
+      z.object({
+        name: z.string(),
+        program,
+        becomes: z.exactOptional(program),
+        args: z.array(launchValue),
+        settleMs: z.number(),
+        rehearsed: z.boolean(),
+        onExit: z.enum(['restart-process', 'restart-target']),
+      }),
+    ),
+  ),
 });
 
 const deadlines = z.object({

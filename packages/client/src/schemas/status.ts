@@ -64,6 +64,18 @@ export const targetStatus = z.object({
       revision: z.string(),
       activation: z.string(),
       processes: z.array(z.object({ pid: z.int() })),
+      /** The recipe's further processes. `detail` says how one ended, or why it cannot be seen. */
+      companions: z.exactOptional(
+        z.array(
+          z.object({
+            name: z.string(),
+            state: z.enum(['starting', 'running', 'ended', 'unknown']),
+            pid: z.int().nullable(),
+            restarts: z.int(),
+            detail: z.string().nullable(),
+          }),
+        ),
+      ),
       admittedAt: instant,
     })
     .nullable(),

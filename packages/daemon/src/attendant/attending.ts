@@ -49,7 +49,8 @@ export function attendWatched(
     waiting.set(handle.activation, handle);
     next();
   });
-  workload.subscribe(({ activation }) => {
+  workload.subscribe(({ kind, activation }) => {
+    if (kind !== 'died') return;
     waiting.delete(activation);
     void attendant.close(activation);
   });

@@ -6,6 +6,7 @@ import { type KeyRecord, type Outcome, ok, refusal, refused, type Timers } from 
 import { type AuditCheck, auditInThread, releaseDirectory } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
+import { companionChecks } from './companions.ts';
 import { admittedDossier, type Dossier, type RecordReader } from './dossier.ts';
 import { type FilePlace, runtimeChecks } from './runtime.ts';
 import { sourceChecks } from './source.ts';
@@ -84,6 +85,7 @@ async function verify(
     incarnationCheck(dossier),
     ...bytes,
     ...runtimeChecks(dossier, observed, place),
+    ...(await companionChecks(dossier, () => parts.drivers.workload.joined(body.document.activation))),
     ...authorityChecks(dossier, view, served === 'gone' ? null : (served.socket ?? null)),
     ...readyCheck(dossier, observer),
   ];

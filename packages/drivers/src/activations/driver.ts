@@ -1,11 +1,12 @@
 import { dirname } from 'node:path';
-import type { DriverHandle, LaunchRequest, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import type { DriverHandle, LaunchRequest, WorkloadCapabilities, WorkloadEvent, WorkloadPort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { isDirectory, makeDirectory, readOwnIfThere } from '../files.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
 import { activationFiles } from './activation-directory.ts';
+import { Companions } from './companions.ts';
 import { launchWords } from './launch-words.ts';
 import { type LogLimits, tailOf } from './log-file.ts';
 import { LogKeeper, scrubLogs } from './log-keeper.ts';
@@ -51,6 +52,15 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   const logs = new LogKeeper(options.timers, options.logLookMs);
   const watchers: ((handle: Handle) => void)[] = [];
   const starting = new Map<string, Promise<Outcome<Handle>>>();
+  const listeners: ((event: WorkloadEvent) => void)[] = [];
+  const companions = new Companions({
+    runtime: options.roots.runtime,
+    join,
+    joined: async (activation) => (await supervisor.joined?.(activation)) ?? [],
+    tell(event) {
+      if (!isClosed) for (const listener of listeners) listener(event);
+    },
+  });
   let isClosed = false;
   const filesOf = (activation: string) => activationFiles(options.roots.runtime, activation);
   const redactors = new Redactors(options.roots.runtime, options.secretStore?.given);
@@ -94,6 +104,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       await scrubLogs(file, redactor);
     }
     await redactors.forget(activation);
+    await companions.forget(activation);
     await removeActivation(filesOf(activation), () => supervisor.forget(activation, found.kind));
     mint.ports.forget(activation);
     mint.justMinted.delete(activation);
@@ -146,7 +157,12 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     running: (target) => supervisor.running(target),
     observe: (handle, release) => supervisor.observe(handle, release),
     lastExit: (activation) => supervisor.lastExit(activation),
-    subscribe: (listener) => supervisor.subscribe(listener),
+    subscribe(listener) {
+      listeners.push(listener);
+      supervisor.subscribe(listener);
+    },
+    startCompanion: (request) => companions.startCompanion(request),
+    companions: (target, activation, names) => companions.companions(target, activation, names),
     watch,
     onWatch: (listener) => void watchers.push(listener),
     retire,
@@ -157,7 +173,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     socketPath: (activation) => filesOf(activation).socket,
     secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets, options),
     logPath,
-    logTail: async (target, id, lines) => tailOf(logPath(target, id), lines, await redactorOf(id)),
+    logTail: async (target, id, lines, process) => tailOf(logPath(target, id, process), lines, await redactorOf(id)),
     async redact(activation, text) {
       const redactor = await redactorOf(activation);
       return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');

@@ -38,6 +38,7 @@ export interface JoinedProcess {
    * was told how it ended. It stays pending if the driver is closed first.
    */
   readonly ended: Promise<Exit | null>;
+  runningMs(): number;
   /** What runs (I2), and the digest of the argv that it was started with. */
   observe(): Promise<Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>>;
   /** Ends it and its descendants, and no other process of the activation. */

@@ -224,6 +224,18 @@ export const authorityErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'process-exited': {
+    reason: 'A further process of the build did not keep running for its settle_ms.',
+    remedy: 'Read its last log lines, or idunn logs with --process, and deploy a fixed build.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'process-down': {
+    reason: 'A further process of the target is not running, or keeps ending.',
+    remedy: 'Find the cause with idunn logs and --process. Idunn keeps restarting it; idunn restart does so at once.',
+    blame: 'user',
+    retry: 'retryable',
+  },
   'restarted-too-often': {
     reason: 'The target was restarted six times within an hour.',
     remedy: 'Find the cause with idunn logs, and deploy a fixed build. Idunn keeps restarting it meanwhile.',

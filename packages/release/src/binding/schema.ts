@@ -209,6 +209,7 @@ const deadlines = z.strictObject({
 });
 
 const continuity = z.strictObject({ failed_after_ms: durationMs(DAY_MS).optional() });
+const companion = z.strictObject({ on_exit: z.enum(['restart-process', 'restart-target']) });
 const rehearsal = z.strictObject({
   timeout_ms: durationMs(HOUR_MS).default(30_000),
   copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(1_024 * MEBIBYTE),
@@ -244,6 +245,7 @@ export const bindingShape = {
   rollout: rollout.default(rollout.parse({})),
   deadlines: deadlines.default(deadlines.parse({})),
   continuity: continuity.default({}),
+  process: z.record(id, companion).optional(),
   rehearsal: rehearsal.default(rehearsal.parse({})),
   retention: z.strictObject({ releases: z.int().min(2).max(1_000).default(5) }).default({ releases: 5 }),
   steward: steward.optional(),

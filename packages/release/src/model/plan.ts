@@ -1,4 +1,5 @@
 import type { Digest } from '@idunn/kernel';
+import type { Companion } from './companion.ts';
 import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
 
@@ -175,14 +176,22 @@ export interface LaunchContract {
   readonly identity?: WorkloadIdentity;
   /** The binding's word that the program never forks, which stands in for a control group. */
   readonly singleProcess: boolean;
+  /** Further processes with the same environment, secrets, user and limits. Absent: none. */
+  readonly companions?: readonly Companion[];
 }
 
-/** What is started, and what it turns into where it is a start script. */
-export const programsOf = ({
-  program,
-  becomes,
-}: Pick<LaunchContract, 'program' | 'becomes'>): readonly LaunchProgram[] =>
-  becomes === undefined ? [program] : [program, becomes];
+/** What is started, and what it turns into where it is a start script. A companion adds only a further interpreter. */
+export function programsOf(
+  launch: Pick<LaunchContract, 'program' | 'becomes' | 'companions'>,
+): readonly LaunchProgram[] {
+  const { program, becomes, companions = [] } = launch;
+  const programs = becomes === undefined ? [program] : [program, becomes];
+  for (const other of companions.flatMap(programsOf)) {
+    if (other.kind !== 'interpreter') continue;
+    if (!programs.some((known) => known.kind === 'interpreter' && known.digest === other.digest)) programs.push(other);
+  }
+  return programs;
+}
 
 /** An account or a group of this machine: its name, and the number that it had when the plan was made. */
 export interface NamedUser {

@@ -7,7 +7,7 @@ import { type Path } from '../configuration/path.ts';
 import { slotsOf } from '../configuration/slots.ts';
 import { slotNeeds } from '../recipe/checks.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
-import type { Recipe } from '../recipe/schema.ts';
+import { programsAsked, type Recipe } from '../recipe/schema.ts';
 import { INTERPRETER_ARTIFACT } from './launch.ts';
 
 /**
@@ -77,8 +77,10 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     if (name === undefined || own(binding.interpreter, name) !== undefined) return;
     not([...at, 'interpreter'], ['interpreter'], `the binding admits no interpreter "${name}"`);
   };
-  admitted(service.interpreter, ['service']);
-  admitted(service.becomes?.interpreter, ['service', 'becomes']);
+  for (const { at, interpreter, becomes } of programsAsked(recipe)) {
+    admitted(interpreter, at);
+    admitted(becomes?.interpreter, [...at, 'becomes']);
+  }
   checkSealedInterpreter(recipe, binding, not);
   checkBecomes(recipe, binding, not);
   const declared = {
@@ -109,8 +111,10 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
       }
     });
   };
-  operated(service.interpreter_args ?? [], ['service', 'interpreter_args']);
-  operated(service.args, ['service', 'args']);
+  for (const { at, interpreter_args: words = [], args } of programsAsked(recipe)) {
+    operated(words, [...at, 'interpreter_args']);
+    operated(args, [...at, 'args']);
+  }
   if (recipe.health?.kind === 'command') operated(recipe.health.argv, ['health', 'argv']);
   service.secrets.forEach((name, index) => {
     if (own(binding.secret, name) !== undefined) return;
@@ -134,11 +138,13 @@ function checkSealedInterpreter(recipe: Recipe, binding: Binding, not: Not): voi
 }
 
 /** A script finds what it turns into on the machine, so that is the machine's own interpreter. */
-function checkBecomes({ service }: Recipe, binding: Binding, not: Not): void {
-  const name = service?.becomes?.interpreter;
-  if (name === undefined || own(binding.interpreter, name)?.input === undefined) return;
-  const message = `"${name}" is a pinned input, and a start script turns into a program of the machine`;
-  not(['service', 'becomes', 'interpreter'], ['interpreter', name, 'input'], message);
+function checkBecomes(recipe: Recipe, binding: Binding, not: Not): void {
+  for (const { at, becomes } of programsAsked(recipe)) {
+    const name = becomes?.interpreter;
+    if (name === undefined || own(binding.interpreter, name)?.input === undefined) continue;
+    const message = `"${name}" is a pinned input, and a start script turns into a program of the machine`;
+    not([...at, 'becomes', 'interpreter'], ['interpreter', name, 'input'], message);
+  }
 }
 
 /** State, endpoint and route are asked for and granted together: to drop one silently would lose writes or traffic. */

@@ -22,6 +22,7 @@ import { checkAdmission } from './admit.ts';
 import { checkEnd } from './check-holding.ts';
 import { checkHost } from './check-host.ts';
 import { checkRehearsal } from './check-rehearsal.ts';
+import { checkCompanions } from './companions.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
@@ -45,6 +46,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
   const faults: readonly ConfigFault[] = [
     ...checkHost(fleet, bound, machine, hostFacts),
     ...checkAdmission(asked, bound),
+    ...checkCompanions(asked, bound, hostFacts),
   ];
   if (faults.length > 0) return refusedFaults(faults);
   const { recipe } = asked;
@@ -91,15 +93,17 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
 
 /** The program is given none of it: a name has its value in one file, and is asked for in the other. */
 function unaskedIn(
-  { service }: Recipe,
-  { environment, secret }: Binding,
+  { service, process: companions = [] }: Recipe,
+  { environment, secret, process = {} }: Binding,
   used: readonly SecretGrant[],
 ): Pick<Plan, 'unasked'> {
   const asked = new Set([
     ...(service?.required_environment ?? []).map((name) => `environment.${name}`),
     ...used.map(({ name }) => `secret.${name}`),
+    ...companions.map(({ id }) => `process.${id}`),
   ]);
   const given = [
+    ...Object.keys(process).map((name) => `process.${name}`),
     ...Object.keys(environment).map((name) => `environment.${name}`),
     ...Object.keys(secret).map((name) => `secret.${name}`),
   ];
@@ -129,7 +133,10 @@ function compileStep(step: Recipe['step'][number]): PlannedStep {
   };
 }
 
-function compileState({ state: asked, health }: Recipe, { state: granted, target }: Binding): StateContract | null {
+function compileState(
+  { state: asked, health, process = [] }: Recipe,
+  { state: granted, target }: Binding,
+): StateContract | null {
   if (asked === undefined || granted === undefined) return null;
   const kept = health?.kind === 'idunn' && asked.store.some(({ kind }) => kind === 'sqlite');
   return {
@@ -141,7 +148,11 @@ function compileState({ state: asked, health }: Recipe, { state: granted, target
     stores: asked.store,
     ...(granted.group === undefined ? {} : { group: granted.group }),
     lease: kept ? 'rows' : 'file',
-    fence: kept && asked.store.every(({ kind }) => kind === 'sqlite') ? 'epoch-raised' : 'tree-empty',
+    // A companion compares no row, even beside a program that does.
+    fence:
+      kept && process.length === 0 && asked.store.every(({ kind }) => kind === 'sqlite')
+        ? 'epoch-raised'
+        : 'tree-empty',
   };
 }
 

@@ -32,13 +32,24 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   const variables = Object.fromEntries(
     service.required_environment.map((name) => [name, granted(binding.environment, name)]),
   );
-  const turned = service.becomes?.artifact ?? service.artifact;
+  const command = (asked: AskedProgram & Pick<typeof service, 'becomes' | 'args'>) => {
+    const { becomes } = asked;
+    const turned = becomes === undefined ? null : { ...becomes, artifact: becomes.artifact ?? asked.artifact };
+    return {
+      program: compileProgram(asked, recipe, binding, host),
+      ...(turned === null ? {} : { becomes: compileProgram(turned, recipe, binding, host) }),
+      args: asked.args.map((word) => launchValue(word, binding)),
+    };
+  };
+  const companions = (recipe.process ?? []).map((asked) => ({
+    name: asked.id,
+    ...command({ ...asked, artifact: asked.artifact ?? service.artifact }),
+    settleMs: asked.settle_ms,
+    rehearsed: asked.rehearse,
+    onExit: binding.process?.[asked.id]?.on_exit ?? 'restart-process',
+  }));
   return {
-    program: compileProgram(service, recipe, binding, host),
-    ...(service.becomes === undefined
-      ? {}
-      : { becomes: compileProgram({ ...service.becomes, artifact: turned }, recipe, binding, host) }),
-    args: service.args.map((word) => launchValue(word, binding)),
+    ...command(service),
     environment: Object.fromEntries(
       Object.entries(withoutSecrets<TemplatePart>(variables)).map(([name, word]) => [name, launchValue(word, binding)]),
     ),
@@ -62,6 +73,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     },
     ...(identity === null ? {} : { identity }),
     singleProcess: binding.workload.single_process,
+    ...(companions.length === 0 ? {} : { companions }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { companionLaunch } from '../model/companion.ts';
 import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue, StateContract } from '../model/plan.ts';
 
 /**
@@ -5,7 +6,15 @@ import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue, StateContr
  * where every store is, and nothing else that it is given names the state. A program that asks for its path and opens
  * another one that stands in its own files is not seen here.
  */
-export function wayToState(
+export function wayToState(launch: LaunchContract, state: StateContract): string | null {
+  const ways = (launch.companions ?? []).flatMap((companion) => {
+    const way = companion.rehearsed ? wayOf(companionLaunch(launch, companion), state) : null;
+    return way === null ? [] : [`for its process ${companion.name}, ${way}`];
+  });
+  return wayOf(launch, state) ?? ways[0] ?? null;
+}
+
+function wayOf(
   { program, becomes, args, environment, identity }: LaunchContract,
   { root, stores }: StateContract,
 ): string | null {

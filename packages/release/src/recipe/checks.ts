@@ -1,10 +1,10 @@
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
-import { type Path } from '../configuration/path.ts';
+import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { checkAttended } from './check-attended.ts';
-import type { RecipeShape } from './schema.ts';
+import { programsAsked, type RecipeShape } from './schema.ts';
 
 /** What must hold between fields. A field that is itself faulty is left out, so nothing is said twice. */
 export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
@@ -12,6 +12,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...duplicates(document, ['external_input'], recipe.external_input),
     ...duplicates(document, ['artifact'], recipe.artifact),
     ...duplicates(document, ['step'], recipe.step),
+    ...duplicates(document, ['process'], recipe.process),
     ...duplicates(document, ['state', 'store'], recipe.state?.store),
     ...duplicates(document, ['state', 'store'], recipe.state?.store, 'path'),
     ...duplicates(document, ['capability'], recipe.capability, 'name'),
@@ -91,7 +92,8 @@ function checkSteps(document: Document, { step, runner }: Sections<RecipeShape>)
   });
 }
 
-function checkService(document: Document, { service, static_release, artifact }: Sections<RecipeShape>): ConfigFault[] {
+function checkService(document: Document, recipe: Sections<RecipeShape>): ConfigFault[] {
+  const { service, static_release, artifact } = recipe;
   if (artifact === undefined) return [];
   const faults: ConfigFault[] = [];
   const reference = (path: Path, name: string): void => {
@@ -103,7 +105,7 @@ function checkService(document: Document, { service, static_release, artifact }:
   const packaged = (at: Path, id: string, path: string | undefined): void => {
     reference([...at, 'artifact'], id);
     const kind = artifact.find((entry) => entry.id === id)?.kind;
-    const name = [...at, 'path'].join('.');
+    const name = fieldName([...at, 'path']);
     if (kind === 'directory' && path === undefined) {
       const message = `${name} is missing: the artifact is a directory`;
       faults.push(faultAt(document, [...at, 'path'], 'missing-field', message));
@@ -113,20 +115,19 @@ function checkService(document: Document, { service, static_release, artifact }:
       faults.push(faultAt(document, [...at, 'path'], 'invalid-value', message));
     }
   };
-  packaged(['service'], service.artifact, service.path);
-  if (service.becomes !== undefined) {
-    const { artifact: own = service.artifact, path } = service.becomes;
-    packaged(['service', 'becomes'], own, path);
-  }
   const unsaid = (at: Path, said: unknown, interpreter: string | undefined): void => {
     if (said === undefined || interpreter !== undefined) return;
-    const interpreterAt = [...at.slice(0, -1), 'interpreter'].join('.');
-    const message = `${at.join('.')}: there is no ${interpreterAt} to pass it to`;
+    const interpreterAt = fieldName([...at.slice(0, -1), 'interpreter']);
+    const message = `${fieldName(at)}: there is no ${interpreterAt} to pass it to`;
     faults.push(faultAt(document, at, 'invalid-value', message));
   };
-  unsaid(['service', 'interpreter_args'], service.interpreter_args, service.interpreter);
-  unsaid(['service', 'module'], service.module, service.interpreter);
-  unsaid(['service', 'becomes', 'module'], service.becomes?.module, service.becomes?.interpreter);
+  for (const { at, becomes, ...asked } of programsAsked(recipe)) {
+    packaged(at, asked.artifact, asked.path);
+    if (becomes !== undefined) packaged([...at, 'becomes'], becomes.artifact ?? asked.artifact, becomes.path);
+    unsaid([...at, 'interpreter_args'], asked.interpreter_args, asked.interpreter);
+    unsaid([...at, 'module'], asked.module, asked.interpreter);
+    unsaid([...at, 'becomes', 'module'], becomes?.module, becomes?.interpreter);
+  }
   if (service.socket === true && service.protocol === undefined) {
     faults.push(
       faultAt(document, ['service', 'socket'], 'missing-field', 'service.protocol is missing: a socket needs one'),
@@ -140,10 +141,8 @@ function checkService(document: Document, { service, static_release, artifact }:
   return faults;
 }
 
-function checkSlots(
-  document: Document,
-  { service, state, artifact, health }: Sections<RecipeShape>,
-): readonly ConfigFault[] {
+function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
+  const { service, state, artifact, health } = recipe;
   const declared = {
     state: Object.hasOwn(document.value, 'state') ? (state?.store.map((store) => store.id) ?? 'unreadable') : [],
     artifacts: artifact?.map((entry) => entry.id) ?? 'unreadable',
@@ -161,8 +160,10 @@ function checkSlots(
       }),
     );
   return [
-    ...filled(service?.interpreter_args ?? [], ['service', 'interpreter_args']),
-    ...filled(service?.args ?? [], ['service', 'args']),
+    ...programsAsked(recipe).flatMap(({ at, interpreter_args: own = [], args }) => [
+      ...filled(own, [...at, 'interpreter_args']),
+      ...filled(args, [...at, 'args']),
+    ]),
     ...filled(health?.kind === 'command' ? health.argv : [], ['health', 'argv']),
   ];
 }

@@ -16,6 +16,7 @@ import {
   target,
   word,
 } from '../configuration/fields.ts';
+import type { Path } from '../configuration/path.ts';
 
 const LIST_LIMIT = 256;
 const MEBIBYTE = 1_048_576;
@@ -73,6 +74,18 @@ const service = z.strictObject({
   socket: z.boolean().optional(),
   routed: z.boolean().default(false),
 });
+
+/** A further process beside the service's own, with its environment and secrets. */
+const companion = service
+  .pick({ path: true, interpreter: true, module: true, interpreter_args: true, becomes: true, args: true })
+  .extend({
+    id: id.refine((name) => name !== 'main', '"main" is the name of the process of [service]'),
+    /** By default that of the service. */
+    artifact: id.optional(),
+    settle_ms: durationMs(30_000).default(1_000),
+    rehearse: z.boolean().default(true),
+  });
+const COMPANION_LIMIT = 16;
 
 const freshness = durationMs(HOUR_MS).default(300_000);
 const attended = {
@@ -149,6 +162,7 @@ export const recipeShape = {
   external_input: list(externalInput),
   artifact: z.array(artifact).min(1).max(LIST_LIMIT),
   service: service.optional(),
+  process: z.array(companion).max(COMPANION_LIMIT).optional(),
   static_release: z.strictObject({ artifact: id }).optional(),
   health: health.optional(),
   state: state.optional(),
@@ -162,6 +176,25 @@ export const recipeShape = {
 
 export type RecipeShape = typeof recipeShape;
 export type Recipe = { readonly [K in keyof RecipeShape]: z.infer<RecipeShape[K]> };
+
+/** The program of the service and of each further process, with where it stands in the file. */
+export function programsAsked({
+  service,
+  process = [],
+}: Partial<Pick<Recipe, 'service' | 'process'>>): readonly AskedAt[] {
+  if (service === undefined) return [];
+  const further = process.map((one, index) => ({
+    ...one,
+    artifact: one.artifact ?? service.artifact,
+    at: ['process', index],
+  }));
+  return [{ ...service, at: ['service'] }, ...further];
+}
+
+type AskedAt = Omit<z.infer<typeof companion>, 'id' | 'settle_ms' | 'rehearse'> & {
+  readonly artifact: string;
+  readonly at: Path;
+};
 
 function isHttpsUrl(text: string): boolean {
   if (!URL.canParse(text)) return false;

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { type Digest, digestBytes, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { companionLaunch } from '../model/companion.ts';
 import type { LaunchProgram, Plan } from '../model/plan.ts';
 import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { planDigest } from '../plan/compile.ts';
@@ -44,6 +45,10 @@ export function sealRelease(
 ): Outcome<SealedRelease> {
   const program = sealedProgram(plan, artifacts);
   if (!program.ok) return program;
+  for (const companion of plan.launch.companions ?? []) {
+    const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
+    if (!found.ok) return found;
+  }
   const record: Omit<SealedRelease, 'release'> = {
     schema: 'idunn.sealed-release/v1',
     target: plan.target,
@@ -68,7 +73,10 @@ export function releaseDigest(release: SealedRelease): Digest {
 type SealedProgram = Pick<SealedRelease, 'executableDigest' | 'entry'>;
 
 /** What will be exec'd, found among the sealed bytes (I2): of a start script both itself and what it turns into. */
-function sealedProgram({ target, launch }: Plan, artifacts: readonly SealedArtifact[]): Outcome<SealedProgram> {
+export function sealedProgram(
+  { target, launch }: Pick<Plan, 'target' | 'launch'>,
+  artifacts: readonly SealedArtifact[],
+): Outcome<SealedProgram> {
   const started = programAmong(target, launch.program, artifacts);
   return started.ok && launch.becomes !== undefined ? programAmong(target, launch.becomes, artifacts) : started;
 }

@@ -2,6 +2,7 @@ import type { LaunchRequest, MintRequest, StopAnswer, WorkloadHandle, WorkloadPo
 import { absent, type Evidence, keyIdOf, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { Activation, ObservedRuntime } from '@idunn/readiness';
 import { UNSTARTABLE } from '../world/behaviour.ts';
+import { startWorker, workerOf } from '../world/companion.ts';
 import { waitAtGate } from '../world/gate.ts';
 import { live } from '../world/life.ts';
 import { Process } from '../world/process.ts';
@@ -76,6 +77,13 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       life.effect('start', (): Outcome<WorkloadHandle> => start(request), {
         lies: { claimed: () => ok(made(request).handle), denied },
         far: true,
+      }),
+    startCompanion: (request) => life.effect('start-companion', () => startWorker(world, request), { far: true }),
+    companions: (_target, activation) =>
+      life.read(() => {
+        const process = world.processes.get(activation);
+        const run = process === undefined ? null : workerOf(world, process);
+        return seen(run === null ? [] : [run]);
       }),
     rehearse: async ({ release }) => {
       await world.time.sleep(world.dice.between(5, 40));
@@ -160,6 +168,8 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       }
     },
     subscribe: (listener) => {
+      world.listeners.companionEnded = (target, activation) =>
+        life.deliver(() => listener({ kind: 'companion-ended', target, activation }));
       world.listeners.died = (target, activation) =>
         life.deliver(() => {
           if (watched.has(activation)) listener({ kind: 'died', target, activation });

@@ -51,6 +51,9 @@ export const ODD = [
 export const NAMED = [
   /** Its later launches listen, and say nothing. */
   'hangs-when-relaunched',
+  /** Of a target with a worker: no run of it lasts; or the first two end after they have settled. */
+  'worker-exits-at-start',
+  'worker-exits-twice',
 ] as const;
 
 /** What a repository asks for that its binding does not grant; it is held against the binding by the real compiler. */
@@ -84,6 +87,7 @@ export const ADMISSIBLE: readonly Behaviour[] = [
   'replays-presence',
   'feigns-relinquish',
   'degrades-when-active',
+  'worker-exits-twice',
 ];
 
 /** Builds of which a rehearsal on a copy sees that they cannot start. */

@@ -11,6 +11,10 @@ export const WORK_EVERY_MS = 17;
  */
 export function fork(world: World, process: Process): void {
   if (process.behaviour !== 'forks-a-writer' || process.child || !process.alive) return;
+  startChild(world, process);
+}
+
+export function startChild(world: World, process: Process): void {
   process.child = true;
   world.ledger.note({ kind: 'forked', activation: process.id });
   childWrites(world, process);

@@ -16,6 +16,8 @@ export class Process {
   alive = true;
   /** A child that it has forked lives, and writes. */
   child = false;
+  /** The newest run of its companion, which is that child. */
+  worker: { readonly run: number; readonly sinceMs: number } | null = null;
   /** A part of its state is no database and has no row. */
   readonly besideRows: boolean;
   /** The engine's life that spawned it, which the kernel tells of its death whatever it has left behind. */

@@ -1,6 +1,6 @@
 import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { Companion, Plan, SealedRelease } from '@idunn/release';
 import type { Behaviour } from './behaviour.ts';
 
 export interface TargetShape {
@@ -12,6 +12,8 @@ export interface TargetShape {
   readonly alone?: boolean;
   /** A directory beside the rows: only the end of every process fences. */
   readonly mixed?: boolean;
+  /** It has a companion, and this is what the end of that restarts. */
+  readonly worker?: Companion['onExit'];
   /** The fleet that it is deployed by; ours where it is left out. */
   readonly fleet?: string;
 }
@@ -61,6 +63,20 @@ export function planFor(target: string, ref: string, shape: TargetShape, schema:
   return plan;
 }
 
+const WORKER: Omit<Companion, 'onExit'> = {
+  name: 'worker',
+  program: { kind: 'artifact', artifact: 'app', path: 'worker' },
+  args: [],
+  settleMs: 30,
+  rehearsed: false,
+};
+const WORKER_ARTIFACT: SealedRelease['artifacts'][number] = {
+  id: 'app',
+  kind: 'directory',
+  digest: digestOf('app'),
+  files: [{ path: 'worker', digest: digestOf('worker'), bytes: 1, executable: true }],
+};
+
 function compiled(target: string, ref: string, shape: TargetShape, schema: string): Plan {
   const ports = shape.alone === true ? { fromPort: 19_000, toPort: 19_000 } : { fromPort: 20_000, toPort: 29_999 };
   return {
@@ -96,6 +112,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
       endpoint: shape.routed ? { protocol: 'http', host: '127.0.0.1', ...ports } : null,
       limits: { memoryBytes: null, processes: null, openFiles: null, logBytes: 1_000_000, logFiles: 2 },
       singleProcess: true,
+      ...(shape.worker === undefined ? {} : { companions: [{ ...WORKER, onExit: shape.worker }] }),
     },
     health: healthOf(shape),
     continuity: { failedAfterMs: null },
@@ -115,7 +132,10 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
               path: `${index}.db`,
             })),
             lease: shape.attended === true ? 'file' : 'rows',
-            fence: shape.attended === true || shape.mixed === true ? 'tree-empty' : 'epoch-raised',
+            fence:
+              shape.attended === true || shape.mixed === true || shape.worker !== undefined
+                ? 'tree-empty'
+                : 'epoch-raised',
           },
     route: shape.routed
       ? {
@@ -181,7 +201,7 @@ function sealed(plan: Plan): SealedRelease {
     revision: plan.source.commit,
     executableDigest: digestOf(`executable ${plan.source.commit}`),
     entry: null,
-    artifacts: [],
+    artifacts: plan.launch.companions === undefined ? [] : [WORKER_ARTIFACT],
     provenance: digestOf(`provenance ${plan.source.commit}`),
     sealedBy: 'simulator',
   };

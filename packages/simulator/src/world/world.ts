@@ -106,6 +106,7 @@ export class World {
   /** Listeners of the engine that lives now. */
   listeners: {
     died(target: string, activation: string): void;
+    companionEnded(target: string, activation: string): void;
     correlated(incarnation: IncarnationKey): void;
     said(process: Process): void;
     firstWrite(process: Process, epoch: number): void;
@@ -205,6 +206,7 @@ export class World {
 /** Nobody listens: an engine has died and the next has not come. */
 export const silent = (): World['listeners'] => ({
   died: () => undefined,
+  companionEnded: () => undefined,
   correlated: () => undefined,
   said: () => undefined,
   firstWrite: () => undefined,

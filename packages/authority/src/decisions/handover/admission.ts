@@ -1,4 +1,5 @@
 import { seen } from '@idunn/kernel';
+import { longestSettleMs } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { ReadyProofRecord } from '../../records/proof.ts';
@@ -33,7 +34,8 @@ export function* recordPhases({ kind, e, state, handover, plan }: HandoverContex
   ];
   // With the receipt recorded, the next engine can finish even if the observer is away.
   const proven = { ...handover, receipt: receiptAtHand(e, handover) };
-  yield persist({ ...state, passage: proven, phase: 'route-observed' }, { entered, foreignMs: ownActivationMs(e) });
+  const foreignMs = ownActivationMs(e) + (kind === 'deployment' ? longestSettleMs(plan.launch.companions) : 0);
+  yield persist({ ...state, passage: proven, phase: 'route-observed' }, { entered, foreignMs });
 }
 
 /** The time from the grant to `active` counts as the program's, not Idunn's. */

@@ -10,6 +10,7 @@ import { isPast, nextLookMs } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
 import { decideBy, type Steps } from '../steps/steps.ts';
+import { unsettled } from './companions.ts';
 import { amend, type HandoverContext, type HandoverProgress, mayAbort } from './progress.ts';
 import { besideNobody } from './successor.ts';
 
@@ -77,6 +78,10 @@ function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
   }
   if (reached['route-published'] === undefined) {
     return refusal('candidate-never-ready', 'No Ready receipt for this activation and epoch arrived.');
+  }
+  const process = unsettled(h);
+  if (process !== null) {
+    return refusal('process-exited', `Process ${process} was not seen running in time.`, { detail: { process } });
   }
   const order = phaseRow('route-observed').order;
   return refusal('route-not-observed', `The route was not observed by the deadline of phase ${order}.`);

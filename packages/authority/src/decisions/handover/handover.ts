@@ -3,6 +3,7 @@ import { isPast } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
 import { decideBy, type Fallible, inPhase } from '../steps/steps.ts';
 import { admit, checkLeaseAndRoute, recordPhases } from './admission.ts';
+import { startCompanions } from './companions.ts';
 import { moveLease, stopIncumbentWrites } from './fence.ts';
 import { awaitActive, awaitReady, grant, observeRoute, passGate, publishRoute } from './granted.ts';
 import { checkDeadline, checkLeaseRow } from './guards.ts';
@@ -31,6 +32,7 @@ function* handOver(h: HandoverContext): Fallible<Decision> {
   yield* inPhase('ready-observed', awaitReady(h, epoch));
   yield* inPhase('route-published', publishRoute(h));
   yield* inPhase('route-observed', observeRoute(h));
+  yield* inPhase('route-observed', startCompanions(h));
   yield* inPhase('route-observed', recordPhases(h, epoch));
   const confirmation = yield* inPhase('route-observed', checkLeaseAndRoute(h, epoch));
   return { ...admit(h, epoch, confirmation), reached: 'route-observed' };

@@ -44,11 +44,18 @@ export function* abort(
  */
 export function* withAutopsy(e: DeployEvidence, launch: Launch, why: Refusal): Steps<Refusal> {
   const { word } = slotOf(e, launch.id);
-  const effect = { kind: 'autopsy', activation: launch.id, word: word.kind === 'seen' ? word.value : null } as const;
+  const about = { activation: launch.id, word: word.kind === 'seen' ? word.value : null, ...companionIn(why) };
+  const effect = { kind: 'autopsy', ...about } as const;
   const autopsy = yield* bestEffort(e, effect, 'the last output of the candidate');
   if (autopsy === null) return tell(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });
   const { exit, log, presence, reading } = autopsy;
   return tell(why, { ...(exit === null ? {} : { exit }), log, presence, probe: lastProbe(e) ?? reading });
+}
+
+/** Where a companion failed, its log tells why. */
+function companionIn({ detail }: Refusal): { readonly process?: string } {
+  const process = typeof detail === 'object' && detail !== null && 'process' in detail ? detail['process'] : null;
+  return typeof process === 'string' ? { process } : {};
 }
 
 function whyUnread(e: DeployEvidence, autopsy: EffectOf<'autopsy'>): string {

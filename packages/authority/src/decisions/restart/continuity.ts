@@ -12,6 +12,7 @@ import type { Effect } from '../steps/effects.ts';
 import { can, NOT_READ } from '../steps/evidence.ts';
 import { ask, decideBy, retryAfter, retryDelayMs } from '../steps/steps.ts';
 import { bringBack, type Cause, leadOn, tooOften, withTooOften } from './bring-back.ts';
+import { keepCompanions } from './companions.ts';
 import { healthOf } from './health.ts';
 import {
   type Concern,
@@ -129,10 +130,12 @@ const AMISS: ReadonlySet<Concern['code']> = new Set([
 function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const health = healthOf(e, replica);
   if (health.kind === 'failed') return bringBack(e, replica, 'failed', health.detail);
+  const { done, value: companions } = keepCompanions(e, replica).next();
+  if (done !== true) return companions;
   const often = tooOften(e);
   const lapsed = health.kind === 'lapsed' ? [{ code: 'presence-lapsed', detail: health.detail } as const] : [];
-  const concerns = [...often.concerns, ...otherInterpreter(e, replica), ...lapsed];
-  const resting = rest({ concerns, wakeAtMs: earliest([health.wakeAtMs, often.wakeAtMs]) });
+  const concerns = [...often.concerns, ...otherInterpreter(e, replica), ...lapsed, ...companions.concerns];
+  const resting = rest({ concerns, wakeAtMs: earliest([health.wakeAtMs, often.wakeAtMs, companions.wakeAtMs]) });
   return e.target.draining.length > 0 || hasPublished(e) ? resting : decideBy(maintain(e, replica, resting));
 }
 

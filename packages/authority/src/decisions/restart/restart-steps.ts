@@ -2,6 +2,7 @@ import type { Evidence } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
 import type { IncidentCode } from '../../model/incident-code.ts';
+import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { ContinuityRecord } from '../../records/continuity.ts';
 import type { ActivationRecord } from '../../records/operation.ts';
 import type { TargetRecord } from '../../records/target.ts';
@@ -20,6 +21,8 @@ export interface ContinuityEvidence extends CommonEvidence {
   /** The deployment at the head of the queue. */
   readonly head: TransactionRecord | null;
   readonly process: Evidence<ObservedRuntime>;
+  /** Of the replica on duty; absent: not read. */
+  readonly companions?: Evidence<readonly CompanionRun[]>;
   readonly presence: ActivationEvidence['presence'];
   readonly word: ActivationEvidence['word'];
   /** Whether what is projected is a launch of this target; read only when it is none that the record names. */
@@ -52,7 +55,7 @@ interface RestartWrite {
 /** Continuity decides after every event, so the engine reads costly evidence only on request. */
 interface Look {
   readonly kind: 'look';
-  readonly at: 'process' | 'hold' | 'rows' | 'projected' | 'route';
+  readonly at: 'process' | 'hold' | 'rows' | 'projected' | 'route' | 'companions';
 }
 
 export interface Rest extends Pick<Wait, 'wakeAtMs'> {

@@ -2,6 +2,7 @@ import type { Digest, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
+import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
@@ -53,6 +54,11 @@ export interface EffectShapes {
   /** `ahead`: of a spare. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
   start: { asks: { subject: Deployable; document: Activation }; answers: WorkloadHandle };
+  /** `back`: the release was admitted before. */
+  'start-companion': {
+    asks: { subject: Deployable; document: Activation; name: string; run: number; back: boolean };
+    answers: CompanionRun;
+  };
   /** What the process is now; `null` when exactly this one is gone. */
   'observe-process': { asks: { handle: WorkloadHandle; release: Digest }; answers: ObservedRuntime | null };
   'publish-activation': { asks: { document: Activation; observed: ObservedRuntime }; answers: 'acknowledged' };
@@ -99,7 +105,7 @@ export interface EffectShapes {
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
   /** Retires the activation that continuity minted ahead, if there is one. */
   'retire-spare': { asks: object; answers: 'retired' };
-  autopsy: { asks: { activation: string; word: Correlation | null }; answers: Autopsy };
+  autopsy: { asks: { activation: string; word: Correlation | null; process?: string }; answers: Autopsy };
 }
 
 export type EffectKind = keyof EffectShapes;
@@ -151,6 +157,8 @@ export function effectKey(effect: Effect): string {
       return `${effect.kind} ${effect.activation}`;
     case 'start':
       return `${effect.kind} ${effect.document.activation}`;
+    case 'start-companion':
+      return companionKey(effect.document.activation, effect.name, effect.run);
     case 'publish-activation':
       return publicationKey(effect.document.activation, effect.observed);
     case 'observe-process':
@@ -185,6 +193,9 @@ export function effectKey(effect: Effect): string {
       return `${effect.kind} ${effect.activation}`;
   }
 }
+
+export const companionKey = (activation: string, name: string, run: number): string =>
+  `start-companion ${activation} ${name} ${run}`;
 
 export const nonceKey = (readers: readonly string[]): string => `write-nonce ${readers.join(' ')}`;
 

@@ -133,7 +133,7 @@ export function* together<const T extends readonly unknown[]>(
 }
 
 /** Marks the decision of these steps with the phase that the handover has reached. */
-export function* inPhase<T>(reached: Phase, steps: Steps<T>): Steps<T> {
+export function* inPhase<T, D extends object>(reached: Phase, steps: Steps<T, D>): Steps<T, D> {
   const next = steps.next();
   return next.done === true ? next.value : yield { reached, ...next.value };
 }

@@ -26,7 +26,10 @@ export function bindingText(
     return found ?? `/usr/bin/${name}`;
   };
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))].map((name) => [name, where(name)] as const);
-  const interpreters = [...new Set([service.becomes?.interpreter ?? [], service.interpreter ?? []].flat())];
+  const started = [service, ...proposal.processes.map(({ program }) => program)];
+  const interpreters = [
+    ...new Set(started.flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat())),
+  ];
   const path = searchPath(facts, [...interpreters, 'node', ...programs.map(([name]) => name)]);
   const environment = [['PATH', path] as const, ...facts.network];
   const text = paragraphs([

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { BuildStep, Packaged, Proposal } from '../model.ts';
+import type { BuildStep, Packaged, Proposal, ProposedProcess } from '../model.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
 /** Where a recipe is, from the directory of its program. */
@@ -62,7 +62,11 @@ export function recipeText(proposal: Proposal, prefix: string): string {
       `protocol = "${health.kind === 'tcp' ? 'tcp' : 'http'}"`,
       'routed = true',
     ].join('\n'),
-    service.becomes === undefined ? null : becomesText(service.becomes),
+    service.becomes === undefined ? null : becomesText(service.becomes, 'service'),
+    ...proposal.processes.flatMap((one) => [
+      processText(one),
+      one.program.becomes === undefined ? null : becomesText(one.program.becomes, 'process'),
+    ]),
     [
       `# ${HEALTH[health.kind]}`,
       '[health]',
@@ -89,10 +93,22 @@ export function recipeText(proposal: Proposal, prefix: string): string {
   ]);
 }
 
-const becomesText = ({ path, interpreter, module }: Packaged): string =>
+const processText = ({ id, program: { path, interpreter, interpreterArgs, module }, args }: ProposedProcess): string =>
+  [
+    '# Runs beside the service, with its environment and state, and is restarted when it ends.',
+    '[[process]]',
+    `id = ${quoted(id)}`,
+    ...(path === null ? [] : [`path = ${quoted(path)}`]),
+    ...(interpreter === null ? [] : [`interpreter = ${quoted(interpreter)}`]),
+    ...(interpreterArgs === undefined ? [] : [`interpreter_args = ${listOf(interpreterArgs)}`]),
+    ...(module === undefined ? [] : [`module = ${quoted(module)}`]),
+    ...(args.length === 0 ? [] : [`args = ${listOf(args)}`]),
+  ].join('\n');
+
+const becomesText = ({ path, interpreter, module }: Packaged, table: 'service' | 'process'): string =>
   [
     '# The program that the script executes with exec. Idunn verifies that this program runs.',
-    '[service.becomes]',
+    `[${table}.becomes]`,
     ...(path === null ? [] : [`path = ${quoted(path)}`]),
     ...(interpreter === null ? [] : [`interpreter = ${quoted(interpreter)}`]),
     ...(module === undefined ? [] : [`module = ${quoted(module)}`]),

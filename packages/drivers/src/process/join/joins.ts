@@ -7,6 +7,7 @@ import { Turns } from '../../turns.ts';
 import { removeGroup } from '../control-group.ts';
 import { findProcess } from '../find.ts';
 import { observeProcess } from '../observe.ts';
+import { ticksSinceBoot } from '../proc.ts';
 import { type ProcessFiles, processFiles } from '../process-files.ts';
 import { groupOf } from '../start.ts';
 import { stopGroup } from '../stop.ts';
@@ -102,6 +103,7 @@ export class Joins implements Joining {
       pid: identity.pid,
       pipes: spawned?.pipes ?? null,
       ended,
+      runningMs: () => Number(ticksSinceBoot() - BigInt(identity.startTime)) * TICK_MS,
       async observe() {
         const observed = await observeProcess(handle, ticket.release, site);
         return observed.kind === 'seen' ? seen({ ...observed.value, launchedArgv: ticket.argv }) : observed;
@@ -151,6 +153,7 @@ export class Joins implements Joining {
   }
 }
 
+const TICK_MS = 10;
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
 
 function ticketIn(files: ProcessFiles): Ticket | null {

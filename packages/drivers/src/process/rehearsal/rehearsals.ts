@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { longestSettleMs } from '@idunn/release';
 import { prepareStart } from '../../activations/driver.ts';
 import { redactorFor, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-keeper.ts';
@@ -135,7 +136,8 @@ export class Rehearsals {
     if (!start.ok) return start;
     const over = Promise.withResolvers<void>();
     const finish = (): void => over.resolve();
-    const withdraw = options.timers.after(request.rehearsal.timeoutMs + REHEARSER_MS, finish);
+    const settleMs = longestSettleMs(request.launch.companions);
+    const withdraw = options.timers.after(request.rehearsal.timeoutMs + settleMs + REHEARSER_MS, finish);
     signal.addEventListener('abort', finish, { once: true });
     try {
       const started = await startProgram(start.value, { options, machine, files: place.files, dress, onExit: finish });

@@ -9,6 +9,13 @@ export interface RehearsalOrders {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly cwd: string;
+  /** Started in the same environment once the program is healthy; each must then run for its `settleMs`. */
+  readonly companions: readonly {
+    readonly name: string;
+    readonly argv: readonly string[];
+    readonly cwd: string;
+    readonly settleMs: number;
+  }[];
   readonly probe: ProbeWords;
   readonly endpoint: { readonly host: string; readonly port: number } | null;
   readonly socket: string | null;

@@ -12,6 +12,7 @@ import { chooseUser } from '../../user/choose.ts';
 import { giveTo } from '../../user/give.ts';
 import { type RunsAs, userWords } from '../../user/words.ts';
 import { openFilesWords } from '../limits.ts';
+import { companionWords } from './companion-words.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
 import { sandboxWords } from './sandbox.ts';
@@ -55,9 +56,12 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const probe = probeWords(health, site);
   if (!probe.ok) return probe;
   if (probe.value === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
+  const companions = companionWords(site, [...userWords(runs), ...wrapper.value]);
+  if (!companions.ok) return companions;
   await furnish(place, secrets, runs);
   const looking = {
     schema: 'idunn.rehearsal-orders/v1',
+    companions: companions.value,
     probe: probe.value,
     endpoint: activation.endpoint,
     socket: launch.endpoint?.socket === true ? place.files.endpoint : null,

@@ -1,0 +1,111 @@
+import type { Companion } from '@idunn/release';
+import type { CompanionRun } from '../../ports/companion-port.ts';
+import type { CompanionEnd } from '../../records/continuity.ts';
+import { deployableOf, type Replica } from '../../records/replica.ts';
+import { stopNote } from '../operator/freeze.ts';
+import { nextLookMs } from '../steps/deadline.ts';
+import { act, earliest } from '../steps/decision.ts';
+import { answerTo, NOT_READ } from '../steps/evidence.ts';
+import { retryAtMs } from '../steps/steps.ts';
+import { bringBack, restartDelayMs } from './bring-back.ts';
+import { type ContinuityEvidence, lookAt, type Rest, type RestartSteps, saveRecord } from './restart-steps.ts';
+
+/** A companion that ran this long is restarted at once. Many workers exit on purpose every few minutes. */
+export const COMPANION_LONG_RUN_MS = 60_000;
+
+type Standing = Pick<Rest, 'concerns' | 'wakeAtMs'>;
+const WELL: Standing = { concerns: [], wakeAtMs: null };
+
+const amiss = (detail: string, wakeAtMs: number): Standing => ({
+  concerns: [{ code: 'process-down', detail }],
+  wakeAtMs,
+});
+
+/**
+ * Keeps the companions of a running replica running, for ever (I9). Returns what is amiss and when to look again, so
+ * that one companion's back-off delays neither another nor the rest of continuity.
+ */
+export function* keepCompanions(e: ContinuityEvidence, replica: Replica): RestartSteps<Standing> {
+  const { companions: planned = [] } = e.plan.launch;
+  const { companions: runs = NOT_READ } = e;
+  if (planned.length === 0) return WELL;
+  if (runs === NOT_READ) yield { kind: 'look', at: 'companions' };
+  if (runs.kind === 'unknown') return amiss(`its further processes cannot be seen: ${runs.because}`, nextLookMs(e));
+  const all: Standing[] = [];
+  for (const companion of planned) {
+    const run = runs.kind === 'seen' ? runs.value.find(({ name }) => name === companion.name) : undefined;
+    all.push(yield* keep(e, replica, companion, run));
+  }
+  const details = all.flatMap(({ concerns }) => concerns.map(({ detail }) => detail));
+  return {
+    concerns: details.length === 0 ? [] : [{ code: 'process-down', detail: details.join('; ') }],
+    wakeAtMs: earliest(all.map(({ wakeAtMs }) => wakeAtMs)),
+  };
+}
+
+function* keep(
+  e: ContinuityEvidence,
+  replica: Replica,
+  { name, onExit }: Companion,
+  run: CompanionRun | undefined,
+): RestartSteps<Standing> {
+  // The first start belongs to the activation's own start, so no hold suspends it.
+  if (run === undefined) return yield* start(e, replica, name, 1);
+  const ends = endsOf(e, replica);
+  const last = ends.find((end) => end.name === name);
+  if (run.state !== 'ended') {
+    const starting = run.state === 'starting' ? yield* start(e, replica, name, run.run) : WELL;
+    const unsteady = flapping(e, last, run.runningMs);
+    return {
+      concerns: [...starting.concerns, ...unsteady.concerns],
+      wakeAtMs: earliest([starting.wakeAtMs, unsteady.wakeAtMs]),
+    };
+  }
+  if (onExit === 'restart-target') {
+    // Not `failed`: the main process still serves, so the handover replaces it while the route holds.
+    return yield bringBack(e, replica, 'process-ended', `lost its process ${name}, which ${run.how}`);
+  }
+  if (last === undefined || last.run < run.run) {
+    const lasted = last === undefined || e.now.monotonicMs - dueMs(last) >= COMPANION_LONG_RUN_MS;
+    const end = { name, run: run.run, how: run.how, streak: lasted ? 1 : last.streak + 1, at: e.now };
+    const others = ends.filter((other) => other.name !== name);
+    const companions = { activation: replica.document.activation, ends: [...others, end] };
+    return yield saveRecord({ ...e.record, companions });
+  }
+  if (e.now.monotonicMs < dueMs(last)) {
+    const pause = `${restartDelayMs(last.streak - 1) / 1_000} s`;
+    return amiss(`${inARow(last)}; it starts again after ${pause}`, dueMs(last));
+  }
+  yield* lookAt(e, 'hold');
+  if (e.hold.kind !== 'absent') {
+    const hold = e.hold.kind === 'seen' ? stopNote('hold', e.hold.value) : 'a hold that cannot be read';
+    return amiss(`process ${name} ${last.how}; its restart waits on ${hold}`, nextLookMs(e));
+  }
+  return yield* start(e, replica, name, run.run + 1);
+}
+
+/** Asks for the run, and again after a pause while the readings do not show it running. */
+function* start(e: ContinuityEvidence, replica: Replica, name: string, run: number): RestartSteps<Standing> {
+  const { document } = replica;
+  const effect = { kind: 'start-companion', subject: deployableOf(replica), document, name, run, back: true } as const;
+  const answered = answerTo(e, effect);
+  if (answered === undefined || e.now.monotonicMs >= retryAtMs(answered)) return yield act(effect);
+  const wakeAtMs = retryAtMs(answered);
+  if (answered.outcome.ok) return { concerns: [], wakeAtMs };
+  return amiss(`process ${name} cannot be started: ${answered.outcome.refusal.reason}`, wakeAtMs);
+}
+
+/** The incident about repeated exits stays open between them, until a run has lasted. */
+function flapping(e: ContinuityEvidence, last: CompanionEnd | undefined, runningMs: number): Standing {
+  if (last === undefined || last.streak < 2 || runningMs >= COMPANION_LONG_RUN_MS) return WELL;
+  return amiss(`${inARow(last)}; it runs again`, e.now.monotonicMs + COMPANION_LONG_RUN_MS - runningMs);
+}
+
+/** An activation never outlives its boot, so all of these times are of one monotonic clock. */
+const endsOf = ({ record }: ContinuityEvidence, { document }: Replica): readonly CompanionEnd[] =>
+  record.companions?.activation === document.activation ? record.companions.ends : [];
+
+const dueMs = ({ at, streak }: CompanionEnd): number => at.monotonicMs + restartDelayMs(streak - 1);
+
+const inARow = ({ name, how, streak }: CompanionEnd): string =>
+  `process ${name} has ended ${streak} times in a row, and last ${how}`;

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { type TestContext, test } from 'node:test';
+import type { CompanionRequest, CompanionRun } from '@idunn/authority';
+import { digestBytes, seen } from '@idunn/kernel';
+import { createProcessDriver, type ProcessDriver } from '../process/driver.ts';
+import { Bench, must, RELEASE } from '../process/testing/bench.ts';
+
+async function serving(t: TestContext) {
+  const bench = new Bench(t);
+  if (!bench.driver.endsProvable) return void t.skip('no control groups here');
+  const launch = bench.sleep();
+  const activation = must(await bench.driver.activation((await bench.start(launch)).activation));
+  const sealed = { executable: digestBytes(readFileSync(bench.file('sleep'))), entry: null };
+  const request = { target: 'game', activation, release: RELEASE, launch, state: null, name: 'w', run: 1, sealed };
+  return { bench, request };
+}
+
+const start = async (driver: ProcessDriver, request: CompanionRequest): Promise<CompanionRun> =>
+  must((await driver.startCompanion?.(request)) ?? assert.fail());
+
+test('I6: a run starts once, also when it is asked for again after its end', async (t) => {
+  const { bench, request } = (await serving(t)) ?? {};
+  if (bench === undefined || request === undefined) return;
+  const first = await start(bench.driver, request);
+  assert.ok(first.state === 'running');
+  const told = bench.death(request.activation.activation);
+  process.kill(first.pid, 'SIGKILL');
+  assert.equal((await told).kind, 'companion-ended');
+  assert.deepEqual(await start(bench.driver, request), {
+    name: 'w',
+    run: 1,
+    state: 'ended',
+    how: 'was ended by SIGKILL',
+  });
+  const second = await start(bench.driver, { ...request, run: 2 });
+  assert.deepEqual([second.state, second.run], ['running', 2]);
+});
+
+test('I2, I6: a process that a dead daemon spawned and never recorded is proven, not doubled', async (t) => {
+  const { bench, request } = (await serving(t)) ?? {};
+  if (bench === undefined || request === undefined) return;
+  const { pid } = must(await bench.driver.join(request));
+  const next = createProcessDriver(bench.options);
+  t.after(() => next.close());
+  const found = await next.companions?.('game', request.activation.activation, ['w']);
+  assert.deepEqual(found?.kind === 'seen' && found.value.map(({ state, run }) => [state, run]), [['starting', 1]]);
+  const proven = await start(next, request);
+  assert.ok(proven.state === 'running' && proven.pid === pid);
+});
+
+test('I2: what is not the sealed program is killed', async (t) => {
+  const { bench, request } = (await serving(t)) ?? {};
+  if (bench === undefined || request === undefined) return;
+  const run = await start(bench.driver, { ...request, sealed: { executable: digestBytes('other'), entry: null } });
+  assert.ok(run.state === 'ended' && run.how.startsWith('was killed, because it ran'));
+  assert.deepEqual(await bench.driver.joined(request.activation.activation), []);
+  assert.deepEqual(await bench.driver.companions?.('game', request.activation.activation, ['w']), seen([run]));
+});

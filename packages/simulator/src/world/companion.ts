@@ -1,0 +1,43 @@
+import type { CompanionRequest, CompanionRun } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { startChild } from './forks.ts';
+import type { Process } from './process.ts';
+import type { World } from './world.ts';
+
+/** The one companion of a simulated program. It is the program's child, and writes without comparing a row. */
+const WORKER = 'worker';
+
+export function workerOf(world: World, { worker, child, handle }: Process): CompanionRun | null {
+  if (worker === null) return null;
+  const about = { name: WORKER, run: worker.run };
+  if (!child) return { ...about, state: 'ended', how: 'exited with code 1' };
+  return { ...about, state: 'running', pid: handle.identity.pid, runningMs: world.time.nowMs - worker.sinceMs };
+}
+
+/** Keeps the promises of the port: once for each run, never twice at a time, and only under the lease. */
+export function startWorker(world: World, { target, activation, state, run }: CompanionRequest): Outcome<CompanionRun> {
+  const process = world.processes.get(activation.activation);
+  const known = process === undefined ? null : workerOf(world, process);
+  if (known !== null && (known.state !== 'ended' || known.run >= run)) return ok(known);
+  if (process?.alive !== true || (state !== null && world.named(target)?.activation !== process.id)) {
+    return refused(refusal('join-closed', `${activation.activation} does not run under the lease.`));
+  }
+  const worker = { run: (known?.run ?? 0) + 1, sinceMs: world.time.nowMs };
+  process.worker = worker;
+  startChild(world, process);
+  const lifeMs = lifeOf(process, worker.run);
+  if (lifeMs !== null) {
+    world.time.after(lifeMs, () => {
+      if (!process.child) return;
+      world.empty(process);
+      world.listeners.companionEnded(target, process.id);
+    });
+  }
+  return ok({ name: WORKER, run: worker.run, state: 'running', pid: process.handle.identity.pid, runningMs: 0 });
+}
+
+/** `null`: it runs until it is stopped. */
+function lifeOf({ behaviour, relaunched }: Process, run: number): number | null {
+  if (behaviour === 'worker-exits-at-start') return 5;
+  return behaviour === 'worker-exits-twice' && run <= 2 && !relaunched ? 300 : null;
+}
