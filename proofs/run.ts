@@ -24,6 +24,7 @@ const DEAREST_FIRST = [
   'router-soak',
   'protocols',
   'wrapped-app',
+  'web-worker',
   'ladder-fleets',
   'bundles',
   'idle',

@@ -178,7 +178,7 @@ test('the entries of a Procfile beside web become processes, and what cannot is 
   const table =
     '[[process]]\nid = "mail-worker"\npath = "work.py"\ninterpreter = "python3"\nargs = ["--queue", "mail"]\n';
   assert.ok(recipeText(proposal, '').includes(table), recipeText(proposal, ''));
-  assert.match(bindingText(proposal, facts, PLACES).text, /\[interpreter\.python3\]/);
+  assert.match(bindingText(proposal, facts, { stateRoot: '/srv/state', port: 8080 }).text, /\[interpreter\.python3\]/);
   const doubted = ({ doubts }: Proposal) => doubts.flatMap(({ what }) => /^Procfile says "(\w+)/.exec(what)?.[1] ?? []);
   assert.deepEqual(doubted(proposal), ['release', 'odd']);
   const without = proposed({ ...facts, controlGroups: false }, 'node', 'web.js');

@@ -187,11 +187,15 @@ export function programsOf(
   const { program, becomes, companions = [] } = launch;
   const programs = becomes === undefined ? [program] : [program, becomes];
   for (const other of companions.flatMap(programsOf)) {
-    if (other.kind !== 'interpreter') continue;
-    if (!programs.some((known) => known.kind === 'interpreter' && known.digest === other.digest)) programs.push(other);
+    // A sealed interpreter is always the main program's too.
+    const path = hostPathOf(other);
+    if (path !== null && !programs.some((known) => hostPathOf(known) === path)) programs.push(other);
   }
   return programs;
 }
+
+const hostPathOf = (program: LaunchProgram): string | null =>
+  program.kind === 'interpreter' && program.origin === 'host' ? program.path : null;
 
 /** An account or a group of this machine: its name, and the number that it had when the plan was made. */
 export interface NamedUser {

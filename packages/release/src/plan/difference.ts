@@ -20,12 +20,13 @@ export function planChanges(before: Plan, after: Plan): readonly PlanChange[] {
 /** Every field of a plan by its path, so that a new field is compared without a line here. */
 function settingsOf(plan: Plan): ReadonlyMap<string, string> {
   const { source, launch, signer, bindingDigest: _binding, unasked: _unasked, ...rest } = plan;
-  const { environment, secrets, ...program } = launch;
+  const { environment, secrets, companions = [], ...program } = launch;
   const { commit, origin, ref, minimumRevision, recipePath, lfsPointers, authorization } = source;
   const settings = {
     commit,
     environment,
     secret: Object.fromEntries(secrets.map(({ name, ...from }) => [name, from])),
+    process: Object.fromEntries(companions.map(({ name, ...companion }) => [name, companion])),
     ...rest,
     launch: program,
     // The tree, the recipe and the submodules follow from the commit.

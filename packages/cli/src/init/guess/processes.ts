@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Facts, textOf } from '../facts.ts';
 import type { Doubt, Guess, Proposal, ProposedLaunch, ProposedProcess } from '../model.ts';
 import { startedBy } from './follow.ts';
@@ -28,6 +29,9 @@ export function guessProcesses(
       .replace(/^main$/, 'main-process');
     const line = plainWords(command);
     const started = line === null ? null : startedBy(facts, line);
+    const args = started?.args.map(wordFrom) ?? [];
+    // The person chose this entry as the service.
+    if (isDeepStrictEqual([started?.service, args], [launch.service, launch.args])) continue;
     const isWhole = launch.artifacts.some((one) => one.id === started?.service.artifact && one.path === '.');
     if (ON_DEMAND.test(name)) {
       doubts.push({ what: `${because}, which Idunn does not run`, remedy: 'Run it in the start script, or by hand.' });
@@ -38,7 +42,7 @@ export function guessProcesses(
       const remedy = 'Add a [[process]] to the recipe for it (docs/processes.md).';
       doubts.push({ what: `${because}, which cannot be followed to a program with the service's environment`, remedy });
     } else {
-      processes.push({ id, program: started.service, args: started.args.map(wordFrom) });
+      processes.push({ id, program: started.service, args });
       guesses.push({ what: `the process ${id} runs beside the service`, because });
       doubts.push(...started.doubts);
     }
