@@ -82,7 +82,7 @@ async function look(): Promise<void> {
   const longestMs = Math.min(orders.intervalMs, LONGEST_PAUSE_MS);
   const { probe, endpoint, socket, probeTimeoutMs: timeoutMs, successes } = orders;
   let health = healthOf('unproven');
-  for (let pauseMs = FIRST_PAUSE_MS; !over; pauseMs = Math.min(2 * pauseMs, longestMs)) {
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, longestMs)) {
     newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return accompany();
