@@ -18,6 +18,7 @@ const DEAREST_FIRST = [
   'restart',
   'readopt',
   'upgrade',
+  'gone',
   'guard',
   'wire',
   'parser',

@@ -58,17 +58,12 @@ test('codes are in kebab case, reasons and remedies are whole sentences', () => 
 });
 
 /** Where the commands are declared, and those of them that have commands of their own. */
-const PROGRAMS = [
-  'packages/cli/src/program-backup.ts',
-  'packages/cli/src/program.ts',
-  'packages/cli/src/program-release.ts',
-  'packages/cli/src/program-ladder.ts',
-];
-const GROUPS: ReadonlySet<string> = new Set(['key', 'release', 'ladder', 'bundle']);
+const PROGRAMS = /^packages\/cli\/src\/program(?:-[a-z]+)?\.ts$/;
+const GROUPS: ReadonlySet<string> = new Set(['key', 'fleet', 'release', 'ladder', 'bundle']);
 
 test('F11: every command that a text of the product names is one that the program has', () => {
   const { files } = readRepository();
-  const declared = PROGRAMS.flatMap((path) => files.get(path)?.literals ?? []);
+  const declared = [...files.values()].flatMap(({ path, literals }) => (PROGRAMS.test(path) ? literals : []));
   const commands = new Set(declared.map(({ text }) => text).filter((text) => /^[a-z_]+$/.test(text)));
   const product = [...files.values()].filter(({ role }) => role === 'product');
   const named = product.flatMap(({ path, literals }) =>

@@ -17,6 +17,7 @@ export {
   type StepperSetting,
   type StepperSetting as Setting,
 } from './engine/stepper.ts';
+export { deleteRecords, recordsOf } from './engine/target-records.ts';
 export { INCIDENT_CODES, type IncidentCode } from './model/incident-code.ts';
 export * from './model/phase.ts';
 export {
@@ -34,16 +35,18 @@ export type { DriverHandle, ProcessHandle } from './ports/handle.ts';
 export type * from './ports/lease-port.ts';
 export type * from './ports/link-port.ts';
 export type * from './ports/observer-port.ts';
+export type * from './ports/removal-port.ts';
 export type * from './ports/restore-port.ts';
 export type * from './ports/route-port.ts';
 export type * from './ports/workload-port.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';
 export { RECEIPT_LIMIT } from './records/receipts.ts';
 export { askedEntry, requesterIn } from './records/requester.ts';
-export { type Admission, QUEUE_LIMIT, type TargetRecord } from './records/target.ts';
+export { type Admission, lastServed, QUEUE_LIMIT, type TargetRecord } from './records/target.ts';
 export type { TransactionRecord } from './records/transaction.ts';
 export { createStops, type StopPlaces, stopFile } from './stops/port.ts';
 export { readStop, type StopFile } from './stops/read.ts';
 export { type Stop, type StopKind, type StopRecord, WHOLE_FLEET } from './stops/record.ts';
 export { type StandingPlaces, standingStops } from './stops/standing.ts';
+export { watchDirectories } from './stops/watch.ts';
 export { makeStopDirectory, type StopChange, writeStop } from './stops/write.ts';

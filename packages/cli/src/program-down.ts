@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
@@ -18,4 +18,38 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
       const { down } = await import('./commands/down.ts');
       finish(await down(environment, target, command.optsWithGlobals()));
     });
+  idunn
+    .command('remove')
+    .description('stop a target and delete what Idunn keeps of it; its state stays unless you ask')
+    .argument('<target>', 'a target', targetName)
+    .option('--confirm <name>', 'the target’s name, instead of typing it')
+    .option('--delete-state', 'also delete the stores of its state')
+    .option('--backup', 'take it down and back up its state first')
+    .option('--no-backup', 'do not offer a backup')
+    .addOption(new Option('--backup-to <file>', 'like --backup, to this file or directory').conflicts('backup'))
+    .addOption(operation)
+    .addOption(reason)
+    .addOption(detach)
+    .addOption(timeout)
+    .addOption(plain)
+    .action(async (target: string, _options, command: Command) => {
+      const { remove } = await import('./commands/remove.ts');
+      finish(await remove(environment, target, command.optsWithGlobals()));
+    });
+  const fleet = idunn.command('fleet').description('end the whole fleet, with its daemon and helpers');
+  for (const [verb, what] of [
+    ['down', 'take every target down, then end the observer, the helpers and the daemon'],
+    ['remove', 'remove every target, end the fleet and delete Idunn’s files; states and backups stay'],
+  ] as const) {
+    const ending = fleet
+      .command(verb)
+      .description(what)
+      .addOption(reason)
+      .addOption(plain)
+      .action(async (_options, command: Command) => {
+        const { endFleet } = await import('./commands/fleet.ts');
+        finish(await endFleet(environment, verb, command.optsWithGlobals()));
+      });
+    if (verb === 'remove') ending.option('--confirm <name>', 'the fleet’s id, instead of typing it');
+  }
 }

@@ -19,6 +19,7 @@ import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
 import type { Releases } from './schemas/releases.ts';
+import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
 import type { Verify } from './schemas/sealed.ts';
 import type {
   RemoveSecretRequest,
@@ -96,6 +97,10 @@ export interface Client {
   build(build: string): Promise<Answer<BuildAnswer>>;
   exportBuild(build: string): Promise<Answer<ExportedBuild>>;
   takeBuild(target: string, directory: string): Promise<Answer<BuildAnswer>>;
+  /** What a removal of the target would leave. It changes nothing. */
+  removal(target: string, options: { deleteState: boolean }): Promise<Answer<Removal>>;
+  /** Ends the observer, the helpers and the daemon of a fleet whose targets are all down. */
+  endFleet(request: FleetEndRequest): Promise<Answer<FleetEnding>>;
   /** Prometheus text. */
   metrics(): Promise<Answer<string>>;
 }
@@ -146,6 +151,8 @@ export function createClient(socket: string): Client {
     build: (build) => get(`/v1/builds/${encodeURIComponent(build)}`),
     exportBuild: (build) => post(`/v1/builds/${encodeURIComponent(build)}/export`, {}),
     takeBuild: (target, directory) => post('/v1/builds', { target, directory }),
+    removal: (target, options) => get(`/v1/targets/${encodeURIComponent(target)}/removal${query(options)}`),
+    endFleet: (request) => post('/v1/fleet/end', request),
     metrics: () => askText({ socket, method: 'GET', path: '/metrics' }),
   };
 }

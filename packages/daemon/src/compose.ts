@@ -16,12 +16,15 @@ import { apiServer } from './api/server.ts';
 import { attendWatched } from './attendant/attending.ts';
 import { composeBackups } from './backups/parts.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
+import { BindingWatch } from './fleet/binding-watch.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { metricsOf } from './metrics.ts';
 import { checkSecrets, createNotifiers } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/keeper.ts';
 import { selfConnection, withConnection } from './observer/self-connection.ts';
 import { apiParts } from './parts.ts';
+import { endingParts } from './removal/parts.ts';
+import { createRemoval } from './removal/port.ts';
 import { listenForRole } from './sockets.ts';
 import { admittedOf } from './verify/dossier.ts';
 
@@ -32,8 +35,8 @@ export interface Daemon {
   stop(): Promise<void>;
 }
 
-/** Puts the daemon together: ground, drivers, engine, API. Nothing here decides anything. */
-export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
+/** Puts the daemon together: ground, drivers, engine, API. Nothing here decides anything. `exit` ends it. */
+export async function compose(ground: Ground, exit: () => void = () => undefined): Promise<Outcome<Daemon>> {
   const { notify } = ground.fleet.last.fleet;
   const means = { wallMs: () => ground.machine.clock.wallMs(), uid: ground.machine.user.uid };
   const secrets = await checkSecrets(notify, means.uid);
@@ -45,7 +48,12 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
     ground.log.info({ part: 'attendant' }, text),
   );
   const self = selfConnection({ ...drivers, target: OBSERVER_TARGET, timers: ground.machine.timers });
-  const engine = await engineOver(ground, drivers, (activation) => self.hold(activation));
+  const engine = await engineOver(
+    ground,
+    drivers,
+    (activation) => self.hold(activation),
+    () => bindings.missing,
+  );
   const events = new EventLog(ground.machine.ids.fresh('life'));
   const metrics = metricsOf(engine, drivers.attendant, drivers.router);
   const keeper = observerKeeper({
@@ -70,8 +78,11 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
     log: (text) => ground.log.info({ part: 'notify' }, text),
   });
   const backups = composeBackups(ground, drivers, engine);
+  const bindings: BindingWatch = new BindingWatch(ground, engine);
+  const ending = endingParts({ ground, drivers, engine, keeper, exit });
   engine.subscribe((event) => {
     if (event.event === 'outcome') drivers.backup.discard(event.transaction);
+    bindings.hear(event);
     if (event.event === 'outcome' && event.outcome === 'admitted') backups.scheduler.look();
     notifiers.hear(event);
     events.append(event);
@@ -81,7 +92,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
     if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
     if (event.event !== 'progress') ground.log.info({ event }, event.event);
   });
-  const parts = { ...apiParts(ground, drivers, engine, () => metrics.text()), backups: backups.parts };
+  const parts = { ...apiParts(ground, drivers, engine, () => metrics.text()), backups: backups.parts, ending };
   const server = apiServer(parts, events, ground.log);
   return ok({
     async start() {
@@ -92,6 +103,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
       attending.begin();
       await parts.execs.recover();
       notifiers.start();
+      bindings.start();
       backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
       if (!listening.ok) return listening;
@@ -106,6 +118,7 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
       self.stop();
       const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
       await server.close();
+      await bindings.stop();
       await engine.stop();
       await backupsEnded;
       drivers.channel.closeAll();
@@ -121,7 +134,10 @@ export async function compose(ground: Ground): Promise<Outcome<Daemon>> {
 }
 
 /** The fleet's own stops, whose directories are there from now on: a missing one holds everything. */
-async function stops({ machine, fleet, directories, log }: Ground): Promise<FreezePort> {
+async function stops(
+  { machine, fleet, directories, log }: Ground,
+  unbound: () => Iterable<string>,
+): Promise<FreezePort> {
   const { state } = directories;
   for (const kind of ['freezes', 'holds']) {
     const made = await makeStopDirectory(join(state, kind));
@@ -134,7 +150,7 @@ async function stops({ machine, fleet, directories, log }: Ground): Promise<Free
     uid,
     uidOf,
     owner,
-    targets: () => [OBSERVER_TARGET, ...fleet.last.targets],
+    targets: () => [OBSERVER_TARGET, ...fleet.last.targets, ...unbound()],
     stewards: () =>
       [...fleet.last.fleet.bindings].flatMap(
         ([
@@ -152,6 +168,7 @@ async function engineOver(
   ground: Ground,
   drivers: Drivers,
   holdObserver: (activation: string) => void,
+  unbound: () => Iterable<string>,
 ): Promise<EngineApi> {
   const { machine, fleet, store } = ground;
   const { clock, timers, ids } = machine;
@@ -163,6 +180,7 @@ async function engineOver(
   });
   const local: MachinePorts = {
     release: drivers.release,
+    removal: createRemoval(ground, drivers),
     workload: drivers.workload,
     restore: drivers.backup,
     channel: openingFirst(
@@ -181,7 +199,7 @@ async function engineOver(
       // Planning refuses a binding that names another machine.
       machineOf: () => machine.name,
       route: drivers.router,
-      freeze: await stops(ground),
+      freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: { observer: link, router: drivers.router.link, attendant: drivers.attendant.link },
     },

@@ -43,6 +43,7 @@ import {
   createLocalReleaseService,
   type Fleet,
   type ReleasePort,
+  type RunnerPort,
   releaseDirectory,
   stagesDirectory,
 } from '@idunn/release';
@@ -51,6 +52,7 @@ import type { FleetReading } from './fleet/fleet-source.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { assembleObserver } from './observer/installed-program.ts';
+import { isRemoved } from './removal/records.ts';
 
 /** Everything outside that the daemon drives. */
 export interface Drivers {
@@ -58,6 +60,9 @@ export interface Drivers {
   readonly source: GitSource;
   readonly authorizations: AuthorizationBook;
   readonly builds: BuildShelf;
+  readonly runner: RunnerPort;
+  /** The control group that is delegated to the fleet, if one is. */
+  readonly delegated: string | null;
   readonly workload: ProcessDriver;
   readonly channel: ChannelDriver;
   /** The lease connection of programs that do not speak for themselves. */
@@ -113,6 +118,20 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     key: authority.signingKey,
     ids,
   });
+  const runner = createRunner(
+    createHostRunner({ ...secrets, stages, bubblewrap, clock }),
+    createBubblewrapRunner({
+      ...secrets,
+      fleet: id,
+      stages,
+      bubblewrap,
+      delegated,
+      uid: machine.user.uid,
+      hidden: () => hiddenFromSteps(fleet.last.fleet),
+      clock,
+      timers,
+    }),
+  );
   const local = createLocalReleaseService({
     fleet: () => fleet.last.fleet,
     machine: machine.name,
@@ -120,20 +139,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     source,
     authorizations,
     builds,
-    runner: createRunner(
-      createHostRunner({ ...secrets, stages, bubblewrap, clock }),
-      createBubblewrapRunner({
-        ...secrets,
-        fleet: id,
-        stages,
-        bubblewrap,
-        delegated,
-        uid: machine.user.uid,
-        hidden: () => hiddenFromSteps(fleet.last.fleet),
-        clock,
-        timers,
-      }),
-    ),
+    runner,
     key: authority.signingKey,
     signer: async (target) => {
       const key = await keyring.signer(target);
@@ -278,6 +284,8 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     source,
     authorizations,
     builds,
+    runner,
+    delegated,
     workload,
     channel,
     attendant,
@@ -309,12 +317,18 @@ async function endRehearsals(workload: ProcessDriver, log: (text: string) => voi
  * Reads the fleet anew; a binding that is seen for the first time is admitted, which makes its target's service
  * signer.
  */
-export async function admitBindings({ fleet, keyring }: Ground, target?: string): Promise<Outcome<FleetReading>> {
+export async function admitBindings(
+  { fleet, keyring, store }: Ground,
+  target?: string,
+): Promise<Outcome<FleetReading>> {
   const reading =
     target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read()) : await fleet.readFor(target);
   if (!reading.ok) return reading;
   for (const bound of reading.value.fleet.bindings.keys()) {
     if (keyring.anchors(bound).length > 0) continue;
+    if ((await keyring.signer(bound)).ok) continue;
+    // The binding of a removed target may stay. It gets a new signer only when somebody plans it again.
+    if (bound !== target && (await isRemoved(store, bound))) continue;
     const key = await keyring.admit(bound);
     if (!key.ok && bound === target) return key;
   }

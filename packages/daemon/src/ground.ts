@@ -10,6 +10,7 @@ import {
   type Outcome,
   ok,
   openRecordStore,
+  type RecordKind,
   refusal,
   refused,
   type SqliteRecordStore,
@@ -26,6 +27,9 @@ import { checkSocketPath } from './sockets.ts';
 
 /** The target that correlates all others; its name is taken in every fleet. */
 export const OBSERVER_TARGET = 'observer';
+
+/** The record kinds that the store holds beside the engine's. */
+export const DAEMON_KINDS: readonly RecordKind[] = [AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS, ...SECRET_KINDS];
 
 /** The machine's own edges, brought by the program. */
 export interface DaemonHost {
@@ -130,13 +134,7 @@ const LOCK_WAIT = { everyMs: 50, times: 60 };
 async function openStore(file: string, { clock, timers }: DaemonHost): Promise<Outcome<SqliteRecordStore>> {
   for (let attempt = 0; ; attempt++) {
     try {
-      return ok(
-        await openRecordStore({
-          file,
-          kinds: [...RECORD_KINDS, AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS, ...SECRET_KINDS],
-          clock,
-        }),
-      );
+      return ok(await openRecordStore({ file, kinds: [...RECORD_KINDS, ...DAEMON_KINDS], clock }));
     } catch (error) {
       if (!(error instanceof StoreFault) || error.code !== 'store-locked') throw error;
       if (attempt === LOCK_WAIT.times) return refused(refusal('daemon-already-running', error.message));

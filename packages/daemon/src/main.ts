@@ -77,12 +77,12 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   const ground = await openGround(directory, machine, fileLog);
   if (!ground.ok) return ground;
   const { log, fleet, operatorSocket } = ground.value;
-  const daemon = await compose(ground.value);
+  const daemon = await compose(ground.value, () => end());
   if (!daemon.ok) {
     await ground.value.store.close();
     return daemon;
   }
-  const end = ending({
+  const end: () => void = ending({
     timers: machine.timers,
     stop: () => {
       log.info('stopping; what runs stays up');

@@ -35,7 +35,7 @@ export function apiParts(
   drivers: Drivers,
   engine: EngineApi,
   metrics: () => Promise<string>,
-): Omit<ApiParts, 'backups'> {
+): Omit<ApiParts, 'backups' | 'ending'> {
   const { machine, fleet, store, keyring, directories, authority } = ground;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const helpers = async (): Promise<Version['helpers']> => {

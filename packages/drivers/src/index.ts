@@ -8,6 +8,7 @@ export * from './channel/index.ts';
 export * from './git/index.ts';
 export * from './observer-link/index.ts';
 export * from './process/index.ts';
+export * from './removal/index.ts';
 export * from './router/index.ts';
 export * from './runner/index.ts';
 export * from './secrets/index.ts';

@@ -244,6 +244,7 @@ export function createObserver(ports: ObserverPorts): Observer {
       case 'incarnation':
         return [change.key];
       case 'anchor':
+      case 'anchor-removed':
         return [...book.incarnations()]
           .filter(([, { expected }]) => expected.target === change.target)
           .map(([key]) => key);

@@ -66,6 +66,7 @@ export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts
 export type { InstalledTarget } from './service/installed-target.ts';
 export { createLocalReleaseService, type LocalReleaseOptions, stagesDirectory } from './service/local.ts';
 export type { ReleaseServicePorts } from './service/ports.ts';
+export { removeBuilds } from './service/remove-target.ts';
 export { createReleaseService } from './service/service.ts';
 export { staysInside } from './source/links.ts';
 export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';

@@ -24,6 +24,16 @@ const remains = (world: World): readonly string[] => [
   ...(world.named('app')?.activation ? ['a lease holder'] : []),
 ];
 
+/** The kind of each record that is on the disk. */
+function recordKinds({ ledger }: World): readonly string[] {
+  const kept = new Map<string, string>();
+  for (const { key, next } of ledger.of('durable').flatMap(({ mutations }) => mutations)) {
+    if (next === null) kept.delete(`${key.kind} ${key.id}`);
+    else kept.set(`${key.kind} ${key.id}`, key.kind);
+  }
+  return [...kept.values()].toSorted();
+}
+
 /** The scenario once for each crash point from its order on. */
 async function* withEachDeath(scenario: Scenario): AsyncGenerator<readonly [number, Simulation]> {
   const calm = await run(scenario);
@@ -50,6 +60,44 @@ for (const [what, shape] of [
   });
 }
 
+test('I6: a removal goes on from a death at every write and effect, and leaves only its own record', async () => {
+  const removal = ordered('remove');
+  let deaths = 0;
+  for await (const [crashAt, simulation] of withEachDeath(removal)) {
+    const { violations, world, crashes } = await simulation.run();
+    deaths += crashes;
+    assert.deepEqual([crashAt, violations, remains(world), world.routes.size], [crashAt, [], [], 0]);
+    assert.deepEqual([crashAt, recordKinds(world)], [crashAt, ['operation', 'operation', 'receipts', 'transaction']]);
+  }
+  assert.ok(deaths > 30, `${deaths} crash points`);
+});
+
+test('I1: the name of a removed target is deployed again on the state that was kept, under a higher epoch', async () => {
+  for (const shape of [ROWS, GATED, ALONE]) {
+    const removal = ordered('remove', shape);
+    const again = { target: 'app', atMs: 601, behaviour: 'good', revision: 1 } as const;
+    const { violations, results, world } = await run({ ...removal, deploys: [...removal.deploys, again] });
+    assert.deepEqual([violations, results[1]?.outcome, world.named('app')?.epoch], [[], 'admitted', 3]);
+    assert.ok(world.ledger.of('answered').some(({ code }) => code === 'target-being-removed'));
+  }
+});
+
+test('I8: a freeze refuses a removal, but does not keep a target from going down', async () => {
+  const freezes = [{ target: 'app', fromMs: 500, untilMs: 5_000, unreadable: false }];
+  const endings = async (kind: 'down' | 'remove') =>
+    (await run({ ...ordered(kind), freezes })).world.ledger
+      .of('told-ended')
+      .map(({ outcome, code }) => [outcome, code]);
+  assert.deepEqual(await endings('remove'), [['rejected', 'removal-frozen']]);
+  assert.deepEqual(await endings('down'), [['done', null]]);
+});
+
+test('a removal that waits for the observer is an incident until it has finished', async () => {
+  const { violations, world } = await run({ ...ordered('remove'), observerDown: [{ fromMs: 500, untilMs: 6_000 }] });
+  const incidents = world.ledger.of('told-incident').filter(({ code }) => code === 'removal-incomplete');
+  assert.deepEqual([violations, remains(world), incidents.map(({ open }) => open)], [[], [], [true, false]]);
+});
+
 test('I9: a target stays down over a reboot, and the same build comes up again under a higher epoch', async () => {
   for (const shape of [ROWS, GATED, ALONE]) {
     const down = { ...ordered('down', shape), reboots: [{ atMs: 2_000 }] };
@@ -72,10 +120,14 @@ test('a release that is restarted again and again can be taken down at any momen
   }
 });
 
-test('a target is taken down amid whatever else befalls it, and no invariant is broken', async () => {
+test('a target is taken down or removed amid whatever else befalls it, and no invariant is broken', async () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const { restored: _restored, rival: _rival, ...scenario } = scenarioOf(seed);
-    const order = { atMs: dice(seed).between(100, 9_000), kind: 'down', target: 'app' } as const;
+    const order = {
+      atMs: dice(seed).between(100, 9_000),
+      kind: seed % 2 === 0 ? 'down' : 'remove',
+      target: 'app',
+    } as const;
     const { violations } = await run({ ...scenario, orders: [...scenario.orders, order] });
     assert.deepEqual([seed, violations], [seed, []]);
   }

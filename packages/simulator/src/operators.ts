@@ -83,8 +83,9 @@ export class Operators {
       const taken = await this.#asked(engine, { ...about, kind, target, file });
       if (taken === null) return;
       if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
-    } else if (order.kind === 'restart' || order.kind === 'down') {
-      const taken = await this.#asked(engine, { ...about, kind: order.kind, target: order.target });
+    } else if (order.kind === 'restart' || order.kind === 'down' || order.kind === 'remove') {
+      const request = order.kind === 'remove' ? { kind: order.kind, deleteState: false } : { kind: order.kind };
+      const taken = await this.#asked(engine, { ...about, ...request, target: order.target });
       if (taken === null) return;
       if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
     } else {

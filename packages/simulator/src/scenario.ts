@@ -68,7 +68,7 @@ export interface Scenario {
   /** What operators ask for beside deployments. */
   readonly orders: readonly {
     readonly atMs: number;
-    readonly kind: 'cancel' | 'expire' | 'restart' | 'restore' | 'down';
+    readonly kind: 'cancel' | 'expire' | 'restart' | 'restore' | 'down' | 'remove';
     readonly target: string;
     /** What a restore reads; a good backup by default. */
     readonly file?: string;

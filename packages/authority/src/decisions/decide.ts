@@ -6,6 +6,7 @@ import { decideHandover } from './handover/handover.ts';
 import { handoverContext } from './handover/progress.ts';
 import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
+import { beginRemoval, decideRemoving } from './operator/remove.ts';
 import { beginRestart } from './operator/restarting.ts';
 import { beginRestore } from './operator/restore-state.ts';
 import { beginRollback } from './operator/rolling-back.ts';
@@ -63,6 +64,8 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
       return fencedAfterAll(tx, e, state) ?? decideBy(clearAborted(tx, e, state));
     case 'stopping':
       return decideBy(decideStopping(tx, e, state));
+    case 'removing':
+      return decideBy(decideRemoving(tx, e, state));
     case 'complete':
       throw new Error('a complete transaction decides nothing');
   }
@@ -83,6 +86,8 @@ function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decisi
       return beginRestart(tx, e);
     case 'down':
       return takeToStop(tx, e);
+    case 'remove':
+      return beginRemoval(tx, e);
     case 'continuity':
       throw new Error('a restart of continuity begins with its launch');
   }

@@ -200,8 +200,7 @@ export class TargetActor {
     this.#stale = false;
     this.record = known ?? (await this.#core.journal.read('target', this.target));
     const target = this.record?.value;
-    if (target === undefined) return;
-    const wanted = atWork(target);
+    const wanted = target === undefined ? [] : atWork(target);
     for (const [id, run] of this.runs) if (!wanted.includes(id)) await this.#missed(run);
     for (const id of wanted) {
       const held = await this.#core.journal.read('transaction', id);
@@ -270,7 +269,7 @@ export class TargetActor {
     const applied = applyPersist(run.tx, record.value, decision, now);
     const mutations: Mutation[] = [
       put('transaction', run.tx.id, applied.tx, run.generation),
-      put('target', this.target, applied.target, record.generation),
+      put('target', this.target, decision.forgets === true ? null : applied.target, record.generation),
       ...(decision.extra ?? []).map(({ kind, id, value }) => ({
         ...put(kind, id, null),
         key: keyOf(kind, id),
@@ -294,6 +293,7 @@ export class TargetActor {
     if (before.state.phase !== applied.tx.state.phase) run.effects.abandonLong();
     this.#teller.persisted(run, before, decision, now);
     if (applied.tx.ended) this.#drop(run.tx.id);
+    if (decision.forgets === true) this.record = null;
     if (decision.leaves !== undefined) {
       this.#stale = true;
       this.#core.concluded(this.target);

@@ -23,6 +23,8 @@ export type Command = Requester & {
     | { readonly kind: 'down' }
     /** Replaces the state by the backup in `file`, an absolute path on the target's machine. */
     | { readonly kind: 'restore'; readonly file: string }
+    /** Takes the target down and deletes what Idunn keeps of it, except the history. */
+    | { readonly kind: 'remove'; readonly deleteState: boolean }
   );
 
 /** Ends another transaction: `cancel` before its fence, `expire` in a phase that lasts too long. */
@@ -62,7 +64,7 @@ export interface WaitNote {
 
 export interface TransactionView {
   readonly id: string;
-  readonly kind: 'deploy' | 'rollback' | 'takeover' | 'restart' | 'continuity' | 'restore' | 'down';
+  readonly kind: 'deploy' | 'rollback' | 'takeover' | 'restart' | 'continuity' | 'restore' | 'down' | 'remove';
   readonly target: string;
   readonly actor: string;
   readonly tenant: string;
@@ -258,6 +260,8 @@ export interface EngineApi {
   noteTold(incident: string, state: IncidentEvent['state']): void;
   /** All that is amiss with a target's scheduled backups now. Incidents of the codes `unsure` stay as they are. */
   reportBackups(target: string, causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>): void;
+  /** Whether the binding of a recorded target is missing now: `detail` says so, `null` that it is there. */
+  reportBinding(target: string, detail: string | null): void;
   subscribe(listener: (event: EngineEvent) => void): () => void;
   /** Stops acting after the step at hand; nothing that runs is stopped. */
   stop(): Promise<void>;

@@ -85,6 +85,7 @@ export function createEngine(
     takenPorts: (except) => [...actors.values()].filter(({ target }) => target !== except).flatMap(portsOf),
     building: (kind, work) => (kind === 'materialize' || kind === 'seal' ? gate.build(work) : work()),
     concluded: (target) => {
+      if (!isRecorded(target)) core.incidents.forget(target);
       routes.lookAt(actors.get(target));
       links.look();
       // The observer's admission is what its dependents wait for.
@@ -110,6 +111,9 @@ export function createEngine(
   const stops = new StopBook(core, (target) => {
     for (const actor of target === WHOLE_FLEET ? actors.values() : [actors.get(target)]) actor?.wake();
   });
+
+  /** The actor of a removed target stays idle, ready for the next deployment under its name. */
+  const isRecorded = (target: string): boolean => (actors.get(target)?.record ?? null) !== null;
 
   function actorOf(target: string): TargetActor {
     const known = actors.get(target);
@@ -212,7 +216,7 @@ export function createEngine(
       const { target } = command;
       // One whose answer was lost may have been taken: it is begun all the same, and not only when it is repeated.
       const lost = (fault: unknown): never => {
-        if (options.targets().includes(target)) actorOf(target).invalidate();
+        if (actors.has(target) || options.targets().includes(target)) actorOf(target).invalidate();
         throw fault;
       };
       const taken = await takeIn({ ports, options, journal }, command).catch(lost);
@@ -226,12 +230,12 @@ export function createEngine(
     },
 
     async target(target) {
-      const known = actors.has(target) || options.targets().includes(target);
+      const known = isRecorded(target) || options.targets().includes(target);
       return known ? targetView(core, actors.get(target) ?? null, target) : null;
     },
 
     async targets() {
-      const names = [...new Set([...options.targets(), ...actors.keys()])].sort();
+      const names = [...new Set([...options.targets(), ...[...actors.keys()].filter(isRecorded)])].sort();
       return Promise.all(names.map((target) => targetView(core, actors.get(target) ?? null, target)));
     },
 
@@ -249,6 +253,9 @@ export function createEngine(
     noteTold: (incident, state) => core.incidents.told(incident, state),
 
     reportBackups: (target, causes, unsure) => core.incidents.report(target, causes, 'backups', unsure),
+
+    reportBinding: (target, detail) =>
+      core.incidents.report(target, new Map(detail === null ? [] : [['binding-missing', detail]]), 'binding'),
 
     subscribe(listener) {
       listeners.add(listener);

@@ -11,6 +11,7 @@ export async function emptyRoute(
   target: string,
   contract: RouteContract,
 ): Promise<Outcome<'emptied'>> {
+  if (await servesAnother(port, target, contract.name)) return ok('emptied');
   const staged = await port.stage(target, contract, []);
   if (!staged.ok && !isLasting(staged.refusal)) return staged;
   const changed = await (staged.ok ? port.publish(staged.value) : port.remove(contract.name));
@@ -19,6 +20,14 @@ export async function emptyRoute(
   if (served.kind === 'unknown') return refused(refusal('route-unreadable', served.because));
   if (served.kind === 'absent' || served.value.members.length === 0) return ok('emptied');
   return refused(refusal('route-unreadable', 'The route still has a member.'));
+}
+
+/** A binding names its route, so the name may have passed to another target since this one was planned. */
+export async function servesAnother(port: RoutePort, target: string, route: string): Promise<boolean> {
+  const served = await port.read(route);
+  return (
+    served.kind === 'seen' && served.value.members.some(({ incarnation }) => !incarnation.startsWith(`${target}@`))
+  );
 }
 
 const isLasting = ({ code }: Refusal): boolean => catalogue[code].retry === 'final' || catalogue[code].blame === 'user';

@@ -21,7 +21,7 @@ export type Causes = ReadonlyMap<IncidentCode, string>;
  * Who looks at what of a target: its actor, the stops on it, its route, the observer's verdicts; and of
  * the whole fleet, the links to the programs beside the daemon.
  */
-export type IncidentSource = 'backups' | 'work' | 'stops' | 'route' | 'verdicts' | 'links';
+export type IncidentSource = 'backups' | 'work' | 'stops' | 'binding' | 'route' | 'verdicts' | 'links';
 
 /** What one part of the engine says of a target. */
 interface Said {
@@ -123,6 +123,17 @@ export class IncidentBook {
     this.#parts.set(target, new Map(parts).set(part, { causes, unsure }));
     for (const code of new Set([...before.causes.keys(), ...before.unsure, ...causes.keys(), ...unsure])) {
       this.#compare(target, code);
+    }
+  }
+
+  /** A target was removed. No cause of it can come back, so its incidents close at once. */
+  forget(target: string): void {
+    this.#parts.delete(target);
+    const { clock } = this.#ports;
+    for (const [key, { record }] of this.#open) {
+      if (record.target !== target) continue;
+      this.#since.set(key, { atMs: clock.monotonicMs() - CLOSE_AFTER_MS, at: moment(clock) });
+      this.#wakeIn(0);
     }
   }
 

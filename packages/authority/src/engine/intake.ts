@@ -40,11 +40,15 @@ export const blankTarget = (target: string, machine: string): TargetRecord => ({
 export async function takeIn(context: IntakeContext, command: Command): Promise<Outcome<OperationReceipt>> {
   const { options, journal } = context;
   const known = await journal.read('operation', command.operationId);
+  if (known !== null && (await journal.read('transaction', known.value.transaction)) === null) {
+    const reason = `${command.operationId} was run before ${known.value.target} was removed, and is not run again.`;
+    return refused(refusal('operation-unknown', reason));
+  }
   if (known !== null) return repeated(known, { ...command, request: requestOf(command) });
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const held = await journal.read('target', command.target);
     // What runs can be stopped without its binding.
-    if (!options.targets().includes(command.target) && (held === null || command.kind !== 'down')) {
+    if (!options.targets().includes(command.target) && (held === null || !endsTarget(command))) {
       return refused(refusal('target-not-bound', `No binding of fleet ${options.fleet} names ${command.target}.`));
     }
     const target = held?.value ?? blankTarget(command.target, options.machine);
@@ -52,6 +56,11 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
       return refused(
         refusal('queue-full', `${target.queue.length} commands are ahead of this one on ${command.target}.`),
       );
+    }
+    // A removal deletes the queue with the target, so nothing may wait behind it (I12).
+    const last = target.queue.length === 0 ? null : await journal.read('transaction', target.queue.at(-1) ?? '');
+    if (last?.value.request.kind === 'remove') {
+      return refused(refusal('target-being-removed', `${last.value.id} is removing ${command.target}.`));
     }
     const nothing = command.kind === 'restart' && target.admitted === null && target.stranded === null;
     if (nothing) return refused(refusal('nothing-to-restart', `Nothing of ${command.target} is admitted.`));
@@ -107,12 +116,12 @@ async function accept(
     put('receipts', command.target, next, held.receipts?.generation ?? 'absent'),
   ];
   if (dropped !== null) mutations.push(put('operation', dropped, null));
-  if (command.kind === 'up' || command.kind === 'rollback' || command.kind === 'down') {
+  if (command.kind === 'up' || command.kind === 'rollback' || endsTarget(command)) {
     mutations.push(
       put('desired', command.target, {
         schema: 'idunn.desired/v1',
         target: command.target,
-        desired: command.kind === 'down' ? 'down' : 'up',
+        desired: endsTarget(command) ? 'down' : 'up',
         ref: command.kind === 'up' ? command.ref : null,
         operation: command.operationId,
         ...by,
@@ -133,6 +142,8 @@ async function accept(
   }
 }
 
+const endsTarget = ({ kind }: Command): boolean => kind === 'down' || kind === 'remove';
+
 function requestOf(command: Command): Exclude<TransactionRecord['request'], { kind: 'continuity' }> {
   switch (command.kind) {
     case 'up':
@@ -147,6 +158,8 @@ function requestOf(command: Command): Exclude<TransactionRecord['request'], { ki
       return { kind: 'restart' };
     case 'down':
       return { kind: 'down' };
+    case 'remove':
+      return { kind: 'remove', deleteState: command.deleteState };
   }
 }
 

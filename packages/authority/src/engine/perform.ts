@@ -7,6 +7,7 @@ import { type FleetPorts, type MachinePorts } from '../ports/engine-ports.ts';
 import type { LeasePort, LeaseRows } from '../ports/lease-port.ts';
 import { startCompanion } from './companions.ts';
 import { emptyRoute } from './empty-route.ts';
+import { erase } from './erase.ts';
 import { Journal } from './journal.ts';
 import type { Library } from './library.ts';
 
@@ -99,6 +100,12 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const spare = (await new Journal(ports.store).read('continuity', target))?.value.spare ?? null;
       return spare === null ? ok('retired') : handle(context, { kind: 'retire', activation: spare.activation });
     }
+    case 'read-freeze': {
+      const plan = effect.plan === null ? null : await context.library.plan(effect.plan);
+      return ok(await ports.freeze.read(target, plan?.steward ?? null));
+    }
+    case 'erase':
+      return erase(context, effect);
     case 'confirm':
       return confirm(context, effect);
     case 'autopsy':

@@ -45,7 +45,7 @@ export function readingsOf(
   plan: Plan | null,
 ): { readonly reads: readonly EvidenceSource[]; readonly each: boolean } {
   const { phase } = tx.state;
-  if (phase === 'queued') return { reads: [], each: true };
+  if (phase === 'queued' || phase === 'removing') return { reads: [], each: true };
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
   if (phase === 'stopping') return { reads: ['rows', 'others'], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
@@ -279,6 +279,7 @@ function namedActivations(tx: TransactionRecord, target: TargetRecord): readonly
     case 'expected-published':
     case 'draining':
     case 'stopping':
+    case 'removing':
     case 'complete':
       return incumbents;
   }

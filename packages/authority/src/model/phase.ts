@@ -20,8 +20,8 @@ export const PHASES = [
 
 export type Phase = (typeof PHASES)[number];
 
-/** Phases that lead to no admission: the way back before the fence and after it, and the stop of every process. */
-export type BackPhase = 'aborting' | 'returning' | 'stopping';
+/** Phases that lead to no admission: the way back before the fence and after it, and the end of a target. */
+export type BackPhase = 'aborting' | 'returning' | 'stopping' | 'removing';
 
 export const OUTCOMES = [
   'admitted',

@@ -5,6 +5,7 @@ import type { FreezePort } from './freeze-port.ts';
 import type { LeasePort } from './lease-port.ts';
 import type { Helper, LinkPort } from './link-port.ts';
 import type { ObserverPort } from './observer-port.ts';
+import type { RemovalPort } from './removal-port.ts';
 import type { RestorePort } from './restore-port.ts';
 import type { RoutePort } from './route-port.ts';
 import type { WorkloadPort } from './workload-port.ts';
@@ -20,6 +21,8 @@ export interface MachinePorts {
   readonly lease: LeasePort;
   /** Without it, `idunn restore` is refused. */
   readonly restore?: RestorePort;
+  /** Left out where the drivers keep nothing of a target once its activations are retired. */
+  readonly removal?: RemovalPort;
 }
 
 /** Everything that the engine may touch. It holds no other way to the world. */

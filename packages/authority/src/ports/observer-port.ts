@@ -47,6 +47,8 @@ export interface ObserverPort {
   demote(key: IncarnationKey, activation: string): Promise<Outcome<'acknowledged'>>;
   /** Removes the incarnation's records. */
   withdraw(key: IncarnationKey): Promise<Outcome<'acknowledged'>>;
+  /** Removes the trust anchor of a target whose incarnations were all withdrawn. */
+  forget?(target: string): Promise<Outcome<'acknowledged'>>;
   /** The newest signed word; `unknown` while the link is down. */
   read(key: IncarnationKey): Evidence<Correlation>;
   subscribe(listener: (event: ObserverEvent) => void): void;

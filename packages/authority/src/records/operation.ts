@@ -16,6 +16,7 @@ export const operationSchema = z.strictObject({
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
+    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),
   ]),
   transaction: nameSchema,

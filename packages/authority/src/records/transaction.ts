@@ -53,6 +53,8 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     gone: z.boolean(),
     restore: restoreIntentSchema.exactOptional(),
   }),
+  /** The target is down, and what Idunn keeps of it goes. `cleared`: only its records are left. */
+  z.strictObject({ ...phase('removing'), cleared: z.boolean() }),
   z.strictObject({
     ...phase('aborting'),
     outcome: z.enum(['aborted', 'cancelled', 'expired']),
@@ -113,6 +115,7 @@ export const transactionSchema = z.strictObject({
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
+    z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
     /** Continuity's own. `stranded`: nothing is launched, and what serves without an admission is led to it. */
     z.strictObject({
       kind: z.literal('continuity'),

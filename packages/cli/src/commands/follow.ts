@@ -98,6 +98,9 @@ function leave(
 function choiceOf(request: CommandRequest): string {
   if (request.kind === 'up' && request.ref !== null) return ` --ref ${request.ref}`;
   if (request.kind === 'restore') return ` --from '${request.file.replaceAll("'", "'\\''")}'`;
+  if (request.kind === 'remove') {
+    return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;
+  }
   return request.kind === 'rollback' && request.to !== null ? ` --to ${request.to}` : '';
 }
 

@@ -14,7 +14,7 @@ import {
 import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
 import { type Evidence, refusal } from '@idunn/kernel';
 import { boundTargets } from '../bound.ts';
-import { type CommonOptions, openContext, refuse, withSuggestion } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -125,7 +125,7 @@ async function placeOf(
   if (!opened.ok) return opened.refusal;
   const name = target ?? WHOLE_FLEET;
   const file = stopFile(opened.value.directories.state, kind, name);
-  const unknown = target === undefined ? null : await unknownTarget(opened.value.located.directory, target, file);
+  const unknown = target === undefined ? null : await unknownTarget(opened.value, target, file);
   if (unknown !== null) return unknown;
   const ownerUid = await ownerOf(environment, dirname(file), opened.value.directories.state);
   const clearedBy = `idunn ${kind} clear ${target ?? '--fleet'}`;
@@ -146,16 +146,18 @@ async function ownerOf({ user }: Environment, ...directories: readonly string[])
 
 /**
  * A stop on a target that there is not would be believed, and stop nothing. Where bindings cannot be listed it is
- * written all the same, and one that lies there already can be cleared.
+ * written all the same, and one that lies there already can be cleared. A target whose binding is gone is known by its
+ * logs, or by the daemon.
  */
-async function unknownTarget(fleet: string, target: string, file: string): Promise<DeepReadonly<RefusalAnswer> | null> {
-  const targets = await boundTargets(fleet);
+async function unknownTarget(
+  { located, directories, client }: Context,
+  target: string,
+  file: string,
+): Promise<DeepReadonly<RefusalAnswer> | null> {
+  const targets = await boundTargets(located.directory);
   if (targets === null || target === OBSERVER || targets.includes(target)) return null;
-  const lies = await access(file).then(
-    () => true,
-    () => false,
-  );
-  if (lies) return null;
+  const traces = await Promise.allSettled([access(file), access(join(directories.logs, target))]);
+  if (traces.some(({ status }) => status === 'fulfilled') || (await client.inspect(target)).ok) return null;
   const reason = `this fleet has no binding for the target ${target}`;
   return withSuggestion(refusal('target-unknown', reason, { detail: { targets } }));
 }

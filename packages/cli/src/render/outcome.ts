@@ -7,11 +7,18 @@ import { duration, plural, short } from './words.ts';
 export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
   const reason = event.refusal === null ? [] : renderRefusal(event.refusal, style);
   if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
-  return [(request === 'down' ? downHeadline(event, style) : null) ?? headline(event, style), ...reason];
+  return [endHeadline(event, style, request) ?? headline(event, style), ...reason];
 }
 
-function downHeadline({ outcome, target, durationMs }: OutcomeEvent, style: Style): string | null {
+/** Of `idunn down` and `idunn remove`; `null` where the usual sentence fits. */
+function endHeadline(
+  { outcome, target, durationMs }: OutcomeEvent,
+  style: Style,
+  request?: CommandRequest['kind'],
+): string | null {
   const start = `${style.good(`${signsOf(style).yes} ${outcome}:`)} ${style.bold(target)}`;
+  if (request === 'remove' && outcome === 'done') return `${start} is removed after ${duration(durationMs)}.`;
+  if (request !== 'down') return null;
   const back = `idunn up ${target} starts it again.`;
   if (outcome === 'done') return `${start} is down after ${duration(durationMs)}, and its state is kept; ${back}`;
   return outcome === 'unchanged' ? `${start} was down already; ${back}` : null;

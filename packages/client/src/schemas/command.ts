@@ -39,6 +39,7 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('restore'), file: z.string().startsWith('/').max(4_096) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
   z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained }),
+  z.strictObject({ ...asked, kind: z.literal('remove'), deleteState: z.boolean() }),
   /** Ends another transaction: before its fence, or in a phase that lasts too long. */
   z.strictObject({ ...withdrawn, kind: z.literal('cancel') }),
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),

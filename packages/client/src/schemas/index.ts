@@ -10,6 +10,7 @@ export * from './history.ts';
 export * from './incidents.ts';
 export * from './plan.ts';
 export * from './releases.ts';
+export * from './removal.ts';
 export * from './sealed.ts';
 export * from './secrets.ts';
 export * from './status.ts';

@@ -52,7 +52,7 @@ export const operationReceipt = z.object({
   schema: z.literal('idunn.operation-receipt/v1'),
   operationId: z.string(),
   target: z.string(),
-  kind: z.enum(['up', 'rollback', 'takeover', 'restart', 'restore', 'down', 'cancel', 'expire']),
+  kind: z.enum(['up', 'rollback', 'takeover', 'restart', 'restore', 'down', 'remove', 'cancel', 'expire']),
   transaction: z.string(),
   ahead: z.array(z.object({ transaction: z.string(), actor: z.string(), phase: z.string() })),
   repeated: z.boolean(),

@@ -26,6 +26,7 @@ import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { ExecService } from '../exec/service.ts';
 import type { BackupParts } from './backup-routes.ts';
+import type { EndingParts } from './ending-routes.ts';
 
 /** The log of one process of one launch. The main process is called `main`. */
 export interface LogName {
@@ -98,6 +99,7 @@ export interface ApiParts {
   readonly logs: LogReader;
   readonly execs: ExecService;
   readonly secrets: SecretParts;
+  readonly ending: EndingParts;
   /** What was read last of the programs that are attended, by target. */
   attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
   doctor(): Promise<readonly DoctorCheck[]>;

@@ -13,7 +13,7 @@ import { execRoutes } from '../exec/routes.ts';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { invalid, readBody, send } from './answer.ts';
 import { backupRoutes } from './backup-routes.ts';
-import { endsObserver, observerNeeded } from './ending-observer.ts';
+import { checkCommand, endingRoutes } from './ending-routes.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
 import { inspect } from './inspect.ts';
@@ -71,10 +71,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   server.post('/v1/commands', async (request, reply) => {
     const body = readBody(commandRequest, request.body);
     if (!body.ok) return send(reply, body);
-    const known = 'target' in body.value ? await knows(body.value.target) : ok('known');
-    if (!known.ok) return send(reply, known);
+    const known = 'target' in body.value ? await knows(body.value.target) : ok('known' as const);
     const command = { ...body.value, ...(await requesterOf(request)) };
-    if (endsObserver(command)) return send(reply, observerNeeded());
+    const checked = await checkCommand(parts, command, known);
+    if (!checked.ok) return send(reply, checked);
     const gone = new AbortController();
     reply.raw.on('close', () => gone.abort());
     const receipt =
@@ -184,6 +184,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   logsRoutes(server, parts, knows);
   execRoutes(server, parts, knows);
   secretsRoutes(server, parts, knows);
+  endingRoutes(server, parts, knows);
   eventsRoute(server, parts.engine, events);
   return server;
 }

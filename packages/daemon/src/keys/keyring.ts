@@ -41,6 +41,8 @@ export interface Keyring {
   succeed(target: string): Promise<Outcome<KeyFile>>;
   /** Deletes the signers of a target but the newest and `inUse`. */
   retire(target: string, inUse: string): Promise<void>;
+  /** Deletes every signer of a target. */
+  remove(target: string): Promise<void>;
   /** The public signers of a target that this daemon has loaded or made, for whoever must answer at once. */
   anchors(target: string): readonly { readonly keyId: string; readonly publicKey: string }[];
   /** Every key, those that cannot be read among them (I10). */
@@ -104,6 +106,10 @@ export function openKeyring(state: string, clock: Clock): Keyring {
         if (record.ok && record.value.keyId !== inUse) await signers.remove(file);
       }
       await remember(target, await load(current, 'service-signer'));
+    },
+    async remove(target) {
+      for (const file of new Set([...(await signers.of(target)), signers.first(target)])) await signers.remove(file);
+      known.delete(target);
     },
     async list() {
       const named: [string, string][] = [['authority', authorityFile], ...(await signers.all())];

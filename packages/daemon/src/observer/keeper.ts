@@ -13,6 +13,8 @@ export interface ObserverKeeper {
   /** Tells the keeper what the engine told. */
   hear(event: EngineEvent): void;
   stop(): void;
+  /** Undoes `stop`. */
+  resume(): void;
 }
 
 /**
@@ -94,6 +96,11 @@ export function observerKeeper(parts: {
     ensure: () => void submit(),
     hear(event) {
       if (event.event === 'outcome' && event.transaction === transaction) ended(event.outcome, event.refusal);
+    },
+    resume() {
+      if (!stopped) return;
+      stopped = false;
+      void submit();
     },
     stop() {
       stopped = true;

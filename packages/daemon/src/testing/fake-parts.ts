@@ -119,6 +119,7 @@ export class FakeEngine implements EngineApi {
   incidents = (): ReturnType<EngineApi['incidents']> => [];
   untold = (): ReturnType<EngineApi['untold']> => [];
   noteTold = (): void => undefined;
+  reportBinding = (): void => undefined;
   reportBackups = (): void => undefined;
 
   subscribe(listener: (event: EngineEvent) => void): () => void {
@@ -221,6 +222,13 @@ export function fakeParts(engine: EngineApi): ApiParts {
         }
         yield 'end';
       },
+    },
+    ending: {
+      removal: ({ target, deleteState }) =>
+        Promise.resolve(ok({ schema: 'idunn.removal/v1', target, deleteState, stores: [], leaves: [] })),
+      endFleet: () => Promise.resolve(refused(refusal('fleet-not-down', 'Not yet down: ghostlight.'))),
+      isEnding: () => false,
+      isRepeat: () => Promise.resolve(false),
     },
     backups: {
       take: ({ target }) => Promise.resolve(refused(refusal('nothing-to-back-up', `${target} keeps no state`))),

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { ChannelEvent, ChannelPort, Grant, LinkPort, RelinquishAnswer, WorkloadHandle } from '@idunn/authority';
 import {
   absent,
@@ -70,6 +71,8 @@ export interface AttendantDriver extends ChannelPort {
   attended(): Promise<Evidence<readonly Attended[]>>;
   metrics(): Promise<Evidence<AttendantMetrics>>;
   readonly link: LinkPort;
+  /** Asks the attendant to exit, for good. Answers its process id, or `null` if none runs. */
+  stop(): Promise<Outcome<number | null>>;
   /** Lets go of the attendant, which goes on speaking. */
   letGo(): void;
 }
@@ -247,6 +250,16 @@ class Attendants implements AttendantDriver {
   async metrics(): Promise<Evidence<AttendantMetrics>> {
     if (this.#link.hello === null) return absent;
     return read(metricsSchema, await this.#link.call('metrics', {}, ANSWER_MS));
+  }
+
+  async stop(): Promise<Outcome<number | null>> {
+    // One that an earlier daemon started has not been linked, unless something was attended since.
+    if (this.#link.hello === null && !existsSync(this.#options.controlSocket)) return ok(null);
+    const running = await this.#keeper.ensure();
+    if (!running.ok) return running;
+    this.#keeper.letGo();
+    const asked = outcomeOf(await this.#link.call('stop', {}, ANSWER_MS), ATTENDANT);
+    return asked.ok ? ok(running.value.pid) : asked;
   }
 
   letGo(): void {

@@ -199,6 +199,7 @@ export function createObserverLink(options: ObserverLinkOptions): ObserverDriver
     publishActivation: (activation, observed) => ask({ kind: 'publish-activation', activation, observed }),
     demote: (incarnation, activation) => ask({ kind: 'demote', incarnation, activation }),
     withdraw: (incarnation) => ask({ kind: 'withdraw', incarnation }),
+    forget: (target) => ask({ kind: 'anchor', target, keys: [] }),
     read(key: IncarnationKey) {
       if (!link?.up) return unknown('the link to the observer is down');
       const correlation = correlations.get(key);

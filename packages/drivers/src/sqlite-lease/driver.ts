@@ -17,6 +17,8 @@ export interface SqliteLease extends LeasePort {
   /** The steps of `exchange.ts`. They run in the disk's thread, so that no reading opens a store between two renames. */
   exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>>;
   finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>>;
+  /** Closes the connections to one state, so that the daemon holds none of its files open. */
+  release(state: StateContract): Promise<void>;
   /** Closes the connections and ends the threads. */
   close(): Promise<void>;
 }
@@ -81,6 +83,10 @@ class ThreadedLease implements SqliteLease {
 
   finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>> {
     return this.#call('finishExchange', state, request);
+  }
+
+  release(state: StateContract): Promise<void> {
+    return this.#call('release', state);
   }
 
   async close(): Promise<void> {

@@ -149,6 +149,10 @@ export class LeaseStores implements LeasePort {
     return finishExchange(state, request);
   }
 
+  async release({ root }: StateContract): Promise<void> {
+    this.#warm.closeIn(root);
+  }
+
   close(): void {
     this.#warm.close();
   }

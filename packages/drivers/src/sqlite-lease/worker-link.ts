@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/release';
 
-export type WorkerMethod = keyof LeasePort | 'exchange' | 'finishExchange';
+export type WorkerMethod = keyof LeasePort | 'exchange' | 'finishExchange' | 'release';
 
 export interface WorkerCall {
   readonly id: number;

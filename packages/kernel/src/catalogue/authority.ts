@@ -284,6 +284,48 @@ export const authorityErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'binding-missing': {
+    reason: 'The target was deployed, and its binding file is gone.',
+    remedy: 'Put the binding back, or run idunn remove TARGET. Until then idunn down TARGET stops it.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'removal-frozen': {
+    reason: 'A freeze is engaged on the target, or cannot be read.',
+    remedy: 'Clear the freeze that idunn status shows, and run the command again.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'removal-incomplete': {
+    reason: 'The target is down, but a part of it could not be deleted.',
+    remedy: 'Fix the cause that idunn status shows; the removal then finishes by itself.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'target-being-removed': {
+    reason: 'The target is being removed, so it takes no other command.',
+    remedy: 'Wait until idunn status no longer shows the removal, and run the command again.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'state-not-deletable': {
+    reason: 'The state may belong to another target or fleet.',
+    remedy: 'Remove the target without --delete-state.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'fleet-not-down': {
+    reason: 'The daemon cannot end the fleet, because a part of it still runs.',
+    remedy: 'Run idunn status to see what is at work, then run the command again.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'fleet-ending': {
+    reason: 'The fleet is being shut down, so it takes no command.',
+    remedy: 'Run idunn daemon --detach once it has ended, then run the command again.',
+    blame: 'user',
+    retry: 'retryable',
+  },
   'observer-needed': {
     reason: 'The observer cannot be taken down or removed by itself.',
     remedy: 'Run idunn fleet down to stop the whole fleet, including its observer.',

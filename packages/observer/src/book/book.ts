@@ -88,6 +88,9 @@ function apply(
     case 'anchor':
       anchors.set(change.target, change.next);
       return;
+    case 'anchor-removed':
+      anchors.delete(change.target);
+      return;
     case 'incarnation':
       if (change.next === null) incarnations.delete(change.key);
       else incarnations.set(change.key, change.next);
@@ -100,6 +103,7 @@ function apply(
 function mutationsOf(outcome: Outcome<PublicationChange>): readonly Mutation[] {
   if (!outcome.ok || outcome.value.kind === 'none') return [];
   const change = outcome.value;
+  if (change.kind === 'anchor-removed') return [{ key: recordKey('anchor', change.target), expect: 'any', next: null }];
   const key = change.kind === 'anchor' ? recordKey('anchor', change.target) : recordKey('incarnation', change.key);
   return [{ key, expect: 'any', next: change.next }];
 }

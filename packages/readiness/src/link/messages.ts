@@ -25,7 +25,8 @@ export const observerRequestSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('anchor'),
     target: name,
-    keys: z.array(z.strictObject({ keyId, publicKey })).min(1).max(MAX_ANCHOR_KEYS).readonly(),
+    /** Without a key, the anchor is removed. */
+    keys: z.array(z.strictObject({ keyId, publicKey })).max(MAX_ANCHOR_KEYS).readonly(),
   }),
   z.strictObject({ kind: z.literal('publish-expected'), incarnation, expected: expectedSchema }),
   /** Only with what the driver observed: an issued activation alone cannot be published (I4). */

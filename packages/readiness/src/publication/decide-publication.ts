@@ -16,6 +16,7 @@ export interface PublicationView {
 export type PublicationChange =
   | { readonly kind: 'anchor'; readonly target: string; readonly next: AnchorRecord }
   | { readonly kind: 'incarnation'; readonly key: IncarnationKey; readonly next: IncarnationRecord | null }
+  | { readonly kind: 'anchor-removed'; readonly target: string }
   | { readonly kind: 'none' };
 
 const NONE = ok<PublicationChange>({ kind: 'none' });
@@ -42,6 +43,7 @@ export function decidePublication(view: PublicationView, request: ObserverReques
 type Of<K extends ObserverRequest['kind']> = Extract<ObserverRequest, { kind: K }>;
 
 function anchor(view: PublicationView, { target, keys }: Of<'anchor'>): Outcome<PublicationChange> {
+  if (keys.length === 0) return view.anchor(target) === null ? NONE : ok({ kind: 'anchor-removed', target });
   const odd = keys.find((key) => keyIdOf(Buffer.from(key.publicKey, 'base64')) !== key.keyId);
   if (odd !== undefined) {
     return refused(

@@ -162,6 +162,12 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
   };
 }
 
+/** The target whose build lies in this directory; `null` if it holds no whole one. */
+export async function exportedTarget(place: string): Promise<string | null> {
+  const text = await readFile(join(place, STATEMENT), 'utf8').catch(absentAsNull);
+  return text === null ? null : (statementOf(parsed(text))?.target ?? null);
+}
+
 const notAsSealed = (path: string): Outcome<never> =>
   refused(refusal('build-export-altered', `${path} is not as it was sealed, or is not there.`));
 

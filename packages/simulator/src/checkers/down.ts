@@ -13,7 +13,7 @@ export function stopIntent(entry: Entry, kinds: ReadonlySet<string> = ENDS): Tar
   return isIntent ? (next('target') as TargetRecord | null) : null;
 }
 
-const ENDS: ReadonlySet<string> = new Set(['down']);
+const ENDS: ReadonlySet<string> = new Set(['down', 'remove']);
 /** A restore stops everything too, and the target comes back by itself. */
 export const RESTORES: ReadonlySet<string> = new Set(['restore']);
 

@@ -21,6 +21,7 @@ const RAISING: readonly string[] = [
 /** Why a code is never reached by them. One that is reached all the same has no place here. */
 const UNREACHED: Partial<Record<Code, string>> = {
   'attendant-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',
+  'binding-missing': 'the daemon reports it; the simulated world has no binding files',
   'engine-fault': 'a defect of Idunn’s own; the checker of faults allows none',
   'exchange-faults-repeated': 'the simulated proxy has no faults of its own',
   'gate-opened-otherwise': 'a gate opens once, and whoever is granted another epoch was launched anew',
@@ -28,6 +29,9 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'interpreter-changed': 'simulated releases run without an interpreter of the host',
   'nothing-to-take-over': 'the answer to a takeover',
   'takeover-not-confirmed': 'the answer to a takeover',
+  'removal-frozen': 'the answer to a removal; down.test.ts reaches it',
+  'removal-incomplete': 'an incident of a removal; down.test.ts reaches it',
+  'target-being-removed': 'the answer during a removal; down.test.ts reaches it',
   'route-certificate-expiring': 'the simulated proxy serves no TLS',
   'route-certificate-unusable': 'the simulated proxy serves no TLS',
   'router-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',

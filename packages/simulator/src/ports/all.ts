@@ -11,6 +11,7 @@ import { fakeLease } from './lease.ts';
 import type { Life } from './life.ts';
 import { fakeObserver } from './observer.ts';
 import { fakeRelease } from './release.ts';
+import { fakeRemoval } from './removal.ts';
 import { fakeRestore } from './restore.ts';
 import { fakeRoute } from './route.ts';
 import { withUnreadable } from './unreadable.ts';
@@ -49,6 +50,7 @@ export function fakePorts(
       channel: fakeChannel(world, life),
       lease: fakeLease(world, life),
       restore: fakeRestore(world, life),
+      removal: fakeRemoval(world, life),
       route: fakeRoute(world, life, clients),
       freeze: fakeFreeze(world, life),
       observerFor: () => observer,

@@ -4,7 +4,7 @@ import { lastServed, onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-at-hand.ts';
 import { swapOf } from '../handover/fence.ts';
-import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
+import { conclude, type Decision, enter, persist, resultAbout } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { BEST_EFFORT_ATTEMPTS, bestEffort, repeat, type Steps } from '../steps/steps.ts';
 import { replaceState } from './restore-state.ts';
@@ -50,14 +50,11 @@ function* retireReplicas(e: DeployEvidence): Steps {
 
 /** With no replica on duty, continuity has nothing to restart, in this boot or any later one. */
 function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Decision {
-  const replica = onDuty(e.target);
-  if (replica === null && e.target.down !== undefined) {
-    return conclude(state, 'unchanged', resultAbout(e.target.down.last, null));
-  }
-  const last = replica === null ? null : deployableOf(replica);
-  const down = { last, ...requesterIn(tx), at: e.now };
-  return conclude(state, 'done', resultAbout(last, null), {
-    target: { admitted: null, stranded: null, down },
-    extra: [{ kind: 'continuity', id: tx.target, value: null }],
-  });
+  const last = lastServed(e.target);
+  const wasDown = onDuty(e.target) === null && e.target.down !== undefined;
+  const down = { last: last === null ? null : deployableOf(last), ...requesterIn(tx), at: e.now };
+  const extra = [{ kind: 'continuity', id: tx.target, value: null }] as const;
+  const changes = wasDown ? {} : { target: { admitted: null, stranded: null, down }, extra };
+  if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
+  return conclude(state, wasDown ? 'unchanged' : 'done', resultAbout(last, null), changes);
 }

@@ -15,6 +15,7 @@ const CANCELLABLE: ReadonlySet<TransactionRecord['request']['kind']> = new Set([
   'restart',
   'restore',
   'down',
+  'remove',
 ]);
 
 /**

@@ -34,6 +34,8 @@ export interface Persist {
   readonly foreignMs?: number;
   readonly result?: Pick<ResultRecord, 'outcome' | 'refusal' | 'incarnation' | 'revision'> &
     Partial<Pick<ResultRecord, 'writeGapMs' | 'requests'>>;
+  /** Deletes the target's own record: the last write of a removal. */
+  readonly forgets?: true;
   /** Leaves the queue; `detach` goes on in the draining run. */
   readonly leaves?: 'detach' | 'end';
 }

@@ -1,8 +1,9 @@
-import type { Digest, Json, Outcome } from '@idunn/kernel';
+import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
+import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
@@ -11,6 +12,7 @@ import type { RouteMember, RouteState, Staged } from '../../ports/route-port.ts'
 import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable } from '../../records/replica.ts';
+import type { Requester } from '../../records/requester.ts';
 
 /** What Idunn collects about a failed process before it removes it, so that the refusal can show why. */
 export interface Autopsy {
@@ -34,6 +36,8 @@ export interface Confirmation {
   readonly route: RouteState | null;
   readonly report: SwitchCounts | null;
 }
+
+export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
 
 /** Every effect that a decision may ask for, and what it answers. Each is safe to repeat. */
 export interface EffectShapes {
@@ -105,6 +109,10 @@ export interface EffectShapes {
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
   /** Retires the activation that continuity minted ahead, if there is one. */
   'retire-spare': { asks: object; answers: 'retired' };
+  /** The freeze on the target, including that of the plan's steward. */
+  'read-freeze': { asks: { plan: Digest | null }; answers: Evidence<Freeze> };
+  /** Deletes one part of a target that is down. `transaction` is the removal, whose own record stays. */
+  erase: { asks: { part: TargetPart; transaction: string; by: Requester }; answers: 'erased' };
   autopsy: { asks: { activation: string; word: Correlation | null; process?: string }; answers: Autopsy };
 }
 
@@ -150,7 +158,10 @@ export function effectKey(effect: Effect): string {
     case 'observe-route':
     case 'empty-route':
     case 'retire-spare':
+    case 'read-freeze':
       return effect.kind;
+    case 'erase':
+      return `${effect.kind} ${effect.part}`;
     case 'publish-expected':
       return `${effect.kind} ${effect.subject.incarnation}`;
     case 'mint':

@@ -1,0 +1,54 @@
+import { refusal } from '@idunn/kernel';
+import { requesterIn } from '../../records/requester.ts';
+import { lastServed } from '../../records/target.ts';
+import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
+import type { TargetPart } from '../steps/effects.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { attempt, decideBy, type Fallible, fail, retryForever, type Steps } from '../steps/steps.ts';
+import { stopNote } from './freeze.ts';
+import { takeToStop } from './stop-everything.ts';
+
+/**
+ * `idunn remove` begins like `idunn down`. It cannot be undone, so a freeze stops it (I8). It is refused and does not
+ * wait, because no other command can be queued behind it.
+ */
+export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
+  const taking = yield* takeToStop(tx, e);
+  const plan = lastServed(e.target)?.plan ?? null;
+  const freeze = yield* attempt(e, { kind: 'read-freeze', plan }, { what: 'the freeze on the target', untilMs: null });
+  if (freeze.kind === 'unknown') yield fail(refusal('removal-frozen', `A freeze cannot be read: ${freeze.because}`));
+  if (freeze.kind === 'seen') {
+    const reason = `${tx.target} is under ${stopNote('freeze', freeze.value)}.`;
+    yield fail(refusal('removal-frozen', reason, { remedy: `Clear it first: ${freeze.value.clearedBy}` }));
+  }
+  return { ...taking, freeze: { phase: 'planned', record: null, admittedAt: e.now } };
+}
+
+const WHAT: Readonly<Record<TargetPart, string>> = {
+  route: 'the proxy to remove the route',
+  observer: 'the observer to forget the target',
+  state: 'the deletion of its state',
+  files: 'the deletion of its files',
+  records: 'the deletion of its records',
+};
+
+/** `removing`: the records say where everything else is, so they go only once that is recorded as gone (I6). */
+export function* decideRemoving(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'removing'>): Steps<Decision> {
+  if (!state.cleared) {
+    yield* erasePart(tx, e, 'route');
+    yield* erasePart(tx, e, 'observer');
+    if (tx.request.kind === 'remove' && tx.request.deleteState) yield* erasePart(tx, e, 'state');
+    yield* erasePart(tx, e, 'files');
+    return persist({ ...state, cleared: true });
+  }
+  yield* erasePart(tx, e, 'records');
+  return conclude(state, 'done', resultAbout(null, null), { forgets: true });
+}
+
+/** There is no way back, so a part that cannot be deleted is an incident, and is tried again until it can. */
+function* erasePart(tx: TransactionRecord, e: DeployEvidence, part: TargetPart): Steps {
+  const effect = { kind: 'erase', part, transaction: tx.id, by: requesterIn(tx) } as const;
+  const next = decideBy(retryForever(e, effect, { what: WHAT[part], untilMs: null }));
+  if (next !== 'erased') yield next.kind === 'wait' ? { ...next, incident: 'removal-incomplete' } : next;
+}

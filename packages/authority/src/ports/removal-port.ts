@@ -1,0 +1,13 @@
+import type { Outcome } from '@idunn/kernel';
+import type { Requester } from '../records/requester.ts';
+
+/**
+ * Deletes what one machine keeps of a target whose processes were seen gone. The target's records still exist, so a
+ * driver may read them to find the rest. Every call can be repeated.
+ */
+export interface RemovalPort {
+  /** Activation directories, logs, releases, caches, keys, stops and stored secrets. */
+  removeFiles(target: string, by: Requester): Promise<Outcome<'erased'>>;
+  /** The stores of its state, with their lease rows and the owner claim. */
+  removeState(target: string): Promise<Outcome<'erased'>>;
+}

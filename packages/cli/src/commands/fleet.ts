@@ -1,0 +1,133 @@
+import type { Answer, CommandRequest, FleetEnding, Status } from '@idunn/client';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
+import { startDetached } from '../edge/daemon-process.ts';
+import type { Environment } from '../edge/environment.ts';
+import { isRunning, removeFleetFiles } from '../edge/fleet-files.ts';
+import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { type Leftover, renderLeftovers } from '../render/removal.ts';
+import { confirmName } from './confirm.ts';
+import type { FollowOptions } from './follow.ts';
+import { run } from './up.ts';
+
+export interface FleetOptions extends CommonOptions, Pick<FollowOptions, 'plain' | 'reason'> {
+  readonly confirm?: string;
+}
+
+const OBSERVER = 'observer';
+/** The router lets open requests end before it exits. */
+const EXIT_LIMIT_MS = 60_000;
+const LOOK_MS = 25;
+
+/** `idunn fleet down` and `idunn fleet remove`. Both can be repeated after an interruption. */
+export async function endFleet(
+  environment: Environment,
+  verb: 'down' | 'remove',
+  options: FleetOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const status = await statusByDaemon(opened.value);
+  if (!status.ok) return refuse(environment, opened.value.json, status.refusal);
+  return (verb === 'down' ? fleetDown : fleetRemove)(opened.value, status.value, options);
+}
+
+/** Services and helpers outlive the daemon, and only a daemon can stop them and record it. */
+async function statusByDaemon({ client, located, directories, environment }: Context): Promise<Answer<Status>> {
+  const status = await client.status();
+  if (status.ok || status.refusal.code !== 'daemon-unreachable') return status;
+  environment.err.write('No daemon runs; starting one to end the fleet.\n');
+  const started = await startDetached(located.directory, directories.logs, (name) => environment.variable(name));
+  return started.ok ? client.status() : started;
+}
+
+async function fleetDown(context: Context, status: Status, options: FleetOptions): Promise<number> {
+  const { environment, json } = context;
+  const running = status.targets.filter((one) => one.target !== OBSERVER && one.health !== 'never-run');
+  for (const { target } of running) {
+    const code = await run(context, { kind: 'down', operationId: environment.freshId('op'), target }, options);
+    if (code !== EXIT.done) return code;
+  }
+  const ended = await stopPrograms(context, false, options);
+  if (typeof ended === 'number') return ended;
+  const back = 'idunn daemon --detach starts the daemon again, and idunn up TARGET each target.';
+  if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves: null });
+  else printLines(environment.out, [`The fleet ${ended.fleet} is down: ${exited(ended)}.`, back]);
+  return EXIT.done;
+}
+
+async function fleetRemove(context: Context, status: Status, options: FleetOptions): Promise<number> {
+  const { environment, json, client, located, directories } = context;
+  const targets = status.targets.map(({ target }) => target).filter((target) => target !== OBSERVER);
+  const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
+  for (const target of targets) {
+    const removal = await client.removal(target, { deleteState: false });
+    if (!removal.ok) return refuse(environment, json, removal.refusal);
+    kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
+  }
+  const warning = [
+    `This removes every target (${targets.join(', ') || 'there is none'}), ends the daemon and its helpers,`,
+    'and deletes the fleet’s history, keys, stored secrets, releases, caches and logs.',
+    ...renderLeftovers('It leaves:', kept),
+  ];
+  const question = { name: status.fleet, command: 'idunn fleet remove', warning };
+  const unconfirmed = await confirmName(context, question, options.confirm);
+  if (unconfirmed !== null) return unconfirmed;
+  for (const target of targets) {
+    const request: CommandRequest = {
+      kind: 'remove',
+      operationId: environment.freshId('op'),
+      target,
+      deleteState: false,
+    };
+    const code = await run(context, request, options);
+    if (code !== EXIT.done) return code;
+  }
+  const ended = await stopPrograms(context, true, options);
+  if (typeof ended === 'number') return ended;
+  const rest = (await removeFleetFiles(directories)).filter((path) => !kept.some((one) => one.path === path));
+  const leaves = [...kept, ...rest.map((path) => leftoverAt(context, path))];
+  const head = `The fleet ${ended.fleet} is removed: ${exited(ended)}. Left on this machine:`;
+  if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves });
+  else printLines(environment.out, renderLeftovers(head, leaves));
+  return EXIT.done;
+}
+
+const OUTLASTING: ReadonlySet<Leftover['what']> = new Set(['state', 'backups', 'steward-freeze']);
+
+const leftoverAt = ({ directories }: Context, path: string): Leftover => ({
+  what: path === `${directories.state}/backups` ? 'backups' : 'other',
+  path,
+});
+
+const exited = ({ processes }: FleetEnding): string => `observer, ${Object.keys(processes).join(', ')} have exited`;
+
+/** Has the daemon end its helpers and itself, and sees each gone. Answers an exit code if that fails. */
+async function stopPrograms(
+  context: Context,
+  removed: boolean,
+  { reason }: FleetOptions,
+): Promise<FleetEnding | number> {
+  const { environment, json, client } = context;
+  const ending = await client.endFleet({ removed, ...(reason === undefined ? {} : { reason }) });
+  if (!ending.ok) {
+    refuse(environment, json, ending.refusal);
+    return EXIT.failed;
+  }
+  let looks = EXIT_LIMIT_MS / LOOK_MS;
+  for (const [name, pid] of Object.entries(ending.value.processes)) {
+    for (; await isRunning(pid); looks -= 1) {
+      if (looks === 0) {
+        const why = `the ${name} was asked to exit, and still runs as process ${pid}`;
+        refuse(environment, json, {
+          code: 'fleet-not-down',
+          reason: why,
+          remedy: `End process ${pid}, and run this again.`,
+        });
+        return EXIT.failed;
+      }
+      await new Promise<void>((resolve) => void environment.after(LOOK_MS, resolve));
+    }
+  }
+  return ending.value;
+}

@@ -1,0 +1,57 @@
+import { chmod, lstat, readdir, readFile, rmdir, unlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { FleetDirectories } from '@idunn/client';
+
+/**
+ * What Idunn makes in each of its directories. `fleet.toml` may name a directory that holds other things too, so
+ * nothing else is deleted. The records and keys go last: until then a daemon can start, and the command be repeated.
+ */
+const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
+  ['cache', /^(?:git|stages|builds|exports|inputs|installed)$/],
+  ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies)$/],
+  ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
+  ['runtime', /^(?:a|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
+  ['state', /^(?:freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
+  ['state', /^(?:keys|secrets\.key|records\.sqlite(?:[-.].+)?)$/],
+];
+
+/**
+ * Deletes the files of a fleet of which nothing runs, and each of its directories that is then empty. Answers the
+ * entries that are left in the others.
+ */
+export async function removeFleetFiles(directories: FleetDirectories): Promise<readonly string[]> {
+  for (const [name, own] of OWN) {
+    const entries = (await namesIn(directories[name])).filter((entry) => own.test(entry));
+    for (const entry of entries) await removeTree(join(directories[name], entry));
+  }
+  const left: string[] = [];
+  // The longest first, because one may lie in another.
+  for (const directory of [...new Set(Object.values(directories))].toSorted((a, b) => b.length - a.length)) {
+    const entries = await namesIn(directory);
+    left.push(...entries.map((entry) => join(directory, entry)));
+    if (entries.length > 0) continue;
+    // A mount point, or a directory in one that is not ours, cannot go.
+    await rmdir(directory).catch(({ code }: NodeJS.ErrnoException) => code === 'ENOENT' || left.push(directory));
+  }
+  return left.toSorted();
+}
+
+/** Sealed releases are read-only, so each directory is opened first. A link is deleted, never followed. */
+async function removeTree(path: string): Promise<void> {
+  if (!(await lstat(path)).isDirectory()) return unlink(path);
+  await chmod(path, 0o700);
+  for (const entry of await readdir(path)) await removeTree(join(path, entry));
+  await rmdir(path);
+}
+
+const namesIn = (directory: string): Promise<readonly string[]> =>
+  readdir(directory).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+
+/** Whether a process runs. One that has exited and waits for its parent does not. */
+export async function isRunning(pid: number): Promise<boolean> {
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => null);
+  return stat !== null && !stat.slice(stat.lastIndexOf(')')).startsWith(') Z');
+}

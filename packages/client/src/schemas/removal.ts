@@ -1,0 +1,32 @@
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+
+/** What `idunn remove` leaves on the machine. Only paths that exist are listed. */
+export const removal = z.object({
+  schema: z.literal('idunn.removal/v1'),
+  target: z.string(),
+  deleteState: z.boolean(),
+  /** The files and directories of its state: what `deleteState` deletes. */
+  stores: z.array(z.string()),
+  leaves: z.array(
+    z.object({
+      /** `state-root`: the root without its stores. */
+      what: z.enum(['state', 'state-root', 'backups', 'binding', 'steward-freeze', 'history', 'fleet-logs']),
+      path: z.string(),
+    }),
+  ),
+});
+
+/** `removed`: the fleet's files are to be deleted next, so every target must have been removed. */
+export const fleetEndRequest = z.strictObject({ removed: z.boolean(), ...reasonShape });
+
+/** The programs that were asked to exit, with their process ids. */
+export const fleetEnding = z.object({
+  schema: z.literal('idunn.fleet-ending/v1'),
+  fleet: z.string(),
+  processes: z.record(z.string(), z.int()),
+});
+
+export type Removal = z.infer<typeof removal>;
+export type FleetEndRequest = z.infer<typeof fleetEndRequest>;
+export type FleetEnding = z.infer<typeof fleetEnding>;

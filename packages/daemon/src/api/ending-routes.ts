@@ -1,0 +1,60 @@
+import type { Command, Requester, Withdrawal } from '@idunn/authority';
+import type { FleetEnding, Removal } from '@idunn/client';
+import { fleetEndRequest } from '@idunn/client/schemas';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { FastifyInstance } from 'fastify';
+import { OBSERVER_TARGET } from '../ground.ts';
+import { invalid, readBody, send } from './answer.ts';
+import type { ApiParts } from './parts.ts';
+import { whoAsks } from './requester.ts';
+
+export interface EndingParts {
+  /** What a removal would leave, or why it would be refused. */
+  removal(asked: { readonly target: string; readonly deleteState: boolean }): Promise<Outcome<Removal>>;
+  /** Stops the observer, the helpers and then this daemon. Refused unless every target is down, or is removed. */
+  endFleet(removed: boolean, by: Requester): Promise<Outcome<FleetEnding>>;
+  isEnding(): boolean;
+  /** Whether a command was taken under this operation id. */
+  isRepeat(operationId: string): Promise<boolean>;
+}
+
+type Knows = (target: string) => Promise<Outcome<'known'>>;
+
+const observerNeeded = (): Outcome<never> =>
+  refused(refusal('observer-needed', 'The observer is part of Idunn, and no deployment can finish without it.'));
+
+/** Whether a command may go to the engine. `known` says whether the fleet has its target. */
+export async function checkCommand(
+  { ending }: Pick<ApiParts, 'ending'>,
+  command: Command | Withdrawal,
+  known: Outcome<'known'>,
+): Promise<Outcome<unknown>> {
+  if (ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
+  if (command.kind !== 'down' && command.kind !== 'remove') return known;
+  if (command.target === OBSERVER_TARGET) return observerNeeded();
+  // The engine answers a repeat, also when nothing is left of the target (I12).
+  if (command.kind === 'remove' && (await ending.isRepeat(command.operationId))) return ok('repeat');
+  return known.ok && command.kind === 'remove' ? ending.removal(command) : known;
+}
+
+/** `GET /v1/targets/:target/removal` and `POST /v1/fleet/end`. */
+export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: Knows): void {
+  server.get<{ Params: { target: string }; Querystring: { deleteState?: string } }>(
+    '/v1/targets/:target/removal',
+    async (request, reply) => {
+      const { target } = request.params;
+      const { deleteState = 'false' } = request.query;
+      if (deleteState !== 'true' && deleteState !== 'false') return invalid(reply, 'deleteState is true or false');
+      const known = target === OBSERVER_TARGET ? observerNeeded() : await knows(target);
+      return send(
+        reply,
+        known.ok ? await parts.ending.removal({ target, deleteState: deleteState === 'true' }) : known,
+      );
+    },
+  );
+  server.post('/v1/fleet/end', async (request, reply) => {
+    const body = readBody(fleetEndRequest, request.body);
+    if (!body.ok) return send(reply, body);
+    return send(reply, await parts.ending.endFleet(body.value.removed, await whoAsks(parts, request)));
+  });
+}

@@ -1,0 +1,89 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type EngineApi, type EngineEvent, watchDirectories } from '@idunn/authority';
+import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { listRecords, readRecord } from '../removal/records.ts';
+
+/** Files that change together are looked at together. */
+const SETTLE_MS = 200;
+/** Repair only: what no watch told of is found by then. */
+const SWEEP_MS = 60_000;
+
+/** Opens an incident for each recorded target whose binding file is gone. Its processes are not touched. */
+export class BindingWatch {
+  readonly #ground: Ground;
+  readonly #engine: Pick<EngineApi, 'reportBinding'>;
+  readonly #directory: string;
+  readonly #watching: ReturnType<typeof watchDirectories>;
+  /** Every target that has or had a record; `null` until they are read. */
+  #targets: Set<string> | null = null;
+  #missing: ReadonlySet<string> = new Set();
+  #looking: Promise<void> = Promise.resolve();
+  #cancelTimer: (() => void) | null = null;
+  #stopped = false;
+
+  constructor(ground: Ground, engine: Pick<EngineApi, 'reportBinding'>) {
+    this.#ground = ground;
+    this.#engine = engine;
+    this.#directory = join(ground.fleet.directory, 'bindings');
+    const directories = [ground.fleet.directory, this.#directory];
+    this.#watching = watchDirectories(
+      () => directories,
+      () => this.#lookIn(SETTLE_MS),
+    );
+  }
+
+  /** Bindings that are gone, by target. */
+  get missing(): ReadonlySet<string> {
+    return this.#missing;
+  }
+
+  start(): void {
+    this.#lookIn(0);
+  }
+
+  hear(event: EngineEvent): void {
+    if (event.event === 'queued') this.#targets?.add(event.target);
+    if (event.event === 'outcome' && this.#missing.has(event.target)) this.#lookIn(0);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#cancelTimer?.();
+    this.#watching.close();
+    await this.#looking;
+  }
+
+  #lookIn(delayMs: number): void {
+    this.#cancelTimer?.();
+    if (this.#stopped) return;
+    this.#cancelTimer = this.#ground.machine.timers.after(delayMs, () => {
+      this.#lookIn(SWEEP_MS);
+      this.#looking = this.#looking
+        .then(() => this.#look())
+        .catch((fault: unknown) => this.#ground.log.warn({ part: 'bindings' }, String(fault)));
+    });
+  }
+
+  async #look(): Promise<void> {
+    const { store, fleet } = this.#ground;
+    await this.#watching.refresh();
+    this.#targets ??= new Set((await listRecords(store, 'target', null)).map(({ target }) => target));
+    // Reading every binding is costly, so it is done only when the names of the files leave a doubt.
+    const files = new Set(await readdir(this.#directory).catch(() => []));
+    const bound = new Set([OBSERVER_TARGET, ...fleet.last.targets.filter((target) => files.has(`${target}.toml`))]);
+    const doubted: string[] = [];
+    for (const target of this.#targets) {
+      if (!bound.has(target) && (await readRecord(store, 'target', target)) !== null) doubted.push(target);
+    }
+    const { targets, faults } = doubted.length === 0 ? fleet.last : await fleet.read();
+    // A directory that cannot be listed says nothing about its files (I10).
+    if (faults.some(({ file }) => file === this.#directory)) return;
+    const missing = new Set(doubted.filter((target) => !targets.includes(target)));
+    for (const target of new Set([...this.#missing, ...missing])) {
+      const detail = `No file in ${this.#directory} binds ${target} any more`;
+      this.#engine.reportBinding(target, missing.has(target) ? detail : null);
+    }
+    this.#missing = missing;
+  }
+}

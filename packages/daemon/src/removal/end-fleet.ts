@@ -1,0 +1,55 @@
+import type { EngineApi, Requester } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
+import type { Drivers } from '../drivers.ts';
+import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { listRecords, readRecord } from './records.ts';
+
+/** How long the observer may take to stop. */
+const OBSERVER_LIMIT_MS = 60_000;
+const LOOK_MS = 25;
+
+/** Refuses while a target runs or has work queued. To delete the fleet, every target must have been removed. */
+export async function checkAllDown({ store }: Ground, remove: boolean): Promise<Outcome<'down'>> {
+  const left = (await listRecords(store, 'target', null)).filter(
+    ({ target, admitted, stranded, restart, queue, draining }) =>
+      target !== OBSERVER_TARGET &&
+      (remove || (admitted ?? stranded ?? restart) !== null || queue.length + draining.length > 0),
+  );
+  if (left.length === 0) return ok('down');
+  const names = left.map(({ target }) => target).join(', ');
+  return refused(refusal('fleet-not-down', `Not yet ${remove ? 'removed' : 'down'}: ${names}.`));
+}
+
+/** Takes the observer down like any target. The next daemon deploys it again. */
+export async function stopObserver(ground: Ground, engine: EngineApi, by: Requester): Promise<Outcome<'down'>> {
+  const { ids, clock, timers } = ground.machine;
+  const asked = () => ({ ...by, operationId: risingId(ids, clock, 'op') });
+  // Its deployment may be waiting on a freeze. One that is past its fence is refused here, and ends by itself.
+  for (const transaction of (await readRecord(ground.store, 'target', OBSERVER_TARGET))?.queue ?? []) {
+    await engine.submit({ ...asked(), kind: 'cancel', transaction });
+  }
+  const receipt = await engine.submit({ ...asked(), kind: 'down', target: OBSERVER_TARGET });
+  if (!receipt.ok) return receipt;
+  const untilMs = clock.monotonicMs() + OBSERVER_LIMIT_MS;
+  for (;;) {
+    const view = await engine.transaction(receipt.value.transaction);
+    if (view?.result) return view.result.refusal === null ? ok('down') : refused(view.result.refusal);
+    if (clock.monotonicMs() > untilMs) {
+      return refused(
+        refusal('fleet-not-down', `The observer has not stopped: ${view?.waitingOn?.what ?? view?.phase}.`),
+      );
+    }
+    await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
+  }
+}
+
+/** Asks the attendant and the router to exit, and answers their process ids. Neither is started again. */
+export async function stopHelpers({ attendant, router }: Drivers): Promise<Outcome<Record<string, number>>> {
+  const routing = await router.look();
+  if (!routing.ok) return routing;
+  const attending = await attendant.stop();
+  if (!attending.ok) return attending;
+  const stopped = await router.stop();
+  if (!stopped.ok) return stopped;
+  return ok({ router: routing.value.pid, ...(attending.value === null ? {} : { attendant: attending.value }) });
+}

@@ -1,0 +1,57 @@
+import type { EngineApi, Requester } from '@idunn/authority';
+import type { FleetEnding } from '@idunn/client';
+import { removeFleetGroups } from '@idunn/drivers';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { EndingParts } from '../api/ending-routes.ts';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import type { ObserverKeeper } from '../observer/keeper.ts';
+import { checkAllDown, stopHelpers, stopObserver } from './end-fleet.ts';
+import { previewRemoval } from './preview.ts';
+import { readRecord } from './records.ts';
+
+export interface EndingMeans {
+  readonly ground: Ground;
+  readonly drivers: Drivers;
+  readonly engine: EngineApi;
+  readonly keeper: ObserverKeeper;
+  /** Ends the daemon in order. */
+  readonly exit: () => void;
+}
+
+/** What the API speaks for when a target or the whole fleet is ended. */
+export function endingParts({ ground, drivers, engine, keeper, exit }: EndingMeans): EndingParts {
+  let isEnding = false;
+
+  async function end(remove: boolean, by: Requester): Promise<Outcome<FleetEnding>> {
+    const down = await checkAllDown(ground, remove);
+    if (!down.ok) return down;
+    keeper.stop();
+    const observer = await stopObserver(ground, engine, by);
+    if (!observer.ok) return observer;
+    const helpers = await stopHelpers(drivers);
+    if (!helpers.ok) return helpers;
+    const { id } = ground.fleet.last.fleet;
+    removeFleetGroups(id, drivers.delegated);
+    exit();
+    return ok({ schema: 'idunn.fleet-ending/v1', fleet: id, processes: { ...helpers.value, daemon: process.pid } });
+  }
+
+  return {
+    isEnding: () => isEnding,
+    isRepeat: async (operationId) => (await readRecord(ground.store, 'operation', operationId)) !== null,
+    removal: (asked) => previewRemoval(ground, drivers, engine, asked),
+    async endFleet(remove, by) {
+      if (isEnding) return refused(refusal('fleet-ending', 'Another command is ending the fleet.'));
+      isEnding = true;
+      let ended: Outcome<FleetEnding> | null = null;
+      try {
+        ended = await end(remove, by);
+        return ended;
+      } finally {
+        isEnding = ended?.ok === true;
+        if (!isEnding) keeper.resume();
+      }
+    },
+  };
+}

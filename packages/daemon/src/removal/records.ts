@@ -1,0 +1,38 @@
+import { type KindName, keyOf, lastServed, type RecordOf, recordsOf } from '@idunn/authority';
+import type { StateContract } from '@idunn/release';
+import type { RecordReader } from '../verify/dossier.ts';
+
+export async function readRecord<K extends KindName>(
+  store: RecordReader,
+  kind: K,
+  id: string,
+): Promise<RecordOf<K> | null> {
+  return ((await store.get(keyOf(kind, id)))?.value ?? null) as RecordOf<K> | null;
+}
+
+/** The records of one target, or with `null` of all targets. */
+export async function listRecords<K extends KindName>(
+  store: RecordReader,
+  kind: K,
+  target: string | null,
+): Promise<readonly RecordOf<K>[]> {
+  return (await recordsOf(store, keyOf(kind, ''), target)).map(({ value }) => value as unknown as RecordOf<K>);
+}
+
+/** Of a removed target only the receipts of its commands are left. One whose files are going counts too. */
+export async function isRemoved(store: RecordReader, target: string): Promise<boolean> {
+  const record = await readRecord(store, 'target', target);
+  if (record === null) return (await readRecord(store, 'receipts', target)) !== null;
+  const head = record.queue[0];
+  return head !== undefined && (await readRecord(store, 'transaction', head))?.state.phase === 'removing';
+}
+
+/** The state of the release that served last, else of the newest one that was sealed. It needs no binding. */
+export async function recordedState(store: RecordReader, target: string): Promise<StateContract | null> {
+  const record = await readRecord(store, 'target', target);
+  if (record === null) return null;
+  const newest = async () =>
+    (await listRecords(store, 'incarnation', target)).toSorted((a, b) => a.sealedAt.wallMs - b.sealedAt.wallMs).at(-1);
+  const plan = (lastServed(record) ?? (await newest()))?.plan;
+  return plan === undefined ? null : ((await readRecord(store, 'plan', plan))?.plan.state ?? null);
+}

@@ -1,0 +1,4 @@
+export { removeTree } from '../user/tree.ts';
+export { removeActivations } from './activations.ts';
+export { removeFleetGroups } from './groups.ts';
+export { deleteState, stateEntries } from './state.ts';

@@ -1,0 +1,50 @@
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Clock, Digest } from '@idunn/kernel';
+import { createDigestMemo } from '../adapters/digest-memo.ts';
+import { absentAsNull, removeTree } from '../adapters/files.ts';
+import { createReleaseStore, RECORD, releaseDirectory } from '../adapters/release-store.ts';
+import { createStages } from '../adapters/stages.ts';
+import { exportedTarget } from '../carry/shelf.ts';
+import type { Directories } from '../fleet/directories.ts';
+import type { RunnerPort } from '../ports/runner-port.ts';
+import { readReleaseRecord } from '../seal/record.ts';
+import { targetOf } from '../source/stage-paths.ts';
+import { stagesDirectory } from './local.ts';
+
+export interface BuildRemoval {
+  readonly target: string;
+  readonly directories: Pick<Directories, 'cache' | 'releases'>;
+  /** The releases that the target's records name. */
+  readonly recorded: ReadonlySet<Digest>;
+  /** The authority's key: a release that another fleet sealed is never deleted. */
+  readonly keyId: string;
+  /** Pinned inputs that no other target's plan uses. */
+  readonly inputs: readonly Digest[];
+  readonly runner: Pick<RunnerPort, 'endAll'>;
+  readonly clock: Clock;
+}
+
+/** Deletes a target's releases, stages, exported and imported builds, and cached inputs. It can be repeated. */
+export async function removeBuilds(removal: BuildRemoval): Promise<void> {
+  const { target, directories, recorded, keyId, inputs, runner, clock } = removal;
+  const { cache, releases: directory } = directories;
+  const stages = createStages(stagesDirectory(cache));
+  for (const stage of (await stages.list()).filter((one) => targetOf(one) === target)) {
+    await runner.endAll(stage);
+    await stages.discard(stage);
+  }
+  const releases = createReleaseStore({ directory, stages: stagesDirectory(cache), digests: createDigestMemo(clock) });
+  for (const release of await releases.list()) {
+    const text = await readFile(join(releaseDirectory(directory, release), RECORD), 'utf8').catch(absentAsNull);
+    const sealed = text === null ? null : readReleaseRecord(text);
+    const isOwn = sealed === null ? recorded.has(release) : sealed.target === target && sealed.sealedBy === keyId;
+    if (isOwn) await releases.remove(release);
+  }
+  for (const shelf of [join(cache, 'builds'), join(cache, 'exports')]) {
+    for (const name of (await readdir(shelf).catch(absentAsNull)) ?? []) {
+      if ((await exportedTarget(join(shelf, name))) === target) await removeTree(join(shelf, name));
+    }
+  }
+  for (const input of inputs) await removeTree(join(cache, 'inputs', input.slice('sha256:'.length)));
+}
