@@ -53,13 +53,23 @@ async function bundle(input, place, output) {
     platform: 'node',
     // Our modules only declare, so one of which nothing is used is left out with the schemas that it would build.
     treeshake: { moduleSideEffects: (id) => id === input || !(isOurs(id) || id.includes('/@kubernetes/client-node/')) },
-    plugins: [{ name: 'places', transform }, LEAN],
+    plugins: [{ name: 'places', transform }, UNUSED, LEAN],
     logLevel: 'warn',
   });
   const written = await build.write({ ...output, format: 'esm', minify: 'dce-only', comments: false });
   await build.close();
   return written.output.flatMap((chunk) => chunk.moduleIds ?? []);
 }
+
+/** Parts of Fastify that the daemon never calls: its compilers of JSON Schema, `inject`, and servers other than HTTP. */
+const UNUSED_BY_FASTIFY = /^(?:@fastify\/(?:ajv|fast-json-stringify)-compiler|light-my-request|node:https|node:http2)$/;
+/** Leaves them out: a fifth of the daemon's text, and modules of Node that it would load for nothing. */
+const UNUSED = {
+  name: 'unused',
+  resolveId: (id, importer) =>
+    UNUSED_BY_FASTIFY.test(id) && importer?.includes('/node_modules/fastify/') ? '\0unused' : null,
+  load: (id) => (id === '\0unused' ? 'module.exports = null;' : null),
+};
 
 const BUILTIN = '\0builtin:';
 /** What makes a bundle start sooner and take less memory. */
