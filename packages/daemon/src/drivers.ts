@@ -40,6 +40,7 @@ import {
   type BuildShelf,
   createAuthorizationBook,
   createBuildShelf,
+  createDigestMemo,
   createLocalReleaseService,
   type Fleet,
   type ReleasePort,
@@ -132,7 +133,9 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       timers,
     }),
   );
+  const digests = createDigestMemo(clock);
   const local = createLocalReleaseService({
+    digests,
     fleet: () => fleet.last.fleet,
     machine: machine.name,
     directories,
@@ -187,6 +190,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     ...secrets,
     lease,
     bubblewrap,
+    digests,
     fleet: id,
     delegated,
     machine: machine.name,

@@ -1,10 +1,22 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { lstatSync } from 'node:fs';
-import { link, lstat, mkdir, open, readdir, rename, rmdir, unlink } from 'node:fs/promises';
+import {
+  closeSync,
+  fchmodSync,
+  fchownSync,
+  linkSync,
+  lstatSync,
+  openSync,
+  renameSync,
+  unlinkSync,
+  writeFile,
+  writeFileSync,
+} from 'node:fs';
+import { lstat, mkdir, readdir, rmdir, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { readPlainFile, readPlainFileSync } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
+import { SMALL_FILE_BYTES } from '@idunn/release';
 import { isErrno } from './errors.ts';
 
 /** How the name of a file ends that is still written; one that stays belonged to a daemon that died. */
@@ -19,7 +31,7 @@ export async function makeDirectory(directory: string): Promise<void> {
 export async function placePrivate(file: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
   const draft = `${file}${DRAFT}`;
   await placeDraft(draft, content, owner);
-  await rename(draft, file);
+  renameSync(draft, file);
 }
 
 /** Whom a file is for, where it is not for this user. */
@@ -30,18 +42,28 @@ export interface FileOwner {
 
 /** What lies there is a leftover, or a link that somebody put there for us to follow. */
 async function placeDraft(draft: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
-  await unlinkIfThere(draft);
+  removeDraft(draft);
   await writeDraft(draft, content, owner);
 }
 
+/** A start waits for several of these files, so only a large one goes through the thread pool. */
 async function writeDraft(draft: string, content: string | Uint8Array, owner?: FileOwner): Promise<void> {
-  const handle = await open(draft, 'wx', 0o600);
+  const file = openSync(draft, 'wx', 0o600);
   try {
-    await handle.chmod(0o600);
-    if (owner !== undefined) await handle.chown(owner.uid, owner.gid);
-    await handle.writeFile(content);
+    fchmodSync(file, 0o600);
+    if (owner !== undefined) fchownSync(file, owner.uid, owner.gid);
+    if (content.length <= SMALL_FILE_BYTES) writeFileSync(file, content);
+    else await promisify(writeFile)(file, content);
   } finally {
-    await handle.close();
+    closeSync(file);
+  }
+}
+
+function removeDraft(draft: string): void {
+  try {
+    unlinkSync(draft);
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT')) throw error;
   }
 }
 
@@ -54,13 +76,13 @@ export async function createPrivate(file: string, content: string): Promise<bool
   const draft = `${file}.${randomUUID()}${DRAFT}`;
   await writeDraft(draft, content);
   try {
-    await link(draft, file);
+    linkSync(draft, file);
     return true;
   } catch (error) {
     if (isErrno(error, 'EEXIST')) return false;
     throw error;
   } finally {
-    await unlinkIfThere(draft);
+    removeDraft(draft);
   }
 }
 

@@ -1,7 +1,9 @@
 export { accountOf, loginOf, uidOf } from './adapters/accounts.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
-export { createDigestMemo } from './adapters/digest-memo.ts';
+export { createDigestMemo, type DigestMemo } from './adapters/digest-memo.ts';
+export { writeSmall } from './adapters/files.ts';
 export { loadFleet, readFleet } from './adapters/fleet-loader.ts';
+export { giveWay, SMALL_FILE_BYTES } from './adapters/give-way.ts';
 export { createHost } from './adapters/host.ts';
 export { INSTALLED_ORIGIN } from './adapters/installed-source.ts';
 export { releaseDirectory } from './adapters/release-store.ts';

@@ -1,5 +1,6 @@
-import { chmod, lchown, lstat, readdir, stat } from 'node:fs/promises';
-import { atOnce, FILES_AT_ONCE } from '@idunn/release';
+import { lchownSync, lstatSync, readdirSync } from 'node:fs';
+import { chmod, stat } from 'node:fs/promises';
+import { giveWay } from '@idunn/release';
 import type { StepUser } from '../runner/step-user.ts';
 import { STEP_USER } from './places.ts';
 
@@ -15,21 +16,14 @@ export async function giveToSteps(path: string, user: StepUser = STEP_USER): Pro
 }
 
 async function give(path: Buffer, user: StepUser): Promise<void> {
-  const found = await lstat(path);
+  await giveWay();
+  const found = lstatSync(path);
   if (found.isDirectory()) {
-    const entries = await readdir(path, { encoding: 'buffer', withFileTypes: true });
-    const below = ({ name }: { readonly name: Buffer }): Promise<void> =>
-      give(Buffer.concat([path, SLASH, name]), user);
-    await atOnce(
-      FILES_AT_ONCE,
-      entries.filter((entry) => !entry.isDirectory()),
-      below,
-    );
-    for (const entry of entries) if (entry.isDirectory()) await below(entry);
+    for (const name of readdirSync(path, 'buffer')) await give(Buffer.concat([path, SLASH, name]), user);
   }
   // A hard link to something else on the disk would carry it along; a checkout makes none.
   if (found.uid !== user.uid && (found.isDirectory() || found.nlink === 1)) {
-    await lchown(path, user.uid, user.gid);
+    lchownSync(path, user.uid, user.gid);
   }
 }
 

@@ -3,18 +3,15 @@ import { constants } from 'node:fs';
 import { mkdir, open, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { staysInside } from '@idunn/release';
+import { giveWay, SMALL_FILE_BYTES, staysInside, writeSmall } from '@idunn/release';
 import { BatchReader, parseHeader } from './batch.ts';
 import { isLfsPointer, LFS_POINTER_LIMIT_BYTES } from './lfs.ts';
 import type { TreeEntry } from './listing.ts';
-import { Window } from './window.ts';
 
 const LINK_LIMIT_BYTES = 4_096;
-/** A blob up to this size is written while the next ones are read. */
-const WHOLE_LIMIT_BYTES = 262_144;
-const WRITES_AT_ONCE = 16;
 /** Paths that one refusal names; of more it tells the number. */
 const NAMED_LIMIT = 20;
+const MODES = { '100644': 0o644, '100755': 0o755 } as const;
 const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
 
 /**
@@ -38,26 +35,7 @@ export class Checkout {
    * is made before the first blob has come.
    */
   async copy(stdout: AsyncIterable<Buffer>, entries: readonly TreeEntry[]): Promise<Outcome<'copied'>> {
-    const writing = new Window(WRITES_AT_ONCE);
-    try {
-      return await this.#copyEach(new BatchReader(stdout), entries, writing);
-    } finally {
-      await writing.ended();
-    }
-  }
-
-  async finish(empty: readonly string[]): Promise<Outcome<'copied'>> {
-    if (this.#pointers.length > 0) return pointersRefused(this.#pointers);
-    for (const path of empty) await this.#directory(join(this.#tree, path));
-    for (const [path, target] of this.#links) if (!staysInside(this.#links, path)) return leaves(path, target);
-    for (const [path, target] of this.#links) {
-      await this.#directory(dirname(join(this.#tree, path)));
-      await symlink(target, join(this.#tree, path));
-    }
-    return ok('copied');
-  }
-
-  async #copyEach(reader: BatchReader, entries: readonly TreeEntry[], writing: Window): Promise<Outcome<'copied'>> {
+    const reader = new BatchReader(stdout);
     for (const { id, mode, path } of entries) {
       const header = parseHeader(await reader.line());
       if (header === null || header.type !== 'blob' || header.id !== id) {
@@ -72,17 +50,29 @@ export class Checkout {
         this.#links.set(path, target.toString('utf8'));
       } else {
         await this.#directory(dirname(file));
-        if (bytes > WHOLE_LIMIT_BYTES) await writeBlob(file, mode, reader.bytes(bytes));
+        if (bytes > SMALL_FILE_BYTES) await writeBlob(file, MODES[mode], reader.bytes(bytes));
         else {
           const whole = await reader.whole(bytes);
           if (this.#lfsPointers === 'refuse' && bytes <= LFS_POINTER_LIMIT_BYTES && isLfsPointer(whole)) {
             this.#pointers.push(path);
           }
-          await writing.begin(() => writeBlob(file, mode, [whole]));
+          await giveWay();
+          writeSmall(file, whole, MODES[mode]);
         }
       }
       // The end of the line that a blob is followed by.
       await reader.skip(1);
+    }
+    return ok('copied');
+  }
+
+  async finish(empty: readonly string[]): Promise<Outcome<'copied'>> {
+    if (this.#pointers.length > 0) return pointersRefused(this.#pointers);
+    for (const path of empty) await this.#directory(join(this.#tree, path));
+    for (const [path, target] of this.#links) if (!staysInside(this.#links, path)) return leaves(path, target);
+    for (const [path, target] of this.#links) {
+      await this.#directory(dirname(join(this.#tree, path)));
+      await symlink(target, join(this.#tree, path));
     }
     return ok('copied');
   }
@@ -103,13 +93,11 @@ function pointersRefused(paths: readonly string[]): Outcome<never> {
   return refused(refusal('source-lfs-pointers', `The tree holds pointers in place of large files: ${named}${more}.`));
 }
 
-type Parts = AsyncIterable<Buffer> | Iterable<Buffer>;
-
-async function writeBlob(path: string, mode: '100644' | '100755', bytes: Parts): Promise<void> {
+async function writeBlob(path: string, mode: number, bytes: AsyncIterable<Buffer>): Promise<void> {
   const file = await open(path, NEW_FILE, 0o600);
   try {
     for await (const part of bytes) await file.writeFile(part);
-    await file.chmod(mode === '100755' ? 0o755 : 0o644);
+    await file.chmod(mode);
   } finally {
     await file.close();
   }

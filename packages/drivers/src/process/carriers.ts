@@ -45,7 +45,7 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
       for (const pid of pids) {
         // Before the environment: a pid that is recycled in between keeps the old identity.
         const stat = machine.readStat(pid);
-        if (stat.kind !== 'seen') continue;
+        if (stat.kind !== 'seen' || stat.value.isKernel) continue;
         const { startTime } = stat.value;
         const activation = await carriedBy(pid, startTime, nowTicks);
         if (activation === null) continue;

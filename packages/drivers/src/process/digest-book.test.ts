@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { digestBytes } from '@idunn/kernel';
+import { createDigestMemo } from '@idunn/release';
 import { digestBook } from './digest-book.ts';
 import { FileDigests, REMEMBERED_FILES } from './file-digests.ts';
 
@@ -94,4 +95,16 @@ test('a book that is full is begun anew, and never grows beyond it', (t) => {
     `=1:${REMEMBERED_FILES}:1:1:1 ${digestBytes('bytes')}`,
     '',
   ]);
+});
+
+test('what planning has digested is not read again, unless it has changed since', async (t) => {
+  const { program } = bench(t);
+  const planned = digestBytes('as planning read it');
+  const clock = { bootId: 'boot', monotonicMs: () => 0, wallMs: () => statSync(program).ctimeMs + LATER_MS };
+  const memo = createDigestMemo(clock, async () => planned);
+  await memo.digest(program);
+  const digests = new FileDigests(null, memo.recall);
+  assert.equal((await digests.of(program)).digest, planned);
+  writeFileSync(program, 'other bytes');
+  assert.equal((await digests.of(program)).digest, digestBytes('other bytes'));
 });

@@ -64,7 +64,7 @@ export function createProcessSupervisor(
   const room = options.controlGroups === 'never' ? null : findGroupRoom(hierarchies, fleet, options.delegated);
   const unified = room?.hierarchy ?? null;
   const machine = { from, hierarchies, room, prlimit: findPrlimit() };
-  const digests = new FileDigests(digestBook(join(roots.runtime, 'digests'), clock));
+  const digests = new FileDigests(digestBook(join(roots.runtime, 'digests'), clock), options.digests?.recall);
   const launches = new Launches(roots.runtime);
   const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS);
   const rehearsals = rehearsal === undefined ? null : new Rehearsals({ options, machine, ports }, rehearsal);

@@ -27,8 +27,11 @@ export interface KeptDigests {
 export class FileDigests {
   readonly #known: Map<string, Promise<Digest>>;
   readonly #kept: KeptDigests | null;
+  readonly #recall: (stamp: string) => Digest | undefined;
 
-  constructor(kept: KeptDigests | null = null) {
+  /** `recall` answers what somebody else in this process has digested. */
+  constructor(kept: KeptDigests | null = null, recall: (stamp: string) => Digest | undefined = () => undefined) {
+    this.#recall = recall;
     this.#kept = kept;
     this.#known = new Map([...(kept?.known ?? [])].map(([stamp, digest]) => [stamp, Promise.resolve(digest)]));
   }
@@ -57,19 +60,9 @@ export class FileDigests {
   }
 
   async #digest(handle: FileHandle, status: BigIntStats, path: string): Promise<Digest> {
-    const hash = createHash('sha256');
-    const size = Number(status.size);
-    const piece = Buffer.allocUnsafe(Math.min(size + 1, PIECE_BYTES));
-    for (let position = 0; ; ) {
-      const { bytesRead } = await handle.read(piece, 0, piece.length, position);
-      hash.update(piece.subarray(0, bytesRead));
-      position += bytesRead;
-      // A read that came short of what was asked met the end of the file.
-      if (bytesRead === 0 || (position === size && bytesRead < piece.length)) break;
-    }
     const stamp = stampOf(status);
+    const digest = this.#recall(stamp) ?? (await digestOf(handle, Number(status.size)));
     if (stampOf(await handle.stat({ bigint: true })) !== stamp) throw new Error(`${path} changed while it was read`);
-    const digest: Digest = `sha256:${hash.digest('hex')}`;
     this.#kept?.keep(stamp, digest, status.ctimeNs);
     return digest;
   }
@@ -79,6 +72,18 @@ export class FileDigests {
     digest.catch(() => this.#known.delete(stamp));
     const [oldest] = this.#known.keys();
     if (this.#known.size > REMEMBERED_FILES && oldest !== undefined) this.#known.delete(oldest);
+  }
+}
+
+async function digestOf(handle: FileHandle, size: number): Promise<Digest> {
+  const hash = createHash('sha256');
+  const piece = Buffer.allocUnsafe(Math.min(size + 1, PIECE_BYTES));
+  for (let position = 0; ; ) {
+    const { bytesRead } = await handle.read(piece, 0, piece.length, position);
+    hash.update(piece.subarray(0, bytesRead));
+    position += bytesRead;
+    // A read that came short of what was asked met the end of the file.
+    if (bytesRead === 0 || (position === size && bytesRead < piece.length)) return `sha256:${hash.digest('hex')}`;
   }
 }
 

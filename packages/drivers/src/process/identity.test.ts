@@ -20,6 +20,7 @@ test('a command’s name may hold anything without moving the fields', () => {
   const rest = `S 12 ${Array.from({ length: 17 }, () => '0').join(' ')} 4711 0`;
   assert.deepEqual(parseStat(`77 (a) b) (c) ${rest}`), { state: 'S', parent: 12, startTime: '4711' });
   assert.equal(parseStat('77 (a'), null);
+  assert.equal(parseStat('2 (kthreadd) S 0 0 0 0 -1 2129984 0 0 0 0 0 0 0 0 20 0 1 0 3 0')?.isKernel, true);
 });
 
 test('F12: an identity is pid, start time, boot and namespace, each of them', () => {

@@ -1,4 +1,5 @@
 import type { LeasePort } from '@idunn/authority';
+import type { DigestMemo } from '@idunn/release';
 import type { WorkloadDriverOptions } from '../activations/options.ts';
 import type { Bubblewrap } from '../bubblewrap/find.ts';
 import type { FindSandbox } from './rehearsal/sandbox.ts';
@@ -20,6 +21,8 @@ export interface ProcessDriverOptions extends WorkloadDriverOptions {
   readonly bubblewrap?: Bubblewrap;
   /** Who holds a state, where programs have users of their own; without it their states are never opened to them. */
   readonly lease?: Pick<LeasePort, 'read'>;
+  /** Digests that planning has made already, so that an interpreter is read once. */
+  readonly digests?: Pick<DigestMemo, 'recall'>;
   /** Look for a control group hierarchy (the default), or do without. */
   readonly controlGroups?: 'when-available' | 'never';
   /** The control group that is delegated to the fleet (`delegatedGroup`), as a path of the unified hierarchy. */

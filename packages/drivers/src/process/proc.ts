@@ -10,7 +10,12 @@ export interface ProcessStat {
   readonly parent: number;
   /** Field 22, in clock ticks since boot, as decimal text. */
   readonly startTime: string;
+  /** A thread of the kernel, which has no environment. */
+  readonly isKernel?: true;
 }
+
+/** `PF_KTHREAD` among the flags in field 9. */
+const KERNEL_THREAD = 0x20_00_00;
 
 /** Takes a stat line apart; the command's name may hold anything, so fields count from its last parenthesis. */
 export function parseStat(line: string): ProcessStat | null {
@@ -18,7 +23,8 @@ export function parseStat(line: string): ProcessStat | null {
   const [state, parent] = fields;
   const startTime = fields[19];
   if (state === undefined || parent === undefined || startTime === undefined) return null;
-  return { state, parent: Number(parent), startTime };
+  const stat = { state, parent: Number(parent), startTime };
+  return (Number(fields[6]) & KERNEL_THREAD) === 0 ? stat : { ...stat, isKernel: true };
 }
 
 /** A stat line is a name of at most 16 bytes and some fifty numbers; every look reads into the same memory. */

@@ -1,4 +1,6 @@
+import { readlinkSync } from 'node:fs';
 import { open, readdir, readFile, readlink } from 'node:fs/promises';
+import { setImmediate } from 'node:timers/promises';
 import { statFields } from './process.ts';
 import { sharedRead } from './shared-read.ts';
 
@@ -40,6 +42,8 @@ const TAKES_LOOPBACK = [/^0100007F$/, /^0{16}FFFF00000100007F$/, /^0{8}$/, /^0{1
 const LISTENS = '0A';
 /** Processes that lie between a program's first and the one that listens. */
 const ANCESTORS_LIMIT = 64;
+/** Descriptors that are looked at in one turn of the event loop. */
+const DESCRIPTORS_PER_TURN = 64;
 
 /**
  * Whether the socket that listens on a port of 127.0.0.1 is the program's own: a port that was free when it was picked
@@ -100,12 +104,22 @@ export async function socketAmong(
   if (sockets.length === 0) return null;
   const numbers = (await readdir(`/proc/${pid}/fd`).catch(() => [])).map(Number);
   // A listener is opened before its connections.
-  for (const number of numbers.sort((one, other) => one - other)) {
+  for (const [at, number] of numbers.sort((one, other) => one - other).entries()) {
+    if (at % DESCRIPTORS_PER_TURN === DESCRIPTORS_PER_TURN - 1) await setImmediate();
     const descriptor = `/proc/${pid}/fd/${number}`;
-    const socket = await readlink(descriptor).catch(() => '');
+    const socket = linkOf(descriptor);
     if (sockets.some((one) => one.socket === socket)) return { descriptor, socket };
   }
   return null;
+}
+
+/** The kernel answers from memory, so it is asked without a trip through the thread pool. Empty once it is closed. */
+function linkOf(descriptor: string): string {
+  try {
+    return readlinkSync(descriptor);
+  } catch {
+    return '';
+  }
 }
 
 async function belongs(pid: number, program: ExpectedListener): Promise<boolean> {

@@ -1,11 +1,12 @@
 import { constants } from 'node:fs';
-import { chmod, copyFile, lstat, mkdir, readlink, symlink, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, lstat, mkdir, readlink, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { digestBytes } from '@idunn/kernel';
 import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import type { DigestMemo } from './digest-memo.ts';
-import { absentAsNull, digestFile, readWhole } from './files.ts';
+import { absentAsNull, digestFile, readSmall, writeSmall } from './files.ts';
+import { giveWay } from './give-way.ts';
 import { walk } from './walk.ts';
 
 /**
@@ -33,15 +34,15 @@ export async function copyOne(from: string, to: string, file: ArtifactFile): Pro
     return true;
   }
   const mode = file.executable ? 0o555 : 0o444;
-  const bytes = await readWhole(from);
+  await giveWay();
+  const bytes = readSmall(from);
   if (bytes === null) {
     await copyFile(from, to, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
     await chmod(to, mode);
     return (await digestFile(to)) === file.digest;
   }
   if (digestBytes(bytes) !== file.digest) return false;
-  await writeFile(to, bytes, { flag: 'wx', mode: 0o600 });
-  await chmod(to, mode);
+  writeSmall(to, bytes, mode);
   return true;
 }
 

@@ -9,6 +9,8 @@ const SETTLED_MS = 1_000;
 /** Digests of files, remembered by device, inode, size, mtime and ctime, so that no file is read twice without need. */
 export interface DigestMemo {
   digest(path: string): Promise<Digest>;
+  /** What is remembered under `device:inode:size:mtimeNs:ctimeNs`. */
+  readonly recall: (stamp: string) => Digest | undefined;
 }
 
 export function createDigestMemo(clock: Clock, read: (path: string) => Promise<Digest> = digestFile): DigestMemo {
@@ -19,6 +21,7 @@ export function createDigestMemo(clock: Clock, read: (path: string) => Promise<D
     return { key: `${dev}:${ino}:${size}:${mtimeNs}:${ctimeNs}`, settled };
   };
   return {
+    recall: (stamp) => remembered.get(stamp),
     async digest(path) {
       const before = await key(path);
       const known = remembered.get(before.key);

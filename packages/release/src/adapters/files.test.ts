@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { removeTree } from './files.ts';
+import { readSmall, removeTree, writeSmall } from './files.ts';
+import { SMALL_FILE_BYTES } from './give-way.ts';
 import { walk } from './walk.ts';
 
 /** Goes down and down, further than any path leads. */
@@ -46,4 +47,18 @@ test('a name that is no text is told as one, and nothing is read through it', as
       ['file', 'plain'],
     ],
   );
+});
+
+test('a small file is written with its exact mode, and neither a link nor a pipe is taken for one', async (t) => {
+  const root = await mkdtemp(join(tmpdir(), 'idunn-files-'));
+  t.after(() => rm(root, { recursive: true, force: true }));
+  const at = (name: string): string => join(root, name);
+  writeSmall(at('small'), Buffer.from('bytes'), 0o777);
+  assert.deepEqual([String(readSmall(at('small'))), statSync(at('small')).mode & 0o777], ['bytes', 0o777]);
+  await writeFile(at('large'), Buffer.alloc(SMALL_FILE_BYTES + 1));
+  execFileSync('mkfifo', [at('pipe')]);
+  assert.deepEqual([readSmall(at('large')), readSmall(at('pipe'))], [null, null]);
+  await symlink(at('small'), at('link'));
+  assert.throws(() => readSmall(at('link')), { code: 'ELOOP' });
+  assert.throws(() => writeSmall(at('link'), Buffer.from('other'), 0o644), { code: 'EEXIST' });
 });

@@ -1,26 +1,58 @@
 import { createHash, type Hash, randomUUID } from 'node:crypto';
-import { constants } from 'node:fs';
-import { chmod, lstat, open, readdir, readFile, rename, rm, rmdir, unlink } from 'node:fs/promises';
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fstatSync,
+  fsync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { lstat, open, readFile, rename, rm, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { promisify } from 'node:util';
 import type { Digest } from '@idunn/kernel';
-import { atOnce, FILES_AT_ONCE } from './at-once.ts';
+import { giveWay, SMALL_FILE_BYTES } from './give-way.ts';
 
 const NO_LINK = constants.O_RDONLY | constants.O_NOFOLLOW;
 /** A file up to this size is read in one piece, a larger one in pieces. */
 const WHOLE_LIMIT_BYTES = 524_288;
 const PIECE_BYTES = 262_144;
 
-/** The bytes of a small file, `null` for one that is too large to be held whole; a link at the path is not followed. */
-export async function readWhole(path: string, knownBytes?: number): Promise<Buffer | null> {
-  const size = knownBytes ?? (await lstat(path)).size;
-  return size > WHOLE_LIMIT_BYTES ? null : readFile(path, { flag: NO_LINK });
+/** The bytes of a small regular file; `null` for a larger one. A link at the path is not followed. */
+export function readSmall(path: string): Buffer | null {
+  // Never waits, whatever was put in the file's place.
+  const file = openSync(path, NO_LINK | constants.O_NONBLOCK);
+  try {
+    const status = fstatSync(file);
+    return status.isFile() && status.size <= SMALL_FILE_BYTES ? readFileSync(file) : null;
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Creates a small file with exactly this mode, whatever the umask is. Throws when anything is there, a link too. */
+export function writeSmall(path: string, bytes: Uint8Array, mode: number): void {
+  const file = openSync(path, 'wx', 0o600);
+  try {
+    writeFileSync(file, bytes);
+    fchmodSync(file, mode);
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** Feeds a file's bytes to a hash; a link at the path itself is not followed. */
 export async function hashFile(path: string, hash: Hash, knownBytes?: number): Promise<void> {
-  const bytes = await readWhole(path, knownBytes);
-  if (bytes !== null) {
-    hash.update(bytes);
+  if ((knownBytes ?? (await lstat(path)).size) <= WHOLE_LIMIT_BYTES) {
+    hash.update(await readFile(path, { flag: NO_LINK }));
     return;
   }
   const file = await open(path, NO_LINK);
@@ -58,13 +90,13 @@ export async function writeDurably(path: string, text: string, mode: number): Pr
   await syncPath(dirname(path));
 }
 
-/** Makes a file's bytes, or a directory's entries, durable. */
+/** Makes a file's bytes, or a directory's entries, durable. Only the wait for the disk goes through the thread pool. */
 export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, NO_LINK);
+  const file = openSync(path, NO_LINK);
   try {
-    await handle.sync();
+    await promisify(fsync)(file);
   } finally {
-    await handle.close();
+    closeSync(file);
   }
 }
 
@@ -73,36 +105,42 @@ const LONG_PATH_BYTES = 2_048;
 
 /**
  * Deletes a tree, read-only directories included; links are deleted, never followed. Whatever names a program gave:
- * bytes that are no text, and directories so deep that no path leads there, which are brought up first.
+ * bytes that are no text, and directories so deep that no path leads there, which are brought up first. It goes by
+ * names, so nobody else may be writing in the tree.
  */
 export async function removeTree(path: string): Promise<void> {
   const top = Buffer.from(path);
-  const stat = await lstat(top).catch(absentAsNull);
-  if (stat === null) return;
-  if (stat.isDirectory()) await removeDirectory(top, top);
-  else await remove(top);
-}
-
-async function removeDirectory(found: Buffer, top: Buffer): Promise<void> {
-  let path = found;
-  // Moving a directory takes the right to write in it, for its own name of its parent.
-  await chmod(path, 0o700).catch(absentAsNull);
-  if (path.length > top.length + LONG_PATH_BYTES) {
-    path = below(top, Buffer.from(`deep-${randomUUID()}`));
-    await rename(found, path);
-  }
-  const entries = (await readdir(path, { withFileTypes: true, encoding: 'buffer' }).catch(absentAsNull)) ?? [];
-  const others = entries.filter((entry) => !entry.isDirectory());
-  await atOnce(FILES_AT_ONCE, others, ({ name }) => remove(below(path, name)));
-  for (const entry of entries) if (entry.isDirectory()) await removeDirectory(below(path, entry.name), top);
-  await rmdir(path).catch(absentAsNull);
+  const remove = async (found: Buffer): Promise<void> => {
+    await giveWay();
+    const stat = unlessAbsent(() => lstatSync(found));
+    if (stat === null) return;
+    if (!stat.isDirectory()) {
+      if (stat.size > SMALL_FILE_BYTES) await unlink(found).catch(absentAsNull);
+      else unlessAbsent(() => unlinkSync(found));
+      return;
+    }
+    // Moving a directory takes the right to write in it, for its own name of its parent.
+    unlessAbsent(() => chmodSync(found, 0o700));
+    const isDeep = found.length > top.length + LONG_PATH_BYTES;
+    const directory = isDeep ? below(top, Buffer.from(`deep-${randomUUID()}`)) : found;
+    if (isDeep) renameSync(found, directory);
+    for (const name of unlessAbsent(() => readdirSync(directory, 'buffer')) ?? []) await remove(below(directory, name));
+    unlessAbsent(() => rmdirSync(directory));
+  };
+  await remove(top);
 }
 
 const below = (path: Buffer, name: Buffer): Buffer => Buffer.concat([path, SLASH, name]);
 const SLASH = Buffer.from('/');
 
 /** Somebody else may have deleted it a moment ago. */
-const remove = async (path: Buffer): Promise<void> => void (await unlink(path).catch(absentAsNull));
+function unlessAbsent<T>(call: () => T): T | null {
+  try {
+    return call();
+  } catch (error) {
+    return absentAsNull(error);
+  }
+}
 
 export function absentAsNull(error: unknown): null {
   if (isErrno(error) && (error.code === 'ENOENT' || error.code === 'ENOTDIR')) return null;

@@ -10,7 +10,8 @@ import { sealedArtifact } from '../seal/artifact.ts';
 import { staysInside } from '../source/links.ts';
 import { stagePaths, targetOf } from '../source/stage-paths.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
-import { absentAsNull, digestFile, removeTree } from './files.ts';
+import { absentAsNull, digestFile, readSmall, removeTree } from './files.ts';
+import { giveWay } from './give-way.ts';
 import { treeIdOf } from './tree-id.ts';
 import { TreeTooLarge, type Walked, walk } from './walk.ts';
 
@@ -126,7 +127,10 @@ async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<Sea
     regular.push(entry);
   }
   await atOnce(FILES_AT_ONCE, regular, async ({ path: name, bytes, executable }) => {
-    files.push({ path: name, digest: await digestFile(join(path, name), bytes), bytes, executable });
+    await giveWay();
+    const small = readSmall(join(path, name));
+    const digest = small === null ? await digestFile(join(path, name), bytes) : digestBytes(small);
+    files.push({ path: name, digest, bytes, executable });
   });
   return ok(sealedArtifact(spec.id, 'directory', files));
 }

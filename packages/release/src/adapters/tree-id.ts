@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { lstat, readdir, readlink } from 'node:fs/promises';
+import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Gitlink, ObjectFormat, SourceFacts } from '../model/source-facts.ts';
-import { atOnce, FILES_AT_ONCE } from './at-once.ts';
-import { hashFile } from './files.ts';
+import { hashFile, readSmall } from './files.ts';
+import { giveWay } from './give-way.ts';
 
 /** What a tree is held against: the object format of its ids, and the submodules in it. */
 export type TreeShape = Pick<SourceFacts, 'objectFormat' | 'gitlinks'>;
@@ -32,13 +32,13 @@ async function treeId(place: Place, base: string, format: ObjectFormat): Promise
       bytes: Buffer.concat([Buffer.from(`${mode} `), name, Buffer.from([0]), id]),
     });
   };
-  const directories: Buffer[] = [];
-  await atOnce(FILES_AT_ONCE, await readdir(join(place.root, base), { encoding: 'buffer' }), async (name) => {
+  for (const name of readdirSync(join(place.root, base), 'buffer')) {
+    await giveWay();
     const leaf = await leafId(join(place.root, base, name.toString('utf8')), format);
-    if (leaf === null) directories.push(name);
-    else add(name, leaf.mode, leaf.id);
-  });
-  for (const name of directories) {
+    if (leaf !== null) {
+      add(name, leaf.mode, leaf.id);
+      continue;
+    }
     const path = base === '' ? name.toString('utf8') : `${base}/${name.toString('utf8')}`;
     const link = place.links.get(path);
     const id = await treeId(place, path, link?.objectFormat ?? format);
@@ -54,14 +54,16 @@ async function leafId(
   path: string,
   format: ObjectFormat,
 ): Promise<{ readonly mode: string; readonly id: Buffer } | null> {
-  const stat = await lstat(path);
+  const stat = lstatSync(path);
   if (stat.isDirectory()) return null;
   if (stat.isSymbolicLink()) {
-    return { mode: '120000', id: objectId(format, 'blob', await readlink(path, { encoding: 'buffer' })) };
+    return { mode: '120000', id: objectId(format, 'blob', readlinkSync(path, 'buffer')) };
   }
   if (!stat.isFile()) throw new TypeError(`${path} is neither file, link nor directory`);
   const hash = createHash(format).update(`blob ${stat.size}\0`);
-  await hashFile(path, hash, stat.size);
+  const small = readSmall(path);
+  if (small === null) await hashFile(path, hash, stat.size);
+  else hash.update(small);
   return { mode: (stat.mode & 0o100) === 0 ? '100644' : '100755', id: hash.digest() };
 }
 

@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import { lstat, readdir, readlink } from 'node:fs/promises';
+import { lstatSync, readlinkSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { atOnce, FILES_AT_ONCE } from './at-once.ts';
+import { giveWay } from './give-way.ts';
 
 export type Walked =
   | { readonly kind: 'file'; readonly path: string; readonly bytes: number; readonly executable: boolean }
@@ -33,9 +34,10 @@ export async function walk(root: string): Promise<readonly Walked[]> {
     found.push(...unnamed.map((name) => ({ kind: 'other', path: base === '' ? name : `${base}/${name}` }) as const));
     if (found.length + names.length > ENTRIES_LIMIT) throw new TreeTooLarge(root);
     const entries: Walked[] = [];
-    await atOnce(FILES_AT_ONCE, names.entries(), async ([at, name]) => {
-      entries[at] = await describe(root, base === '' ? name : `${base}/${name}`);
-    });
+    for (const name of names) {
+      await giveWay();
+      entries.push(describe(root, base === '' ? name : `${base}/${name}`));
+    }
     for (const entry of entries) {
       found.push(entry);
       if (entry.kind === 'directory') await visit(entry.path);
@@ -45,10 +47,10 @@ export async function walk(root: string): Promise<readonly Walked[]> {
   return found;
 }
 
-async function describe(root: string, path: string): Promise<Walked> {
-  const stat = await lstat(join(root, path));
+function describe(root: string, path: string): Walked {
+  const stat = lstatSync(join(root, path));
   if (stat.isDirectory()) return { kind: 'directory', path };
-  if (stat.isSymbolicLink()) return { kind: 'link', path, target: await readlink(join(root, path)) };
+  if (stat.isSymbolicLink()) return { kind: 'link', path, target: readlinkSync(join(root, path)) };
   if (!stat.isFile()) return { kind: 'other', path };
   return { kind: 'file', path, bytes: stat.size, executable: (stat.mode & 0o100) !== 0 };
 }

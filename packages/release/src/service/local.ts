@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type Clock, type Evidence, type Ids, ok, type SigningKey } from '@idunn/kernel';
-import { createDigestMemo } from '../adapters/digest-memo.ts';
+import { createDigestMemo, type DigestMemo } from '../adapters/digest-memo.ts';
 import { createHost, type HostOptions } from '../adapters/host.ts';
 import { createHttpsInputs } from '../adapters/https-inputs.ts';
 import { createInstalledSource } from '../adapters/installed-source.ts';
@@ -36,6 +36,8 @@ export interface LocalReleaseOptions {
   readonly clock: Clock;
   readonly ids: Ids;
   readonly installed?: readonly InstalledTarget[];
+  /** Given where others want to know what was digested here. */
+  readonly digests?: DigestMemo;
   /** Certificates that input downloads trust in place of the system's, in PEM. */
   readonly ca?: string;
 }
@@ -53,7 +55,7 @@ export const stagesDirectory = (cache: string): string => join(cache, 'stages');
 export function createLocalReleaseService(options: LocalReleaseOptions): ReleasePort {
   const { directories, machine, ids, clock, uid, ca } = options;
   const stages = stagesDirectory(directories.cache);
-  const digests = createDigestMemo(clock);
+  const { digests = createDigestMemo(clock) } = options;
   return createReleaseService({
     fleet: options.fleet,
     machine,
