@@ -5,20 +5,14 @@ import { chmodSync, chownSync, mkdirSync, readFileSync, realpathSync, writeFileS
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { statusOf } from '../../proofs/lib/shared/server.ts';
 import { addAttended } from './lib/attended.ts';
-import { type Fleet, makeFleet } from './lib/fleet.ts';
+import { makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 import { GHOSTLIGHT_USERS, IS_ROOT, separate } from './lib/users.ts';
 import { ask } from './lib/world.ts';
 
 const STRANGER = { uid: 7, gid: 7 };
-
-async function statusOf({ client }: Fleet, target: string) {
-  const status = await client.status();
-  const found = status.ok ? status.value.targets.find((one) => one.target === target) : undefined;
-  assert.ok(found?.admitted);
-  return { ...found, ...found.admitted };
-}
 
 /** Prints the most that its user can do with each path or port. */
 const TRIES = `import { accessSync, constants } from 'node:fs';
@@ -93,7 +87,8 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
   });
 
   await t.test('docs/root-mode.md says who reaches which socket, file and port', async () => {
-    const { activation, release, runsAs } = await statusOf(fleet, 'ghostlight');
+    const { admitted, runsAs } = await statusOf(fleet, 'ghostlight');
+    const { activation, release } = admitted;
     const names: Record<string, string> = {
       FLEET: fleet.directory,
       RUNTIME: fleet.runtime,
@@ -150,7 +145,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
 
   await t.test('I4: status shows the route of a dead program as what it is', async () => {
     await fleet.idunn('hold', 'engage', 'notes', '--reason', 'a test');
-    for (const { pid } of (await statusOf(fleet, 'notes')).processes) process.kill(pid, 'SIGKILL');
+    for (const { pid } of (await statusOf(fleet, 'notes')).admitted.processes) process.kill(pid, 'SIGKILL');
     const { route } = await until(
       () => statusOf(fleet, 'notes'),
       (status) => status.route?.members.length === 0,

@@ -114,17 +114,14 @@ async function makeDirectories(directories: Directories, uid: number): Promise<O
 }
 
 async function checkTrusted(directories: Directories, uid: number): Promise<Outcome<'trusted'>> {
-  const trust = new PathTrust(uid);
-  for (const [name, path] of Object.entries(directories)) {
-    const untrusted = await trust.check(path);
-    if (untrusted !== null)
-      return refused(
-        refusal('fleet-untrusted', `The ${name} directory is not used: ${untrusted.because}.`, {
-          remedy: `Name another in fleet.toml, or ${untrusted.mend}`,
-        }),
-      );
-  }
-  return ok('trusted');
+  const untrusted = await new PathTrust(uid).checkAll(Object.values(directories));
+  if (untrusted === null) return ok('trusted');
+  const name = Object.entries(directories).find(([, path]) => path === untrusted.path)?.[0];
+  return refused(
+    refusal('fleet-untrusted', `The ${name} directory is not used: ${untrusted.because}.`, {
+      remedy: `Name another in fleet.toml, or ${untrusted.mend}`,
+    }),
+  );
 }
 
 /** A daemon that is just ending lets its store go within this. */

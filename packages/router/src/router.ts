@@ -179,6 +179,7 @@ export class Router {
 
   async #switch(route: LiveRoute, snapshot: Snapshot): Promise<Published> {
     const { generation } = snapshot;
+    // In this order: `switchTo` takes over the listeners that were found for what is staged.
     route.switchTo(snapshot);
     route.staged = null;
     this.#listeners.turn(placesOf(snapshot.contract));

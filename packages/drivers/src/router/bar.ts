@@ -1,6 +1,6 @@
-import { readdir, readFile, readlink } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { type HeldSocket, listeningOn, socketAmong } from '@idunn/kernel/ownership';
+import { type HeldSocket, isStillHeld, listeningOn, socketAmong } from '@idunn/kernel/ownership';
 import type { Bar, ListenAddress } from '@idunn/release';
 
 /** Below it the kernel asks for a privilege, unless the machine says otherwise. */
@@ -15,7 +15,7 @@ const ofRouter = new Map<number, HeldSocket>();
 export async function barTo(address: ListenAddress, routerPid: number): Promise<Bar | null> {
   const { host, port } = address;
   const known = ofRouter.get(port);
-  if (known !== undefined && (await readlink(known.descriptor).catch(() => '')) === known.socket) return null;
+  if (known !== undefined && isStillHeld(known)) return null;
   const sockets = await listeningOn(port);
   if (port >= PRIVILEGED_BELOW && sockets.length === 0) return null;
   const held = await socketAmong(routerPid, sockets);

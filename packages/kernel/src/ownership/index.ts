@@ -1,5 +1,5 @@
 export { libc } from './libc.ts';
-export { type HeldSocket, type Listener, listenerOf, listeningOn, socketAmong } from './listener.ts';
+export { type HeldSocket, isStillHeld, type Listener, listenerOf, listeningOn, socketAmong } from './listener.ts';
 export { type PeerCredentials, peerOf } from './peer.ts';
 export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned } from './pin.ts';
 export { lives } from './process.ts';

@@ -113,6 +113,9 @@ export async function socketAmong(
   return null;
 }
 
+/** Whether the process still holds that very socket. */
+export const isStillHeld = ({ descriptor, socket }: HeldSocket): boolean => linkOf(descriptor) === socket;
+
 /** The kernel answers from memory, so it is asked without a trip through the thread pool. Empty once it is closed. */
 function linkOf(descriptor: string): string {
   try {

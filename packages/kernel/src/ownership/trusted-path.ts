@@ -39,6 +39,15 @@ export class PathTrust {
     return this.#walk(path, 'own');
   }
 
+  /** The first of these paths that is not trusted; `null` when all are. */
+  async checkAll(paths: readonly string[]): Promise<(Untrusted & { readonly path: string }) | null> {
+    for (const path of paths) {
+      const untrusted = await this.check(path);
+      if (untrusted !== null) return { ...untrusted, path };
+    }
+    return null;
+  }
+
   /** For a directory that is given to another user: nobody else, that user included, can put another in its place. */
   checkWayTo(path: string): Promise<Untrusted | null> {
     return this.#walk(path, 'given');

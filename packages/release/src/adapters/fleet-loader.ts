@@ -63,13 +63,10 @@ async function untrustedFault(
   file: string,
   directories: readonly string[] = [],
 ): Promise<ConfigFault | null> {
-  for (const path of [...directories, file]) {
-    const untrusted = await trust.check(path);
-    if (untrusted === null) continue;
-    const message = `the file is not followed: ${untrusted.because}; if it says what you wrote, ${untrusted.mend}`;
-    return { code: 'fleet-untrusted', file, line: 1, column: 1, text: '', field: '', message };
-  }
-  return null;
+  const untrusted = await trust.checkAll([...directories, file]);
+  if (untrusted === null) return null;
+  const message = `the file is not followed: ${untrusted.because}; if it says what you wrote, ${untrusted.mend}`;
+  return { code: 'fleet-untrusted', file, line: 1, column: 1, text: '', field: '', message };
 }
 
 /** Whatever is wrong with one file, our own code's trouble with it included, is a fault of that file alone. */

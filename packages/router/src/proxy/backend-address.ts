@@ -1,7 +1,6 @@
-import { readlinkSync } from 'node:fs';
 import type { LookupFunction, Socket } from 'node:net';
 import type { Timers } from '@idunn/kernel';
-import { connectPinned, failConnect, type Listener, listenerOf, lives } from '@idunn/kernel/ownership';
+import { connectPinned, failConnect, isStillHeld, type Listener, listenerOf, lives } from '@idunn/kernel/ownership';
 import { type MemberProcess, memberOf, type StagedMember } from '../model/snapshot.ts';
 import { BackendSocket, connectFailure } from './socket.ts';
 
@@ -120,11 +119,7 @@ export class BackendAddress {
   #holds({ held }: Extract<Listener, { kind: 'own' }>): boolean {
     const { process } = this.#member;
     if (typeof process !== 'object') return false;
-    try {
-      if (held !== null && readlinkSync(held.descriptor) !== held.socket) return false;
-    } catch {
-      return false;
-    }
+    if (held !== null && !isStillHeld(held)) return false;
     return (
       held?.descriptor.startsWith(`/proc/${process.pid}/`) === true || lives(process.pid, process.startTime) === 'yes'
     );
