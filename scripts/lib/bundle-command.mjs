@@ -61,7 +61,7 @@ async function bundle(input, place, output) {
   return written.output.flatMap((chunk) => chunk.moduleIds ?? []);
 }
 
-/** Parts of Fastify that the daemon never calls: its compilers of JSON Schema, `inject`, and servers other than HTTP. */
+/** Parts of Fastify that the daemon never calls: its compilers of JSON Schema, `inject`, HTTPS and HTTP/2. */
 const UNUSED_BY_FASTIFY = /^(?:@fastify\/(?:ajv|fast-json-stringify)-compiler|light-my-request|node:https|node:http2)$/;
 /** Leaves them out: a fifth of the daemon's text, and modules of Node that it would load for nothing. */
 const UNUSED = {
