@@ -15,9 +15,12 @@ let nextTurn: Promise<void> | null = null;
 export async function giveWay(): Promise<void> {
   entries += 1;
   if (entries <= ENTRIES_PER_TURN) return;
-  nextTurn ??= setImmediate().then(() => {
-    entries = 0;
-    nextTurn = null;
-  });
+  nextTurn ??= beginTurn();
   await nextTurn;
+}
+
+async function beginTurn(): Promise<void> {
+  await setImmediate();
+  entries = 0;
+  nextTurn = null;
 }
