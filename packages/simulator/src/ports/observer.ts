@@ -30,7 +30,6 @@ function publish(world: World, key: IncarnationKey, request: ObserverRequest): O
   const { current, replaced, spent } = next;
   const { activation = null, observed = null } = current ?? {};
   Object.assign(projection, { activation, observed, replaced, spent } satisfies Partial<Projection>);
-  if (current === null) projection.ready = null;
   return ACKNOWLEDGED;
 }
 

@@ -26,7 +26,7 @@ export function correlationOf(world: World, key: IncarnationKey): Correlation | 
     activation: activation?.activation ?? null,
     present,
     // A receipt stays what it was: about the activation and epoch that it was signed for.
-    ready: process?.joined === false ? null : projection.ready,
+    ready: activation === null || process?.joined === false ? null : projection.ready,
     disagreements: presence === null ? [] : judged(key, projection, presence).disagreements,
   };
 }
