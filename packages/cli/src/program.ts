@@ -17,6 +17,7 @@ import {
 import type { Environment } from './edge/environment.ts';
 import { backupCommands } from './program-backup.ts';
 import { downCommands } from './program-down.ts';
+import { jobCommands } from './program-job.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
 import { releaseCommands } from './program-release.ts';
@@ -230,6 +231,7 @@ export function program(environment: Environment, finish: Finish): Command {
   backupCommands(idunn, environment, finish);
   releaseCommands(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
+  jobCommands(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);

@@ -2,7 +2,7 @@ import type { Answer } from './answer.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
 import type { BuildAnswer, ExportedBuild } from './schemas/build.ts';
-import type { AuthorizationRequest, CommandRequest } from './schemas/command.ts';
+import type { AuthorizationRequest, CommandRequest, JobRunRequest } from './schemas/command.ts';
 import type {
   Doctor,
   FleetAnswer,
@@ -17,6 +17,7 @@ import type {
 import type { ExecEvent, ExecInput, ExecRequest } from './schemas/exec.ts';
 import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
+import type { JobRun, Jobs } from './schemas/job.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
@@ -74,6 +75,9 @@ export interface Client {
   verify(target: string, options: { source: boolean }): Promise<Answer<Verify>>;
   /** Those that are open, and with `all` those that are over. */
   incidents(options?: { subject?: string; all?: boolean }): Promise<Answer<Incidents>>;
+  jobs(target: string): Promise<Answer<Jobs>>;
+  /** Answers once the run is recorded; `jobs` shows what comes of it. */
+  runJob(request: JobRunRequest): Promise<Answer<JobRun>>;
   doctor(): Promise<Answer<Doctor>>;
   keys(): Promise<Answer<Keys>>;
   createKey(target: string): Promise<Answer<KeyAnswer>>;
@@ -135,6 +139,8 @@ export function createClient(socket: string): Client {
     inspect: (id) => get(`/v1/inspect/${encodeURIComponent(id)}`),
     verify: (target, { source }) => get(`/v1/verify/${encodeURIComponent(target)}?source=${source}`),
     incidents: (options = {}) => get(`/v1/incidents${query(options)}`),
+    jobs: (target) => get(`/v1/targets/${encodeURIComponent(target)}/jobs`),
+    runJob: (request) => post('/v1/job-runs', request),
     doctor: () => get('/v1/doctor'),
     keys: () => get('/v1/keys'),
     createKey: (target) => post('/v1/keys', { target }),

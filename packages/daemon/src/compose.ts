@@ -8,7 +8,7 @@ import {
   makeStopDirectory,
   standingStops,
 } from '@idunn/authority';
-import { channelsOf, chooseObserver, fencingJoined, openingFirst } from '@idunn/drivers';
+import { channelsOf, chooseObserver, createJobs, fencingJoined, openingFirst } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { uidOf } from '@idunn/release';
 import { EventLog } from './api/event-log.ts';
@@ -188,6 +188,7 @@ async function engineOver(
       (activation) => drivers.workload.openState(activation),
     ),
     lease: fencingJoined(drivers.lease, drivers.workload),
+    jobs: createJobs(drivers.workload),
   };
   return createEngine(
     {

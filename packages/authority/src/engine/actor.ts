@@ -171,6 +171,7 @@ export class TargetActor {
         if (!this.#stale && isAtDoor(this.head)) await this.restarts.turn();
         for (const run of this.#inOrder()) await this.#turn(run);
         if (!this.#stale) await this.restarts.turn();
+        this.#core.turned?.(this.target);
         this.#faults.clear();
         this.#report();
       } catch (fault) {

@@ -3,6 +3,7 @@ import type { Disagreement, IncarnationKey, PresenceState } from '@idunn/readine
 import type { RolloutContract } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase } from '../model/phase.ts';
+import type { EndedRun } from '../records/jobs.ts';
 import type { Requester } from '../records/requester.ts';
 
 export type { Requester };
@@ -150,6 +151,19 @@ export interface CompanionView {
   readonly detail: string | null;
 }
 
+/** One scheduled job (documented in the client package). Times are ISO 8601. */
+export interface JobView {
+  readonly job: string;
+  readonly schedule: string;
+  readonly timeZone: string;
+  readonly nextAt: string | null;
+  readonly current: (JobAttempt & { readonly state: 'waiting' | 'running'; readonly since: string }) | null;
+  readonly recent: readonly (JobAttempt &
+    Pick<EndedRun, 'durationMs' | 'outcome' | 'detail'> & { readonly startedAt: string })[];
+}
+
+type JobAttempt = Pick<EndedRun, 'run' | 'attempt' | 'actor'>;
+
 /** One target, as `idunn.status/v1` carries it (documented in the client package). */
 export interface TargetView {
   readonly target: string;
@@ -208,6 +222,8 @@ export interface TargetView {
   } | null;
   readonly queued: readonly { readonly transaction: string; readonly actor: string; readonly since: string }[];
   readonly continuity: { readonly streak: number; readonly nextAttemptAt: string | null };
+  /** Left out where there are none. */
+  readonly jobs?: readonly JobView[];
   readonly freezes: readonly StopView[];
   readonly hold: StopView | null;
   readonly incidents: readonly Incident[];
@@ -252,6 +268,9 @@ export interface EngineApi {
   target(target: string): Promise<TargetView | null>;
   targets(): Promise<readonly TargetView[]>;
   transaction(id: string): Promise<TransactionView | null>;
+  jobs(target: string): Promise<readonly JobView[]>;
+  /** Records a run of a job outside its schedule, and answers the run's id. */
+  runJob(asked: Requester & { readonly target: string; readonly job: string }): Promise<Outcome<string>>;
   /** Every open incident, the oldest first. `told`: the notifiers have it. */
   incidents(): readonly (Incident & { readonly id: string; readonly told: boolean })[];
   /** Every opening and closing that the notifiers do not have yet, of one incident in their order. */

@@ -27,6 +27,8 @@ export interface EngineCore {
   building<T>(kind: EffectKind, work: () => Promise<T>): Promise<T>;
   /** A transaction of the target left its queue. */
   concluded(target: string): void;
+  /** The target's actor has had a turn. */
+  turned?(target: string): void;
 }
 
 /** What reading evidence needs. */

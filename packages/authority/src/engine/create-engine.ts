@@ -13,11 +13,12 @@ import type { ObserverPort } from '../ports/observer-port.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 import { TargetActor } from './actor.ts';
 import { takeUp } from './adopt.ts';
-import type { Command, EngineApi, EngineEvent, OperationReceipt, Withdrawal } from './api.ts';
+import type { Command, EngineApi, EngineEvent, OperationReceipt, TargetView, Withdrawal } from './api.ts';
 import { BuildGate, recordCollected, releasesToKeep } from './collect.ts';
 import type { EngineCore } from './core.ts';
 import { IncidentBook } from './incident-book.ts';
 import { takeIn } from './intake.ts';
+import { JobBook } from './job-book.ts';
 import { Journal } from './journal.ts';
 import { Library } from './library.ts';
 import { LinkWatch } from './link-watch.ts';
@@ -84,6 +85,7 @@ export function createEngine(
     fault: (fault, target) => options.onFault?.(fault, target),
     takenPorts: (except) => [...actors.values()].filter(({ target }) => target !== except).flatMap(portsOf),
     building: (kind, work) => (kind === 'materialize' || kind === 'seal' ? gate.build(work) : work()),
+    turned: (target) => jobs.lookAt(actors.get(target)),
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
       routes.lookAt(actors.get(target));
@@ -102,6 +104,7 @@ export function createEngine(
     },
   };
 
+  const jobs = new JobBook(core);
   const routes = new RouteWatch(core, () => actors.values());
   const verdicts = new VerdictWatch(core, () => actors.values());
   const links = new LinkWatch(core, () => {
@@ -178,6 +181,12 @@ export function createEngine(
     }
   });
 
+  async function viewOf(target: string): Promise<TargetView> {
+    const view = await targetView(core, actors.get(target) ?? null, target);
+    const scheduled = await jobs.views(actors.get(target));
+    return scheduled.length === 0 ? view : { ...view, jobs: scheduled };
+  }
+
   async function takeBack(command: Withdrawal): Promise<Outcome<OperationReceipt>> {
     // As of a command: it may have been taken, of whichever target.
     const lost = (fault: unknown): never => {
@@ -196,7 +205,7 @@ export function createEngine(
 
   return {
     async start(): Promise<void> {
-      await core.incidents.load();
+      await Promise.all([core.incidents.load(), jobs.load()]);
       const [targets, kept] = await Promise.all([journal.all('target'), journal.all('continuity')]);
       const continuity = new Map(kept.map((held) => [held.value.target, held]));
       const found = targets.map((target) => ({
@@ -231,12 +240,12 @@ export function createEngine(
 
     async target(target) {
       const known = isRecorded(target) || options.targets().includes(target);
-      return known ? targetView(core, actors.get(target) ?? null, target) : null;
+      return known ? viewOf(target) : null;
     },
 
     async targets() {
       const names = [...new Set([...options.targets(), ...[...actors.keys()].filter(isRecorded)])].sort();
-      return Promise.all(names.map((target) => targetView(core, actors.get(target) ?? null, target)));
+      return Promise.all(names.map(viewOf));
     },
 
     async transaction(id) {
@@ -245,6 +254,10 @@ export function createEngine(
       const run = actors.get(held.value.target)?.runs.get(id);
       return transactionView(held.value, run?.waiting ?? null, moment(ports.clock));
     },
+
+    jobs: (target) => jobs.views(actors.get(target)),
+
+    runJob: (asked) => jobs.run(actors.get(asked.target), asked),
 
     incidents: () => core.incidents.all(),
 
@@ -267,7 +280,7 @@ export function createEngine(
       for (const actor of actors.values()) actor.abortAll();
       routes.stop();
       verdicts.stop();
-      await stops.stop();
+      await Promise.all([stops.stop(), jobs.stop()]);
       await Promise.all([core.incidents.stop(), ...[...actors.values()].map((actor) => actor.settled())]);
     },
   };

@@ -21,7 +21,7 @@ export type Causes = ReadonlyMap<IncidentCode, string>;
  * Who looks at what of a target: its actor, the stops on it, its route, the observer's verdicts; and of
  * the whole fleet, the links to the programs beside the daemon.
  */
-export type IncidentSource = 'backups' | 'work' | 'stops' | 'binding' | 'route' | 'verdicts' | 'links';
+export type IncidentSource = 'backups' | 'jobs' | 'work' | 'stops' | 'binding' | 'route' | 'verdicts' | 'links';
 
 /** What one part of the engine says of a target. */
 interface Said {

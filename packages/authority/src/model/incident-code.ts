@@ -16,6 +16,7 @@ export const INCIDENT_CODES = [
   'foreign-claim',
   'hold-unreadable',
   'interpreter-changed',
+  'job-failed',
   'lease-row-unexpected',
   'lease-row-unreadable',
   'observer-unreachable',

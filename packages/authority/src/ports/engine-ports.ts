@@ -2,6 +2,7 @@ import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
 import type { ReleasePort } from '@idunn/release';
 import type { ChannelPort } from './channel-port.ts';
 import type { FreezePort } from './freeze-port.ts';
+import type { JobPort } from './job-port.ts';
 import type { LeasePort } from './lease-port.ts';
 import type { Helper, LinkPort } from './link-port.ts';
 import type { ObserverPort } from './observer-port.ts';
@@ -23,6 +24,8 @@ export interface MachinePorts {
   readonly restore?: RestorePort;
   /** Left out where the drivers keep nothing of a target once its activations are retired. */
   readonly removal?: RemovalPort;
+  /** Needed for plans that have jobs. */
+  readonly jobs?: JobPort;
 }
 
 /** Everything that the engine may touch. It holds no other way to the world. */

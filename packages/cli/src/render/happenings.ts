@@ -1,4 +1,5 @@
 import type { HistoryEntryAnswer } from '@idunn/client';
+import { endedText } from './jobs.ts';
 import { short } from './words.ts';
 
 /** One thing that happened, out of all the entries about it. */
@@ -81,6 +82,9 @@ function tell(entries: Entries): Told {
       return transactionOf(entries);
     case 'exec.started':
       return { what: commandOf(body), outcome: last === first ? 'running' : exitOf(bodyOf(last)) };
+    case 'job.asked':
+    case 'job.ended':
+      return jobOf(entries);
     case 'incident.opened':
       return { what: `incident ${text(body['code'])}`, outcome: last === first ? 'open' : 'closed' };
     case 'continuity.deferred':
@@ -119,6 +123,24 @@ function transactionOf(entries: Entries): Told {
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
     transaction,
     ...(cause === undefined ? {} : { why: text(CAUSES[text(cause)] ?? cause) }),
+  };
+}
+
+/** A run that was made up has an entry for each attempt. */
+function jobOf(entries: Entries): Told {
+  const first = bodyOf(entries[0]);
+  const ends = entries.filter(({ kind }) => kind === 'job.ended').map(bodyOf);
+  const { outcome, durationMs, detail } = ends.at(-1) ?? {};
+  const last = {
+    outcome: text(outcome),
+    durationMs: typeof durationMs === 'number' ? durationMs : null,
+    detail: text(detail),
+  };
+  const earlier = ends.slice(0, -1).map((end) => text(end['outcome']));
+  return {
+    at: text(first['startedAt']) || entries[0].at,
+    what: `job ${text(first['job'])}`,
+    outcome: ends.length === 0 ? 'asked' : [...earlier, endedText(last)].join(', then '),
   };
 }
 

@@ -21,6 +21,7 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
     ]),
     ['program', programOf(launch)],
     ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
+    ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
     ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
     ...Object.entries(plan.runners).flatMap(([profile, { secrets = [] }]) =>
       secrets.map((secret): [string, string] => ['secret', `${secretOf(secret)}, for the steps of ${profile}`]),
@@ -78,6 +79,13 @@ function healthOf({ health }: PlanAnswer): string {
 
 const rehearsalOf = ({ timeoutMs, copyLimitBytes }: NonNullable<PlanAnswer['rehearsal']>): string =>
   `on a copy of the state of at most ${bytes(copyLimitBytes)}, healthy within ${duration(timeoutMs)}`;
+
+function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
+  const { id, args, schedule, overlap, timeoutMs } = job;
+  const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
+  const when = `at ${schedule.cron} (${schedule.timeZone}), overlap ${overlap}, for at most ${duration(timeoutMs)}`;
+  return `${id}: ${programOf(job)}${words}; ${when}`;
+}
 
 function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {
   const { name, args, settleMs, onExit } = companion;

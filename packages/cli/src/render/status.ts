@@ -1,4 +1,5 @@
 import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
+import { jobLine } from './jobs.ts';
 import { waitText } from './phases.ts';
 import { printable } from './print.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
@@ -79,6 +80,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...(target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : []),
     ...attendedLines(target, nowMs, style),
     ...companionLines(target, style),
+    ...(target.jobs ?? []).map((job) => jobLine(job, nowMs, style)),
     ...continuityLines(target, nowMs, style),
     ...target.incidents.map((one) => incidentText(one, nowMs, style)),
   ];

@@ -55,6 +55,8 @@ export const authorizationRequest = z.strictObject({ target: name, envelope: z.j
 /** Takes a build in from an export: an absolute path of the daemon's machine. */
 export const takeBuildRequest = z.strictObject({ target: name, directory: z.string().startsWith('/').max(4_096) });
 
+export const jobRunRequest = z.strictObject({ target: name, job: name, ...reasonShape });
+
 export const keyRequest = z.strictObject({ target: name });
 
 export const rotateKeyRequest = z.strictObject({ target: name, ...reasonShape });
@@ -62,4 +64,5 @@ export const rotateKeyRequest = z.strictObject({ target: name, ...reasonShape })
 export type CommandRequest = z.infer<typeof commandRequest>;
 export type PlanRequest = z.infer<typeof planRequest>;
 export type AuthorizationRequest = z.infer<typeof authorizationRequest>;
+export type JobRunRequest = z.infer<typeof jobRunRequest>;
 export type KeyRequest = z.infer<typeof keyRequest>;

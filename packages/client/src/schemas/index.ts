@@ -8,6 +8,7 @@ export * from './event.ts';
 export * from './exec.ts';
 export * from './history.ts';
 export * from './incidents.ts';
+export * from './job.ts';
 export * from './plan.ts';
 export * from './releases.ts';
 export * from './removal.ts';

@@ -75,6 +75,18 @@ const launch = z.object({
     }),
   ),
   singleProcess: z.boolean(),
+  jobs: z.exactOptional(
+    z.array(
+      z.object({
+        id: z.string(),
+        program,
+        args: z.array(launchValue),
+        schedule: z.object({ cron: z.string(), timeZone: z.string() }),
+        overlap: z.enum(['skip', 'queue', 'replace']),
+        timeoutMs: z.number(),
+      }),
+    ),
+  ),
   /** Further processes beside the main one. */
   companions: z.exactOptional(
     z.array(

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { fault, incarnationKey, instant, rollout, waitNote } from './common.ts';
+import { jobStatus } from './job.ts';
 
 export const presenceState = z.enum(['warming', 'active', 'degraded', 'failed']);
 
@@ -132,6 +133,8 @@ export const targetStatus = z.object({
   transaction: transaction.nullable(),
   queued: z.array(z.object({ transaction: z.string(), actor: z.string(), since: instant })),
   continuity: z.object({ streak: z.int(), nextAttemptAt: instant.nullable() }),
+  /** Left out where there are none. */
+  jobs: z.exactOptional(z.array(jobStatus)),
   freezes: z.array(stop),
   hold: stop.nullable(),
   incidents: z.array(incident),

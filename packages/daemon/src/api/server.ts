@@ -17,6 +17,7 @@ import { checkCommand, endingRoutes } from './ending-routes.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
 import { inspect } from './inspect.ts';
+import { jobsRoutes } from './jobs-route.ts';
 import { logsRoutes } from './logs-route.ts';
 import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
@@ -181,6 +182,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   });
   backupRoutes(server, parts, knows);
   planRoutes(server, parts, knows);
+  jobsRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);
   execRoutes(server, parts, knows);
   secretsRoutes(server, parts, knows);

@@ -118,6 +118,8 @@ export class FakeEngine implements EngineApi {
 
   incidents = (): ReturnType<EngineApi['incidents']> => [];
   untold = (): ReturnType<EngineApi['untold']> => [];
+  jobs: EngineApi['jobs'] = () => Promise.resolve([]);
+  runJob: EngineApi['runJob'] = () => Promise.resolve(ok('run-1'));
   noteTold = (): void => undefined;
   reportBinding = (): void => undefined;
   reportBackups = (): void => undefined;

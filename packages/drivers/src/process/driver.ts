@@ -156,6 +156,7 @@ export function createProcessSupervisor(
       const fifo = filesOf(handle.activation).alive;
       stopping.add(handle.activation);
       execs.endOf(handle.activation, 'service-stopped');
+      joins.cutOff(handle.activation);
       const answer = await stopTree(handle, graceMs, { from, timers, unified, fifo, singleProcess, killMs });
       if (answer.kind !== 'unknown') stopping.delete(handle.activation);
       if (answer.kind === 'gone') await cleanUp(handle.activation, handle.identity.controlGroup);

@@ -39,6 +39,8 @@ export interface JoinedProcess {
    */
   readonly ended: Promise<Exit | null>;
   runningMs(): number;
+  /** Once it has ended: whether a fence or the end of its activation ended it. It may have exited with 0 all the same. */
+  wasCutOff(): boolean;
   /** What runs (I2), and the digest of the argv that it was started with. */
   observe(): Promise<Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>>;
   /** Ends it and its descendants, and no other process of the activation. */

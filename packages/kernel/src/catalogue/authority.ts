@@ -242,6 +242,31 @@ export const authorityErrors = entries({
     blame: 'user',
     retry: 'retryable',
   },
+  'job-failed': {
+    reason: 'The last run of a scheduled job failed.',
+    remedy:
+      'Read idunn logs TARGET --process JOB. This closes with the next run that succeeds; idunn job run starts one now.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'job-unknown': {
+    reason: 'The admitted build of the target has no such job.',
+    remedy: 'Run idunn job list with the target, or declare the job in the recipe and run idunn up.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'job-busy': {
+    reason: 'A run of this job is under way or waits to start.',
+    remedy: 'Wait until idunn job list shows that it has ended.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+  'job-target-down': {
+    reason: 'Jobs run only inside a target that is up.',
+    remedy: 'Run idunn up with the target first.',
+    blame: 'user',
+    retry: 'retryable',
+  },
   'restart-overdue': {
     reason: 'A restart has passed its phase deadline; Idunn leaves its process running.',
     remedy: 'Check idunn logs; idunn expire ends this launch, and Idunn then starts another.',

@@ -14,9 +14,12 @@ export interface Companion {
   readonly onExit: 'restart-process' | 'restart-target';
 }
 
-/** The contract of one companion: its own program and arguments, and everything else of the main process. */
-export function companionLaunch(launch: LaunchContract, { program, becomes, args }: Companion): LaunchContract {
-  const { becomes: _becomes, companions: _companions, ...shared } = launch;
+/** The contract of one companion or job: its own program and arguments, and everything else of the main process. */
+export function companionLaunch(
+  launch: LaunchContract,
+  { program, becomes, args }: Pick<Companion, 'program' | 'becomes' | 'args'>,
+): LaunchContract {
+  const { becomes: _becomes, companions: _companions, jobs: _jobs, ...shared } = launch;
   return { ...shared, program, ...(becomes === undefined ? {} : { becomes }), args };
 }
 

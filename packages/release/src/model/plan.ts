@@ -1,4 +1,5 @@
 import type { Digest } from '@idunn/kernel';
+import type { Schedule } from '../schedule/schedule.ts';
 import type { Companion } from './companion.ts';
 import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
@@ -178,15 +179,28 @@ export interface LaunchContract {
   readonly singleProcess: boolean;
   /** Further processes with the same environment, secrets, user and limits. Absent: none. */
   readonly companions?: readonly Companion[];
+  /** Absent: none. */
+  readonly jobs?: readonly PlannedJob[];
+}
+
+/** A program that runs at the times of a schedule, in the admitted activation and with its environment. */
+export interface PlannedJob {
+  readonly id: string;
+  readonly program: LaunchProgram;
+  readonly args: readonly LaunchValue[];
+  readonly schedule: Schedule;
+  /** What a time does that comes while the job runs. */
+  readonly overlap: 'skip' | 'queue' | 'replace';
+  readonly timeoutMs: number;
 }
 
 /** What is started, and what it turns into where it is a start script. A companion adds only a further interpreter. */
 export function programsOf(
-  launch: Pick<LaunchContract, 'program' | 'becomes' | 'companions'>,
+  launch: Pick<LaunchContract, 'program' | 'becomes' | 'companions' | 'jobs'>,
 ): readonly LaunchProgram[] {
-  const { program, becomes, companions = [] } = launch;
+  const { program, becomes, companions = [], jobs = [] } = launch;
   const programs = becomes === undefined ? [program] : [program, becomes];
-  for (const other of companions.flatMap(programsOf)) {
+  for (const other of [...companions, ...jobs].flatMap(programsOf)) {
     // A sealed interpreter is always the main program's too.
     const path = hostPathOf(other);
     if (path !== null && !programs.some((known) => hostPathOf(known) === path)) programs.push(other);

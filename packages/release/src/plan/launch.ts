@@ -41,6 +41,13 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
       args: asked.args.map((word) => launchValue(word, binding)),
     };
   };
+  const jobs = (recipe.job ?? []).map((asked) => ({
+    id: asked.id,
+    ...command({ ...asked, artifact: asked.artifact ?? service.artifact }),
+    schedule: { cron: asked.schedule, timeZone: asked.time_zone },
+    overlap: asked.overlap,
+    timeoutMs: asked.timeout_ms,
+  }));
   const companions = (recipe.process ?? []).map((asked) => ({
     name: asked.id,
     ...command({ ...asked, artifact: asked.artifact ?? service.artifact }),
@@ -74,6 +81,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     ...(identity === null ? {} : { identity }),
     singleProcess: binding.workload.single_process,
     ...(companions.length === 0 ? {} : { companions }),
+    ...(jobs.length === 0 ? {} : { jobs }),
   };
 }
 

@@ -13,6 +13,8 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...duplicates(document, ['artifact'], recipe.artifact),
     ...duplicates(document, ['step'], recipe.step),
     ...duplicates(document, ['process'], recipe.process),
+    ...duplicates(document, ['job'], recipe.job),
+    ...checkJobNames(document, recipe),
     ...duplicates(document, ['state', 'store'], recipe.state?.store),
     ...duplicates(document, ['state', 'store'], recipe.state?.store, 'path'),
     ...duplicates(document, ['capability'], recipe.capability, 'name'),
@@ -43,6 +45,16 @@ export function duplicates<Key extends string = 'id'>(
     return [
       faultAt(document, [...list, index, key], 'duplicate-name', message, document.place([...list, earlier, key])),
     ];
+  });
+}
+
+/** A job and a process of one name would share a log, and be taken for each other. */
+function checkJobNames(document: Document, { job = [], process = [] }: Sections<RecipeShape>): ConfigFault[] {
+  return job.flatMap(({ id }, index) => {
+    const other = process.findIndex((one) => one.id === id);
+    if (other === -1) return [];
+    const related = document.place(['process', other, 'id']);
+    return [faultAt(document, ['job', index, 'id'], 'duplicate-name', `id "${id}" is used twice`, related)];
   });
 }
 

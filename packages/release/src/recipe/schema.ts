@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import {
   contractName,
+  cronExpression,
   digest,
   durationMs,
   environmentName,
@@ -14,6 +15,7 @@ import {
   relativePathOrRoot,
   secretName,
   target,
+  timeZone,
   word,
 } from '../configuration/fields.ts';
 import type { Path } from '../configuration/path.ts';
@@ -86,6 +88,15 @@ const companion = service
     rehearse: z.boolean().default(true),
   });
 const COMPANION_LIMIT = 16;
+
+/** A program that runs at the times of a schedule, inside the service's activation. */
+const job = companion.omit({ becomes: true, settle_ms: true, rehearse: true }).extend({
+  schedule: cronExpression,
+  time_zone: timeZone,
+  overlap: z.enum(['skip', 'queue', 'replace']).default('skip'),
+  timeout_ms: durationMs(7 * 24 * HOUR_MS).default(HOUR_MS),
+});
+const JOB_LIMIT = 32;
 
 const freshness = durationMs(HOUR_MS).default(300_000);
 const attended = {
@@ -163,6 +174,7 @@ export const recipeShape = {
   artifact: z.array(artifact).min(1).max(LIST_LIMIT),
   service: service.optional(),
   process: z.array(companion).max(COMPANION_LIMIT).optional(),
+  job: z.array(job).max(JOB_LIMIT).optional(),
   static_release: z.strictObject({ artifact: id }).optional(),
   health: health.optional(),
   state: state.optional(),
@@ -177,17 +189,19 @@ export const recipeShape = {
 export type RecipeShape = typeof recipeShape;
 export type Recipe = { readonly [K in keyof RecipeShape]: z.infer<RecipeShape[K]> };
 
-/** The program of the service and of each further process, with where it stands in the file. */
+/** The program of the service, of each further process and of each job, with where it stands in the file. */
 export function programsAsked({
   service,
-  process = [],
-}: Partial<Pick<Recipe, 'service' | 'process'>>): readonly AskedAt[] {
+  ...lists
+}: Partial<Pick<Recipe, 'service' | 'process' | 'job'>>): readonly AskedAt[] {
   if (service === undefined) return [];
-  const further = process.map((one, index) => ({
-    ...one,
-    artifact: one.artifact ?? service.artifact,
-    at: ['process', index],
-  }));
+  const further = (['process', 'job'] as const).flatMap((kind) =>
+    (lists[kind] ?? []).map((one, index) => ({
+      ...one,
+      artifact: one.artifact ?? service.artifact,
+      at: [kind, index],
+    })),
+  );
   return [{ ...service, at: ['service'] }, ...further];
 }
 

@@ -45,7 +45,7 @@ export function sealRelease(
 ): Outcome<SealedRelease> {
   const program = sealedProgram(plan, artifacts);
   if (!program.ok) return program;
-  for (const companion of plan.launch.companions ?? []) {
+  for (const companion of [...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? [])]) {
     const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
     if (!found.ok) return found;
   }

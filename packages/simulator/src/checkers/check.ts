@@ -25,6 +25,8 @@ import { restored } from './restored.ts';
 import { sealed } from './sealed.ts';
 import { twoAuthorities } from './two-authorities.ts';
 
+const ASKED_AGAIN: ReadonlySet<string> = new Set(['collect', 'start-job', 'stop-job']);
+
 /** Every checker over one run. None of them looks at a record of Idunn's. */
 export const check = (judged: Judged): readonly Violation[] => [
   ...oneWriter(judged.world),
@@ -55,12 +57,13 @@ export const check = (judged: Judged): readonly Violation[] => [
 
 /**
  * An exception in Idunn's own code is a defect, whatever became of the run. A store that says so is none, nor is a
- * collection whose answer was lost: it is told, and the next conclusion collects again.
+ * collection whose answer was lost: it is told, and the next conclusion collects again. So it is with the
+ * start and stop of a job, whose process is looked at next.
  */
 const ownFaults = ({ world, faults }: Judged): readonly Violation[] =>
   faults
     .filter((fault) => !(fault instanceof StoreFault))
-    .filter((fault) => !(fault instanceof LostAnswer && fault.effect === 'collect'))
+    .filter((fault) => !(fault instanceof LostAnswer && ASKED_AGAIN.has(fault.effect)))
     .map((fault) => ({
       of: 'fault',
       atMs: world.time.nowMs,

@@ -7,6 +7,7 @@ import type { World } from '../world/world.ts';
 import { fakeChannel } from './channel.ts';
 import { fakeFreeze } from './freeze.ts';
 import { withGiven } from './given.ts';
+import { fakeJobs } from './jobs.ts';
 import { fakeLease } from './lease.ts';
 import type { Life } from './life.ts';
 import { fakeObserver } from './observer.ts';
@@ -48,9 +49,9 @@ export function fakePorts(
       }),
       workload: fakeWorkload(world, life, (target) => shapes[target]?.fleet ?? OUR_FLEET),
       channel: fakeChannel(world, life),
-      lease: fakeLease(world, life),
       restore: fakeRestore(world, life),
       removal: fakeRemoval(world, life),
+      ...fakeJobs(world, life, shapes, fakeLease(world, life)),
       route: fakeRoute(world, life, clients),
       freeze: fakeFreeze(world, life),
       observerFor: () => observer,

@@ -1,7 +1,19 @@
-import type { LeaseRow, WorkloadHandle } from '@idunn/authority';
+import type { JobEnd, LeaseRow, WorkloadHandle } from '@idunn/authority';
 import type { Activation, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Behaviour } from './behaviour.ts';
 import { digestOf } from './sources.ts';
+
+/** One process of a job. */
+export interface JobRun {
+  readonly target: string;
+  readonly activation: string;
+  readonly startedMs: number;
+  /** The length of the ledger at its start. */
+  readonly ledgerAt: number;
+  readonly ended: Promise<JobEnd>;
+  end: (JobEnd & { readonly atMs: number }) | null;
+  finish(end: JobEnd): void;
+}
 
 /** One simulated program: what it is, what it may do, and what it last said. */
 export class Process {
@@ -18,6 +30,8 @@ export class Process {
   child = false;
   /** The newest run of its companion, which is that child. */
   worker: { readonly run: number; readonly sinceMs: number } | null = null;
+  /** The job that has joined it and runs. */
+  job: JobRun | null = null;
   /** A part of its state is no database and has no row. */
   readonly besideRows: boolean;
   /** The engine's life that spawned it, which the kernel tells of its death whatever it has left behind. */
@@ -101,7 +115,12 @@ export class Process {
 
   /** Somebody of it lives: the process that was started, or what it left behind. */
   get treeLives(): boolean {
-    return this.alive || this.child;
+    return this.alive || this.child || this.job !== null;
+  }
+
+  /** Its job takes the signal for a request to end in order: the exit code does not tell. */
+  cutJob(): void {
+    this.job?.finish({ exit: { code: 0, signal: null }, isCutOff: true });
   }
 
   /** The program itself runs in it. */

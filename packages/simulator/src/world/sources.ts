@@ -1,7 +1,23 @@
 import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Companion, Plan, SealedRelease } from '@idunn/release';
+import type { Companion, Plan, PlannedJob, SealedRelease } from '@idunn/release';
 import type { Behaviour } from './behaviour.ts';
+
+/** A job whose runs take `takesMs`, and exit with these codes one after the other, then with 0. */
+export interface SimulatedJob extends Pick<PlannedJob, 'overlap' | 'timeoutMs'> {
+  readonly cron: string;
+  readonly takesMs: number;
+  readonly exits?: readonly number[];
+}
+
+const plannedJob = ({ cron, overlap, timeoutMs }: SimulatedJob): PlannedJob => ({
+  id: 'sweep',
+  program: { kind: 'artifact', artifact: 'app', path: 'sweep' },
+  args: [],
+  schedule: { cron, timeZone: 'UTC' },
+  overlap,
+  timeoutMs,
+});
 
 export interface TargetShape {
   readonly stores: number;
@@ -14,6 +30,7 @@ export interface TargetShape {
   readonly mixed?: boolean;
   /** It has a companion, and this is what the end of that restarts. */
   readonly worker?: Companion['onExit'];
+  readonly job?: SimulatedJob;
   /** The fleet that it is deployed by; ours where it is left out. */
   readonly fleet?: string;
 }
@@ -113,6 +130,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
       limits: { memoryBytes: null, processes: null, openFiles: null, logBytes: 1_000_000, logFiles: 2 },
       singleProcess: true,
       ...(shape.worker === undefined ? {} : { companions: [{ ...WORKER, onExit: shape.worker }] }),
+      ...(shape.job === undefined ? {} : { jobs: [plannedJob(shape.job)] }),
     },
     health: healthOf(shape),
     continuity: { failedAfterMs: null },

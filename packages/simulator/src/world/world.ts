@@ -6,7 +6,7 @@ import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
 import { Ledger } from './ledger.ts';
 import { Pace } from './pace.ts';
-import type { Process } from './process.ts';
+import type { JobRun, Process } from './process.ts';
 
 /** The state of one target where its writes go. */
 export interface StateRoot {
@@ -77,6 +77,7 @@ export class World {
   /** The fleet that minted each activation. */
   readonly fleets = new Map<string, string>();
   readonly processes = new Map<string, Process>();
+  readonly jobRuns: JobRun[] = [];
   readonly projections = new Map<IncarnationKey, Projection>();
   /** The executable of each incarnation, as it was published first. */
   readonly sealedAs = new Map<IncarnationKey, string>();
@@ -135,6 +136,7 @@ export class World {
 
   /** Ends what a process has left behind. */
   empty(process: Process): void {
+    process.cutJob();
     if (!process.child) return;
     process.child = false;
     this.ledger.note({ kind: 'emptied', activation: process.id });
@@ -179,6 +181,7 @@ export class World {
     this.ledger.note({ kind: 'reboot' });
     for (const process of this.processes.values()) {
       process.child = false;
+      process.cutJob();
       if (!process.alive) continue;
       process.alive = false;
       process.writing = false;

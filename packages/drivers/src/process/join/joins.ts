@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import type { ProcessHandle, StopAnswer } from '@idunn/authority';
+import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { JoinedProcess, Joining, JoinStart } from '../../supervisor/joining.ts';
 import { Turns } from '../../turns.ts';
 import { removeGroup } from '../control-group.ts';
-import { findProcess } from '../find.ts';
+import { findProcess, statusOf } from '../find.ts';
 import { observeProcess } from '../observe.ts';
 import { ticksSinceBoot } from '../proc.ts';
 import { type ProcessFiles, processFiles } from '../process-files.ts';
@@ -16,6 +16,12 @@ import type { DeathWatch } from '../watch.ts';
 import { JOINED, joinedFiles, joinedNames, removeAllJoined, removeJoined } from './joined-files.ts';
 import { type JoinSite, type Spawned, spawnJoined } from './start-joined.ts';
 
+interface Running {
+  readonly process: JoinedProcess;
+  readonly died: () => void;
+  isCutOff: boolean;
+}
+
 /** The processes that joined activations. What concerns one activation happens in turn. */
 export class Joins implements Joining {
   readonly #site: JoinSite;
@@ -23,7 +29,7 @@ export class Joins implements Joining {
   readonly #killMs: number;
   readonly #turns = new Turns();
   /** By `ACTIVATION/NAME`, until each has ended and its files are gone. */
-  readonly #running = new Map<string, { readonly process: JoinedProcess; readonly died: () => void }>();
+  readonly #running = new Map<string, Running>();
 
   constructor(site: JoinSite, deaths: DeathWatch, killMs: number) {
     this.#site = site;
@@ -54,9 +60,15 @@ export class Joins implements Joining {
 
   withoutJoined<T>(activation: string, graceMs: number, act: () => Promise<T>): Promise<Evidence<T>> {
     return this.#turns.take(activation, async () => {
+      this.cutOff(activation);
       const stopped = await this.#stop(activation, '', graceMs);
       return stopped.kind === 'unknown' ? unknown(stopped.because) : seen(await act());
     });
+  }
+
+  /** What has joined the activation is about to be ended, whether or not its work is done. */
+  cutOff(activation: string): void {
+    for (const [key, running] of this.#running) if (key.startsWith(`${activation}/`)) running.isCutOff = true;
   }
 
   /** The activation's tree is gone. */
@@ -91,7 +103,9 @@ export class Joins implements Joining {
     const handle: ProcessHandle = { version: 1, driver: 'process', target: ticket.target, activation: key, identity };
     const death = Promise.withResolvers<null>();
     if (spawned === null) this.#deaths.watch(handle, files.alive);
+    let isCutOff = false;
     const ended = (spawned?.exit ?? death.promise).then(async (exit) => {
+      isCutOff = this.#running.get(key)?.isCutOff === true || this.#failedWithMain(activation, exit);
       // What cannot be cleared now keeps its ticket, and is cleared before the name is used again.
       await this.#turns.take(activation, () => this.#clear(activation, name)).catch(() => {});
       this.#running.delete(key);
@@ -104,6 +118,7 @@ export class Joins implements Joining {
       pipes: spawned?.pipes ?? null,
       ended,
       runningMs: () => Number(ticksSinceBoot() - BigInt(identity.startTime)) * TICK_MS,
+      wasCutOff: () => isCutOff,
       async observe() {
         const observed = await observeProcess(handle, ticket.release, site);
         return observed.kind === 'seen' ? seen({ ...observed.value, launchedArgv: ticket.argv }) : observed;
@@ -118,8 +133,15 @@ export class Joins implements Joining {
         return stopped;
       },
     };
-    this.#running.set(key, { process, died: () => death.resolve(null) });
+    this.#running.set(key, { process, died: () => death.resolve(null), isCutOff: false });
     return process;
+  }
+
+  /** A process that fails after the main one has died may have failed of that. */
+  #failedWithMain(activation: string, exit: Exit | null): boolean {
+    const files = this.#files(activation);
+    const main = ticketIn(files);
+    return exit?.code !== 0 && (main === null || statusOf(main, files, this.#site.machine.from) !== 'running');
   }
 
   /** Kills what a process left behind, and removes its group and files. */

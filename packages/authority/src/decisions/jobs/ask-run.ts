@@ -1,0 +1,31 @@
+import { type HistoryDraft, type Moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { JobState, WaitingRun } from '../../records/jobs.ts';
+import { askedEntry } from '../../records/requester.ts';
+
+export interface RunRequest {
+  readonly target: string;
+  readonly job: string;
+  readonly run: Omit<WaitingRun, 'attempt' | 'since'>;
+}
+
+/** An operator's run waits in the record like one that is made up, so it survives the daemon too. */
+export function askRun(
+  states: readonly JobState[],
+  isAdmitted: boolean,
+  { target, job, run }: RunRequest,
+  now: Moment,
+): Outcome<{ readonly states: readonly JobState[]; readonly history: readonly HistoryDraft[] }> {
+  if (!isAdmitted) return refused(refusal('job-target-down', `${target} is not up, so none of its jobs runs.`));
+  const state = states.find((one) => one.job === job);
+  if (state === undefined) {
+    const known = states.length === 0 ? 'it has none' : `it has ${states.map((one) => one.job).join(', ')}`;
+    return refused(refusal('job-unknown', `${target} has no job ${job}; ${known}.`));
+  }
+  const other = state.running ?? state.waiting;
+  if (other !== null) return refused(refusal('job-busy', `The run ${other.run} of ${job} has not ended.`));
+  const waiting: WaitingRun = { ...run, attempt: 1, since: now };
+  return ok({
+    states: states.map((one) => (one === state ? { ...state, waiting } : one)),
+    history: [askedEntry(run, { kind: 'job.asked', subject: target, atMs: now.wallMs, body: { job, run: run.run } })],
+  });
+}

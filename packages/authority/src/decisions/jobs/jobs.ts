@@ -1,0 +1,133 @@
+import type { HistoryDraft, Moment } from '@idunn/kernel';
+import { dueTime, nextTime, type PlannedJob } from '@idunn/release';
+import type { JobState, RunningRun, WaitingRun } from '../../records/jobs.ts';
+import { askedEntry, requesterIn } from '../../records/requester.ts';
+import { afterEnd, isUnfinished, type RunEnd } from './run-end.ts';
+
+/** Timers follow the monotonic clock and schedules the wall clock, which may be set or sleep meanwhile. */
+const WAKE_LIMIT_MS = 60_000;
+/** As in cron: a clock that is set back by more is a correction, and its times come again. */
+const CORRECTION_MS = 3 * 3_600_000;
+/** The wait before the second attempt; it doubles with each further one. */
+const MAKE_UP_MS = 1_000;
+const SCHEDULE = { actor: 'schedule', tenant: 'local' } as const;
+
+/** The admitted launch, while it lives and no transaction owns its target. */
+export interface JobHost {
+  readonly activation: string;
+  readonly admittedAtMs: number;
+  readonly jobs: readonly PlannedJob[];
+}
+
+export interface JobsEvidence {
+  readonly target: string;
+  readonly now: Moment;
+  readonly freshRun: string;
+  readonly states: readonly JobState[];
+  readonly host: JobHost | null;
+  /** By job: how the attempt ended that its state names as running. */
+  readonly ends: ReadonlyMap<string, RunEnd>;
+}
+
+export type JobsDecision =
+  /** `starts`: the job whose run is to be started once this is durable. */
+  | {
+      readonly kind: 'persist';
+      readonly states: readonly JobState[];
+      readonly history: readonly HistoryDraft[];
+      readonly starts: PlannedJob | null;
+    }
+  | { readonly kind: 'rest'; readonly wakeInMs: number | null };
+
+type Step = { readonly next: JobState | null; readonly entry?: HistoryDraft; readonly starts?: PlannedJob };
+
+/** The next change to the jobs of one target, or how long nothing changes by itself. */
+export function decideJobs(e: JobsEvidence): JobsDecision {
+  const added = (e.host?.jobs ?? []).filter(({ id }) => e.states.every(({ job }) => job !== id));
+  if (e.host !== null && added.length > 0) {
+    const handledUntilMs = e.host.admittedAtMs;
+    const unrun = { handledUntilMs, waiting: null, running: null, recent: [], failure: null };
+    const states = [...e.states, ...added.map(({ id, schedule }) => ({ job: id, schedule, ...unrun }))];
+    return { kind: 'persist', states, history: [], starts: null };
+  }
+  let wakeInMs = Number.POSITIVE_INFINITY;
+  for (const state of e.states) {
+    const planned = e.host?.jobs.find(({ id }) => id === state.job);
+    const step = state.running === null ? idle(state, planned, e) : busy(state, state.running, planned, e);
+    if (typeof step === 'number') {
+      wakeInMs = Math.min(wakeInMs, step);
+      continue;
+    }
+    const states = e.states.flatMap((other) => (other === state ? (step.next ?? []) : other));
+    return { kind: 'persist', states, history: step.entry ? [step.entry] : [], starts: step.starts ?? null };
+  }
+  return { kind: 'rest', wakeInMs: Number.isFinite(wakeInMs) ? Math.min(wakeInMs, WAKE_LIMIT_MS) : null };
+}
+
+function busy(state: JobState, running: RunningRun, planned: PlannedJob | undefined, e: JobsEvidence): Step | number {
+  const end = e.ends.get(state.job);
+  if (end !== undefined) return conclude(state, running, end, planned, e);
+  if (running.stopping !== null) return Number.POSITIVE_INFINITY;
+  const leftMs = running.timeoutMs - elapsedMs(running.since, e.now, 0);
+  const dueInMs = planned?.overlap === 'replace' ? untilDue(state, e.now) : Number.POSITIVE_INFINITY;
+  if (leftMs > 0 && dueInMs > 0) return Math.min(leftMs, dueInMs);
+  return { next: { ...state, running: { ...running, stopping: leftMs > 0 ? 'replaced' : 'timed-out' } } };
+}
+
+function conclude(
+  before: JobState,
+  running: RunningRun,
+  end: RunEnd,
+  planned: PlannedJob | undefined,
+  { target, now }: JobsEvidence,
+): Step {
+  const { state, ended } = afterEnd(before, running, end);
+  // Any other time that passed meanwhile stays due.
+  const skipped = planned?.overlap === 'skip' && !isUnfinished(ended) && untilDue(state, end.at) <= 0;
+  const { run, attempt, outcome, detail, durationMs, startedAtMs } = ended;
+  const { activation } = running;
+  const startedAt = new Date(startedAtMs).toISOString();
+  const body = { job: state.job, run, attempt, outcome, detail, durationMs, startedAt, activation, skipped };
+  return {
+    next: skipped ? { ...state, handledUntilMs: end.at.wallMs } : state,
+    entry: askedEntry(running, { kind: 'job.ended', subject: target, atMs: now.wallMs, body }),
+  };
+}
+
+function idle(state: JobState, planned: PlannedJob | undefined, { host, now, freshRun }: JobsEvidence): Step | number {
+  if (host === null) return Number.POSITIVE_INFINITY;
+  if (planned === undefined) return { next: null };
+  const scheduled: WaitingRun = { run: freshRun, attempt: 1, ...SCHEDULE, since: now };
+  const { schedule } = planned;
+  if (schedule.cron !== state.schedule.cron || schedule.timeZone !== state.schedule.timeZone) {
+    // The old schedule holds until the admission, and the new one has no past.
+    const missed = dueTime(state.schedule, state.handledUntilMs, host.admittedAtMs) === null ? null : scheduled;
+    const handledUntilMs = Math.max(state.handledUntilMs, host.admittedAtMs);
+    return { next: { ...state, schedule, handledUntilMs, waiting: state.waiting ?? missed } };
+  }
+  if (state.handledUntilMs > now.wallMs + CORRECTION_MS) return { next: { ...state, handledUntilMs: now.wallMs } };
+  const inMs = state.waiting === null ? untilDue(state, now) : untilMadeUp(state.waiting, now);
+  if (inMs > 0) return inMs;
+  const asked = state.waiting ?? scheduled;
+  const running: RunningRun = {
+    run: asked.run,
+    attempt: asked.attempt,
+    ...requesterIn(asked),
+    activation: host.activation,
+    since: now,
+    timeoutMs: planned.timeoutMs,
+    stopping: null,
+  };
+  // One run stands for every time that has passed.
+  const handledUntilMs = Math.max(state.handledUntilMs, now.wallMs);
+  return { next: { ...state, handledUntilMs, waiting: null, running }, starts: planned };
+}
+
+const untilDue = ({ schedule, handledUntilMs }: JobState, now: Moment): number =>
+  (nextTime(schedule, handledUntilMs) ?? Number.POSITIVE_INFINITY) - now.wallMs;
+
+const untilMadeUp = ({ attempt, since }: WaitingRun, now: Moment): number =>
+  attempt === 1 ? 0 : MAKE_UP_MS * 2 ** (attempt - 2) - elapsedMs(since, now, Number.POSITIVE_INFINITY);
+
+const elapsedMs = (since: Moment, now: Moment, overReboot: number): number =>
+  since.bootId === now.bootId ? now.monotonicMs - since.monotonicMs : overReboot;

@@ -1,0 +1,63 @@
+import type { Moment, Refusal } from '@idunn/kernel';
+import type { JobEnd } from '../../ports/job-port.ts';
+import { type EndedRun, type JobState, RECENT_LIMIT, type RunningRun } from '../../records/jobs.ts';
+import { requesterIn } from '../../records/requester.ts';
+
+/** A run that takes its service down with it must not do so for ever. */
+export const ATTEMPT_LIMIT = 5;
+
+/** What came of an attempt, and when that was learnt. */
+export type RunEnd = (JobEnd | { readonly refusal: Refusal }) & { readonly at: Moment };
+
+/** The job once its attempt has ended. What was cut off waits to be made up. */
+export function afterEnd(
+  state: JobState,
+  running: RunningRun,
+  end: RunEnd,
+): { readonly state: JobState; readonly ended: EndedRun } {
+  const { run, attempt, since } = running;
+  const judged = judge(running, end);
+  const isSeen = since.bootId === end.at.bootId && judged.outcome !== 'unknown';
+  const ended: EndedRun = {
+    run,
+    attempt,
+    ...requesterIn(running),
+    startedAtMs: since.wallMs,
+    durationMs: isSeen ? Math.round(end.at.monotonicMs - since.monotonicMs) : null,
+    ...judged,
+  };
+  const isOwed = isUnfinished(ended) && attempt < ATTEMPT_LIMIT;
+  return {
+    ended,
+    state: {
+      ...state,
+      running: null,
+      waiting: isOwed ? { run, attempt: attempt + 1, ...requesterIn(running), since: end.at } : null,
+      recent: [ended, ...state.recent].slice(0, RECENT_LIMIT),
+      failure: isOwed || ended.outcome === 'replaced' ? state.failure : failureOf(state.job, ended),
+    },
+  };
+}
+
+export const isUnfinished = ({ outcome }: EndedRun): boolean => outcome === 'cut-off' || outcome === 'unknown';
+
+function judge({ stopping, since, timeoutMs }: RunningRun, end: RunEnd): Pick<EndedRun, 'outcome' | 'detail'> {
+  if (stopping === 'timed-out') return { outcome: stopping, detail: `it passed its limit of ${timeoutMs} ms` };
+  if (stopping === 'replaced') return { outcome: stopping, detail: 'its next time came' };
+  if ('refusal' in end) {
+    const { code, reason } = end.refusal;
+    return { outcome: code === 'join-closed' ? 'cut-off' : 'failed', detail: `${code}: ${reason}`.slice(0, 1_024) };
+  }
+  if (since.bootId !== end.at.bootId) return { outcome: 'unknown', detail: 'the machine rebooted' };
+  if (end.isCutOff) return { outcome: 'cut-off', detail: 'its launch was fenced or has ended' };
+  // I10: that it is gone says nothing of whether it did its work.
+  if (end.exit === null) return { outcome: 'unknown', detail: 'the daemon that started it did not see it end' };
+  const { code, signal } = end.exit;
+  return { outcome: code === 0 ? 'succeeded' : 'failed', detail: code === null ? `signal ${signal}` : `exit ${code}` };
+}
+
+function failureOf(job: string, ended: EndedRun): string | null {
+  if (ended.outcome === 'succeeded') return null;
+  const what = isUnfinished(ended) ? `was left unfinished ${ended.attempt} times` : 'failed';
+  return `job ${job} ${what}: ${ended.detail}`;
+}

@@ -1,0 +1,46 @@
+import type { JobStatus, Jobs } from '@idunn/client';
+import { printable } from './print.ts';
+import type { Style } from './style.ts';
+import { table } from './table.ts';
+import { ago, duration } from './words.ts';
+
+type Ended = JobStatus['recent'][number];
+
+export function renderJobs({ target, jobs }: Jobs, nowMs: number, style: Style): string[] {
+  if (jobs.length === 0) return [`${target} has no jobs; a recipe declares them with [[job]].`];
+  const head = ['job', 'schedule', 'next', 'last'].map((word) => style.dim(word));
+  const rows = jobs.map((one) => [
+    style.bold(one.job),
+    `${one.schedule} (${one.timeZone})`,
+    nextText(one, nowMs),
+    lastText(one, nowMs, style),
+  ]);
+  return table([head, ...rows]);
+}
+
+/** One line of a target's status. */
+export const jobLine = (job: JobStatus, nowMs: number, style: Style): string =>
+  `job     ${job.job}: ${lastText(job, nowMs, style)}; ${job.current === null ? 'next ' : ''}${nextText(job, nowMs)}`;
+
+export function endedText({
+  outcome,
+  durationMs,
+  detail,
+}: Pick<Ended, 'durationMs' | 'detail'> & { outcome: string }): string {
+  const took = durationMs === null ? '' : ` after ${duration(durationMs)}`;
+  return printable(`${outcome}${took}${outcome === 'succeeded' ? '' : ` (${detail})`}`);
+}
+
+function lastText({ recent: [last] }: JobStatus, nowMs: number, style: Style): string {
+  if (last === undefined) return 'no run has ended yet';
+  const text = `${endedText(last)}, started ${ago(last.startedAt, nowMs)}`;
+  return last.outcome === 'failed' || last.outcome === 'timed-out' ? style.bad(text) : text;
+}
+
+function nextText({ current, nextAt }: JobStatus, nowMs: number): string {
+  if (current !== null) {
+    const attempt = current.attempt === 1 ? '' : `, attempt ${current.attempt}`;
+    return `${current.state} since ${ago(current.since, nowMs)}${attempt}`;
+  }
+  return nextAt === null ? 'after idunn up' : `${nextAt.slice(0, 10)} ${nextAt.slice(11, 19)} UTC`;
+}

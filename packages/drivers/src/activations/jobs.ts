@@ -1,0 +1,32 @@
+import type { JobEnd, JobPort, JobProcess } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { JoinedProcess, Joining, JoinRequest } from '../supervisor/joining.ts';
+
+type Workload = Pick<Joining, 'joined'> & { join(request: JoinRequest): Promise<Outcome<JoinedProcess>> };
+
+/** A job is a process that joins its activation under the job's name. */
+export function createJobs(workload: Workload): JobPort {
+  /** Until somebody has asked for its end: a quick job is gone before that, and its exit with it. */
+  const started = new Map<string, JoinedProcess>();
+  const keyOf = ({ activation, job }: JobProcess): string => `${activation}/${job}`;
+  const find = async (asked: JobProcess): Promise<JoinedProcess | undefined> =>
+    started.get(keyOf(asked)) ?? (await workload.joined(asked.activation)).find(({ name }) => name === asked.job);
+  return {
+    async start({ job, ...request }) {
+      const joined = await workload.join({ ...request, name: job, environment: { IDUNN_JOB: job } });
+      if (!joined.ok) return joined;
+      started.set(keyOf({ activation: request.activation.activation, job }), joined.value);
+      return ok('started');
+    },
+    async ended(asked): Promise<JobEnd> {
+      const process = await find(asked);
+      const exit = (await process?.ended) ?? null;
+      started.delete(keyOf(asked));
+      return { exit, isCutOff: process?.wasCutOff() ?? false };
+    },
+    async stop(asked, graceMs) {
+      const stopped = await (await find(asked))?.stop(graceMs);
+      if (stopped?.kind === 'unknown') throw new Error(`the job ${asked.job} may live on: ${stopped.because}`);
+    },
+  };
+}

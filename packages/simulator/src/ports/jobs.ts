@@ -1,0 +1,73 @@
+import type { JobEnd, JobPort, JobRequest, LeasePort } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Scenario } from '../scenario.ts';
+import type { JobRun } from '../world/process.ts';
+import type { World } from '../world/world.ts';
+import type { Life } from './life.ts';
+
+const UNSEEN: JobEnd = { exit: null, isCutOff: false };
+
+/** Jobs that join simulated programs, and the lease that ends them before its row moves, as the driver's does. */
+export function fakeJobs(
+  world: World,
+  life: Life,
+  shapes: Scenario['shapes'],
+  lease: LeasePort,
+): { readonly jobs: JobPort; readonly lease: LeasePort } {
+  /** Only the life that started a process learns its exit. */
+  const own = new Map<string, JobRun>();
+  const fenced = new Set<string | null>();
+
+  function start({ target, activation: { activation }, state }: JobRequest): Outcome<'started'> {
+    const process = world.processes.get(activation);
+    const holds = state === null || world.namedIn(target, state.lease)?.activation === activation;
+    if (process?.alive !== true || !holds || fenced.has(activation)) {
+      return refused(refusal('join-closed', `${activation} takes no process.`));
+    }
+    if (process.job !== null) return ok('started');
+    const { takesMs = 0, exits = [] } = shapes[target]?.job ?? {};
+    const code = exits[world.jobRuns.filter((one) => one.target === target).length] ?? 0;
+    const { promise: ended, resolve } = Promise.withResolvers<JobEnd>();
+    const run: JobRun = {
+      target,
+      activation,
+      startedMs: world.time.nowMs,
+      ledgerAt: world.ledger.entries.length,
+      ended,
+      end: null,
+      finish(end) {
+        if (run.end !== null) return;
+        run.end = { ...end, atMs: world.time.nowMs };
+        process.job = null;
+        resolve(end);
+      },
+    };
+    process.job = run;
+    own.set(activation, run);
+    world.jobRuns.push(run);
+    world.time.after(takesMs, () => run.finish({ exit: { code, signal: null }, isCutOff: false }));
+    return ok('started');
+  }
+
+  const jobs: JobPort = {
+    start: (request) => life.effect('start-job', () => start(request)),
+    async ended({ activation }) {
+      const known = own.get(activation);
+      const end = await (known ?? (await life.read(() => world.processes.get(activation)?.job)))?.ended;
+      own.delete(activation);
+      return life.read(() => (known === undefined || end === undefined ? UNSEEN : end));
+    },
+    stop: ({ activation }) =>
+      life.effect('stop-job', () => {
+        world.processes.get(activation)?.job?.finish({ exit: { code: null, signal: 'SIGTERM' }, isCutOff: false });
+      }),
+  };
+  const swap: LeasePort['swap'] = (state, request) => {
+    const holder = request.from.activation;
+    if (life.alive) world.processes.get(holder ?? '')?.cutJob();
+    fenced.add(holder);
+    return lease.swap(state, request).finally(() => fenced.delete(holder));
+  };
+  const hasJobs = Object.values(shapes).some(({ job }) => job !== undefined);
+  return { jobs, lease: hasJobs ? { ...lease, swap } : lease };
+}
