@@ -43,6 +43,7 @@ import {
   createDigestMemo,
   createLocalReleaseService,
   type Fleet,
+  plannedSecrets,
   type ReleasePort,
   type RunnerPort,
   releaseDirectory,
@@ -177,7 +178,11 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     async plan(request, signal) {
       const admitted = await admitBindings(ground, request.target);
       const planned = admitted.ok ? await local.plan(request, signal) : admitted;
-      const readable = planned.ok ? await checkReadable(planned.value.plan, secrets) : planned;
+      if (!planned.ok) return planned;
+      const { plan } = planned.value;
+      // A retained release is not built again.
+      const needed = request.retained === undefined ? plannedSecrets(plan) : plan.launch.secrets;
+      const readable = await checkReadable(plan.target, needed, secrets);
       return readable.ok ? planned : readable;
     },
     async collect(keep, before) {

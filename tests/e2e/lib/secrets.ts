@@ -142,7 +142,7 @@ environment = { VAULT_TOKEN = { secret = "VAULT_TOKEN" } }
     sources,
     binding: join(fleet.directory, 'bindings/teller.toml'),
     async wipeRuntime() {
-      await endFleet({ fleet: fleet.directory, runtime: fleet.runtime });
+      await endFleet({ fleet: fleet.directory, runtime: fleet.runtime, graceMs: 0 });
       for (const name of await readdir(fleet.runtime)) await rm(join(fleet.runtime, name), { recursive: true });
     },
     told: () =>

@@ -91,8 +91,9 @@ export const rotateSecret = (
 ): Promise<number> =>
   inFleet(environment, options, async (context) => {
     const stored = await store(context, { target, name, existing: true }, options);
-    const code = await show(context, Promise.resolve(stored), renderChanges);
-    if (!stored.ok || !stored.value.changes.some(({ inUse }) => inUse)) return code;
+    const restarts = stored.ok && stored.value.changes.some(({ inUse }) => inUse);
+    const code = await show(context, Promise.resolve(stored), restarts ? renderChanges : withNextSteps);
+    if (!restarts) return code;
     const operationId = options.operationId ?? environment.freshId('op');
     return run(context, { kind: 'restart', operationId, target }, options);
   });

@@ -58,7 +58,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
       case 'secret':
         doubts.push({
           what: `${name} (${where}) looks like a secret, and is not written into a file of the fleet`,
-          remedy: `Add it to required_environment, bind it as ${name} = { secret = "${name}" }, and run idunn secret set.`,
+          remedy: `Add it to required_environment, bind it to { secret = "${name}" }, and run idunn secret set.`,
         });
         break;
       case 'other':

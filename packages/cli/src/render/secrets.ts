@@ -35,7 +35,9 @@ export function nextSteps({ target, changes }: SecretChanges): string[] {
   const unbound = changes.filter(({ bound }) => !bound).map(({ name }) => name);
   const lines = unbound.map((name) => `  ${name.toUpperCase().replaceAll(/\W/g, '_')} = { secret = "${name}" }`);
   const isStale = changes.some(({ change, inUse }) => inUse && change !== 'unchanged');
+  const waits = changes.some(({ change, bound, inUse }) => bound && !inUse && change !== 'unchanged');
   return [
+    ...(waits && !isStale ? [`The next deployment of ${target} uses the new value.`] : []),
     ...(isStale ? [`A running process keeps the old value. idunn restart ${target} hands over to a new one.`] : []),
     ...(unbound.length === 0
       ? []

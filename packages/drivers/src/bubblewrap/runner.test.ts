@@ -36,6 +36,23 @@ test('a step runs as nobody in the tree, with exactly the granted environment', 
   assert.equal(await readFile(join(paths.logs, 'compile.log'), 'utf8'), `${lines[0]}\n`);
 });
 
+test('F30: a step gets a secret as a variable, and its output loses it', async (context) => {
+  const { run, lines, paths } = await sandboxBench(context);
+  const secrets = [
+    {
+      name: 'npm',
+      command: ['/bin/echo', 'hunter2'],
+      environment: {},
+      secrets: [],
+      timeoutMs: 60_000,
+      variables: ['TOKEN'],
+    },
+  ];
+  assert.ok((await run('import os; print(os.environ["TOKEN"], len(os.environ["TOKEN"]))', {}, { secrets })).ok);
+  assert.deepEqual(lines, ['[secret npm] 7']);
+  assert.equal(await readFile(join(paths.logs, 'compile.log'), 'utf8'), '[secret npm] 7\n');
+});
+
 test('what a step leaves in the tree stays for the next one and for the seal', async (context) => {
   const { run, paths } = await sandboxBench(context);
   await writeFile(join(paths.tree, 'source'), 'source', { mode: 0o600 });

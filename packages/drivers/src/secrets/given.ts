@@ -28,8 +28,10 @@ export const givenSecrets = (vault: Vault): GivenSecrets => ({
   of: (activation) =>
     vault.inTurn(async () => {
       const values: SecretValue[] = [];
-      for (const record of await vault.all(GIVEN_SECRET_KIND, activation)) {
-        const bytes = await vault.open(record);
+      const records = await vault.all(GIVEN_SECRET_KIND, activation);
+      const keys = records.length === 0 ? ok([]) : await vault.keys();
+      for (const record of records) {
+        const bytes = vault.open(keys, record);
         if (!bytes.ok) return bytes;
         values.push({ name: givenSchema.parse(record.value).name, bytes: bytes.value });
       }

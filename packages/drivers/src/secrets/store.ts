@@ -95,7 +95,7 @@ export function createSecretStore({ records, keyFile, clock }: SecretStoreOption
     read: (target, name) =>
       vault.inTurn(async () => {
         const record = await records.get(keyIn(SECRET_KIND, target, name));
-        return record === null ? notSet(target, [name]) : vault.open(record);
+        return record === null ? notSet(target, [name]) : vault.open(await vault.keys(), record);
       }),
     list: stored,
     set: (target, values, by) => vault.inTurn(() => set(target, values, by)),

@@ -40,8 +40,11 @@ export class Vault {
     return keys.ok && keys.value.length === 0 ? writeKeys(this.#keyFile, [freshKey()]) : keys;
   }
 
-  async open(record: StoredRecord): Promise<Outcome<Buffer>> {
-    const keys = await readKeys(this.#keyFile);
+  keys(): Promise<Outcome<MachineKeys>> {
+    return readKeys(this.#keyFile);
+  }
+
+  open(keys: Outcome<MachineKeys>, record: StoredRecord): Outcome<Buffer> {
     if (!keys.ok) return keys;
     const bytes = plainOf(keys.value, record);
     if (bytes !== null) return ok(bytes);
@@ -86,7 +89,7 @@ export class Vault {
     if (!old.ok) return old;
     const stored = await this.all(SECRET_KIND);
     const lost = stored.find((record) => plainOf(old.value, record) === null);
-    const opened = lost === undefined ? null : await this.open(lost);
+    const opened = lost === undefined ? null : this.open(old, lost);
     if (opened?.ok === false) return opened;
     const keys = await writeKeys(this.#keyFile, [freshKey(), ...old.value]);
     if (!keys.ok) return keys;
