@@ -69,6 +69,9 @@ test('a service goes back to a retained release, and its settings are shown and 
     await fleet.bind((text) => text.replace('MOOD', 'TEMPER'));
     assert.match(await said(3, 'rollback'), /grant-withdrawn[^]*the release needs MOOD/);
     await fleet.bind((text) => text.replace('TEMPER', 'MOOD'));
+    await rename(token, `${token}.away`);
+    assert.equal((await listed())[1]?.refusal?.code, 'secret-missing');
+    await rename(`${token}.away`, token);
     const file = join(directoryOf((await listed())[1]?.release ?? ''), 'server/src/main.js');
     await chmod(file, 0o644);
     await writeFile(file, '// changed\n');

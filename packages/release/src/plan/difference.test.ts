@@ -32,3 +32,13 @@ test('how the commit was chosen is no difference; an edit of the binding that ch
   const edited = digestBytes('a comment');
   assert.deepEqual(changes({ bindingDigest: edited }), [['binding', PLAN.bindingDigest, edited]]);
 });
+
+test('F30: a value that moves into a secret is not shown on its way out', () => {
+  const { LOG_LEVEL: _, ...environment } = PLAN.launch.environment;
+  const secrets = [...PLAN.launch.secrets, { name: 'level', storedFor: 'ghostlight', variables: ['LOG_LEVEL'] }];
+  assert.deepEqual(changes({ launch: { ...PLAN.launch, environment, secrets } }), [
+    ['secret.level.storedFor', null, 'ghostlight'],
+    ['secret.level.variables', null, 'LOG_LEVEL'],
+    ['environment.LOG_LEVEL', '(not shown)', null],
+  ]);
+});

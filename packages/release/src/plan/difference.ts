@@ -9,7 +9,10 @@ export interface PlanChange {
 
 /** The binding's own digest differs whenever any of its settings does, so it is told only if nothing else is. */
 export function planChanges(before: Plan, after: Plan): readonly PlanChange[] {
-  const [old, next] = [settingsOf(before), settingsOf(after)];
+  const hidden = new Set(
+    [before, after].flatMap(({ launch }) => launch.secrets.flatMap(({ variables = [] }) => variables)),
+  );
+  const [old, next] = [settingsOf(before, hidden), settingsOf(after, hidden)];
   const changes = [...new Set([...next.keys(), ...old.keys()])]
     .map((setting) => ({ setting, before: old.get(setting) ?? null, after: next.get(setting) ?? null }))
     .filter((change) => change.before !== change.after);
@@ -17,14 +20,19 @@ export function planChanges(before: Plan, after: Plan): readonly PlanChange[] {
   return [{ setting: 'binding', before: before.bindingDigest, after: after.bindingDigest }];
 }
 
-/** Every field of a plan by its path, so that a new field is compared without a line here. */
-function settingsOf(plan: Plan): ReadonlyMap<string, string> {
+/**
+ * Every field of a plan by its path, so that a new field is compared without a line here. A variable in `hidden` is a
+ * secret in one of the two plans, so its plain value in the other is not shown (F30).
+ */
+function settingsOf(plan: Plan, hidden: ReadonlySet<string>): ReadonlyMap<string, string> {
   const { source, launch, signer, bindingDigest: _binding, unasked: _unasked, ...rest } = plan;
   const { environment, secrets, companions = [], ...program } = launch;
   const { commit, origin, ref, minimumRevision, recipePath, lfsPointers, authorization } = source;
   const settings = {
     commit,
-    environment,
+    environment: Object.fromEntries(
+      Object.entries(environment).map(([name, value]) => [name, hidden.has(name) ? { literal: '(not shown)' } : value]),
+    ),
     secret: Object.fromEntries(secrets.map(({ name, ...from }) => [name, from])),
     process: Object.fromEntries(companions.map(({ name, ...companion }) => [name, companion])),
     ...rest,
