@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { lostBecause, stands } from '@idunn/drivers/testing';
-import { routerProgram } from '@idunn/router';
 import { ask, contractOf, freePort, journalPath } from '@idunn/router/testing';
+import { testedRouter } from './lib/program.ts';
 import { eventually, gone, type Rig, rig, value } from './lib/rig.ts';
 
 const run = promisify(execFile);
 
 /** Starts the program by hand, as a service manager would, and answers how it ended. */
 async function startByHand({ directory, stateFile }: Rig): Promise<{ code: number; stderr: string }> {
-  const [file, ...args] = routerProgram();
+  const [file, ...args] = testedRouter();
   const control = join(directory, 'run', 'router.sock');
   const log = join(directory, 'log', 'router.log');
   const options = ['--fleet', 'test-fleet', '--control', control, '--state', stateFile, '--log', log];

@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect as connectSecurely } from 'node:tls';
 import type { RouterDriver } from '@idunn/drivers';
-import { routerProgram } from '@idunn/router';
 import { ask, contractOf } from '@idunn/router/testing';
 import { NO_RELEASE, releasedRouter } from '../e2e/lib/released.ts';
 import { FOR_A, FOR_B, pairIn, type TestPair } from './lib/certificates.ts';
 import { askOn, sessionWith } from './lib/http2-client.ts';
 import { startLoad } from './lib/load.ts';
+import { testedRouter } from './lib/program.ts';
 import { eventually, gone, type Rig, rig, value } from './lib/rig.ts';
 import { startStreamBackend } from './lib/tcp-backend.ts';
 
@@ -23,7 +23,7 @@ function successor(
   t: { after(end: () => void): void },
   {
     build = 'sha256:next',
-    program = routerProgram(),
+    program = testedRouter(),
   }: { build?: string; program?: readonly [string, ...string[]] } = {},
 ): RouterDriver {
   const driver = another('test-fleet', { build, program });
@@ -127,7 +127,7 @@ test('a client of HTTP/2 is sent away with an answer, so that its next stream cr
 
 /** The router's program, to which something happens first. */
 function programWith(code: string): readonly [string, ...string[]] {
-  const [file, ...words] = routerProgram();
+  const [file, ...words] = testedRouter();
   return [file, '--import', `data:text/javascript,${encodeURIComponent(code)}`, ...words];
 }
 

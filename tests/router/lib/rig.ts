@@ -7,6 +7,7 @@ import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kerne
 import type { RouteContract } from '@idunn/release';
 import type { RouteMetrics } from '@idunn/router';
 import { type BackendHandler, startBackend, type TestBackend } from '@idunn/router/testing';
+import { testedRouter } from './program.ts';
 
 export interface Rig {
   readonly directory: string;
@@ -41,6 +42,7 @@ export async function rig(
   const waiters = new Set<(event: RouteEvent) => void>();
   const another = (fleet = 'test-fleet', more: Partial<RouterDriverOptions> = {}): RouterDriver =>
     createRouterDriver({
+      program: testedRouter(),
       fleet,
       controlSocket: join(directory, 'run', 'router.sock'),
       stateFile,
