@@ -42,7 +42,8 @@ function chosenSuites() {
   if (unknown !== undefined) {
     throw new Error(`There is no suite ${unknown}; there are ${SUITES.map((suite) => suite.name).join(', ')}.`);
   }
-  return names.length === 0 ? SUITES : SUITES.filter((suite) => names.includes(suite.name));
+  // Tests run built files, which must be of these sources.
+  return SUITES.filter(({ name }) => names.length === 0 || name === 'build' || names.includes(name));
 }
 
 async function verify(suites) {
@@ -50,8 +51,7 @@ async function verify(suites) {
   requireTools();
   installDependencies();
   installDebianPackages();
-  // Only a bundle of this very run is known to be of these sources.
-  if (suites.some(({ name }) => name === 'build')) process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
+  process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
   await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
   console.log(tookOf('all', elapsedS(), WHOLE_BUDGET_S));
 }

@@ -107,9 +107,10 @@ async function runTests(tally, { job, built }, files, manner) {
     `--test-timeout=${TEST_TIMEOUT_MS}`,
     `--test-reporter=${REPORTER}`,
   ];
-  if (built !== true) options.push('--conditions=source');
-  options.push('--import=./scripts/lib/untracked-promises.mjs');
-  if (job === 'one-process') options.push('--test-isolation=none');
+  options.push('--conditions=source', '--import=./scripts/lib/untracked-promises.mjs');
+  if (built === true) options.push('--import=./scripts/lib/built-modules.mjs');
+  // A larger young generation saves the long processes a tenth of their time.
+  if (job === 'one-process') options.push('--test-isolation=none', '--max-semi-space-size=128');
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
   const result = await runProgram([...manner, 'env', `NODE_COMPILE_CACHE=${COMPILED}`, 'node', ...options, ...files]);

@@ -21,11 +21,16 @@
  *   each file; for tests that share nothing and change nothing of their process.
  * @property {readonly string[]} [only]
  * @property {readonly string[]} [except]
- * @property {boolean} [built] Packages are imported as they are built, and so are the programs that they start.
+ * @property {boolean} [built] Modules are imported as they are built, and so are the programs that they start.
  */
 
 /** Packages whose tests run in one process. */
-const ONE_PROCESS = ['authority', 'client', 'daemon', 'readiness', 'release'].map((name) => `packages/${name}`);
+const ONE_PROCESS = ['authority', 'client', 'daemon', 'kernel', 'readiness', 'release', 'router', 'workload'].map(
+  (name) => `packages/${name}`,
+);
+/** Packages whose tests start many of their programs. */
+const BUILT = ['drivers', 'attendant', 'observer'].map((name) => `packages/${name}`);
+const SIMULATOR = 'packages/simulator';
 const END_TO_END = { folder: 'tests/e2e', job: 'file' };
 
 /** @type {readonly Suite[]} */
@@ -57,6 +62,8 @@ export const SUITES = [
   { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', job: 'one-process' }] },
   // Packs and installs Idunn as its users do, and runs the quickstart as on other machines.
   { name: 'package', budgetS: 360, tests: [{ folder: 'tests/package', job: 'file', only: ['everywhere', 'install'] }] },
+  // In one process the engine is compiled and optimised once.
+  { name: 'simulator', budgetS: 600, tests: [{ folder: SIMULATOR, job: 'one-process' }] },
   {
     name: 'chaos',
     budgetS: 240,
@@ -90,8 +97,8 @@ export const SUITES = [
     name: 'unit',
     budgetS: 1_200,
     tests: [
-      { folder: 'packages', job: 'directory', except: [...ONE_PROCESS, 'packages/simulator'] },
-      { folder: 'packages/simulator', job: 'file' },
+      ...BUILT.map((folder) => ({ folder, job: 'directory', built: true })),
+      { folder: 'packages', job: 'directory', except: [...BUILT, ...ONE_PROCESS, SIMULATOR] },
       ...ONE_PROCESS.map((folder) => ({ folder, job: 'one-process' })),
       { folder: 'examples', job: 'directory' },
       { folder: 'proofs', job: 'directory' },
