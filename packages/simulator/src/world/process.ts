@@ -1,4 +1,4 @@
-import type { JobEnd, LeaseRow, WorkloadHandle } from '@idunn/authority';
+import type { JobEnd, LeaseRow, ProcessHandle } from '@idunn/authority';
 import type { Activation, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Behaviour } from './behaviour.ts';
 import { digestOf } from './sources.ts';
@@ -18,7 +18,7 @@ export interface JobRun {
 /** One simulated program: what it is, what it may do, and what it last said. */
 export class Process {
   readonly activation: Activation;
-  readonly handle: WorkloadHandle;
+  readonly handle: ProcessHandle;
   readonly #runs: ObservedRuntime;
   /** Where its launcher stands; `none` for a program that is started as itself. */
   gate: 'none' | 'waiting' | 'passed';
