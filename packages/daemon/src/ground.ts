@@ -10,7 +10,6 @@ import {
   type Outcome,
   ok,
   openRecordStore,
-  type RecordKind,
   refusal,
   refused,
   type SqliteRecordStore,
@@ -29,7 +28,7 @@ import { checkSocketPath } from './sockets.ts';
 export const OBSERVER_TARGET = 'observer';
 
 /** The record kinds that the store holds beside the engine's. */
-export const DAEMON_KINDS: readonly RecordKind[] = [AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS, ...SECRET_KINDS];
+export const DAEMON_KINDS = [AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS, ...SECRET_KINDS] as const;
 
 /** The machine's own edges, brought by the program. */
 export interface DaemonHost {

@@ -72,7 +72,7 @@ test('I6: a removal goes on from a death at every write and effect, and leaves o
   assert.ok(deaths > 30, `${deaths} crash points`);
 });
 
-test('I1: the name of a removed target is deployed again on the state that was kept, under a higher epoch', async () => {
+test('I1: the name of a removed target is deployed again on its kept state, under a higher epoch', async () => {
   for (const shape of [ROWS, GATED, ALONE]) {
     const removal = ordered('remove', shape);
     const again = { target: 'app', atMs: 601, behaviour: 'good', revision: 1 } as const;

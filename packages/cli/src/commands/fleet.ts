@@ -10,7 +10,7 @@ import { confirmName } from './confirm.ts';
 import type { FollowOptions } from './follow.ts';
 import { run } from './up.ts';
 
-export interface FleetOptions extends CommonOptions, Pick<FollowOptions, 'plain' | 'reason'> {
+export interface EndFleetOptions extends CommonOptions, Pick<FollowOptions, 'plain' | 'reason'> {
   readonly confirm?: string;
 }
 
@@ -23,7 +23,7 @@ const LOOK_MS = 25;
 export async function endFleet(
   environment: Environment,
   verb: 'down' | 'remove',
-  options: FleetOptions,
+  options: EndFleetOptions,
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -41,7 +41,7 @@ async function statusByDaemon({ client, located, directories, environment }: Con
   return started.ok ? client.status() : started;
 }
 
-async function fleetDown(context: Context, status: Status, options: FleetOptions): Promise<number> {
+async function fleetDown(context: Context, status: Status, options: EndFleetOptions): Promise<number> {
   const { environment, json } = context;
   const running = status.targets.filter((one) => one.target !== OBSERVER && one.health !== 'never-run');
   for (const { target } of running) {
@@ -56,7 +56,7 @@ async function fleetDown(context: Context, status: Status, options: FleetOptions
   return EXIT.done;
 }
 
-async function fleetRemove(context: Context, status: Status, options: FleetOptions): Promise<number> {
+async function fleetRemove(context: Context, status: Status, options: EndFleetOptions): Promise<number> {
   const { environment, json, client, located, directories } = context;
   const targets = status.targets.map(({ target }) => target).filter((target) => target !== OBSERVER);
   const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
@@ -106,7 +106,7 @@ const exited = ({ processes }: FleetEnding): string => `observer, ${Object.keys(
 async function stopPrograms(
   context: Context,
   removed: boolean,
-  { reason }: FleetOptions,
+  { reason }: EndFleetOptions,
 ): Promise<FleetEnding | number> {
   const { environment, json, client } = context;
   const ending = await client.endFleet({ removed, ...(reason === undefined ? {} : { reason }) });

@@ -100,7 +100,8 @@ function downLines({ target, down }: TargetStatus, nowMs: number): string[] {
   if (down === undefined) return [];
   const last = down.revision === null ? '' : `; it served ${short(down.revision)}`;
   const why = down.reason === undefined ? '' : `: ${printable(down.reason)}`;
-  return [`down    by ${down.actor}, ${ago(down.since, nowMs)}${why}${last}; to start it: idunn up ${target}`];
+  const who = `by ${down.actor}, ${ago(down.since, nowMs)}${why}`;
+  return [`down    ${who}${last}; to start it: idunn up ${target}`];
 }
 
 /** Who asked for something last; a refused request counts, so that it need not be what runs. */

@@ -1,5 +1,4 @@
-import type { Command, Requester, Withdrawal } from '@idunn/authority';
-import type { FleetEnding, Removal } from '@idunn/client';
+import type { Command, Withdrawal } from '@idunn/authority';
 import { fleetEndRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
@@ -7,16 +6,6 @@ import { OBSERVER_TARGET } from '../ground.ts';
 import { invalid, readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
 import { whoAsks } from './requester.ts';
-
-export interface EndingParts {
-  /** What a removal would leave, or why it would be refused. */
-  removal(asked: { readonly target: string; readonly deleteState: boolean }): Promise<Outcome<Removal>>;
-  /** Stops the observer, the helpers and then this daemon. Refused unless every target is down, or is removed. */
-  endFleet(removed: boolean, by: Requester): Promise<Outcome<FleetEnding>>;
-  isEnding(): boolean;
-  /** Whether a command was taken under this operation id. */
-  isRepeat(operationId: string): Promise<boolean>;
-}
 
 type Knows = (target: string) => Promise<Outcome<'known'>>;
 

@@ -26,7 +26,7 @@ import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { ExecService } from '../exec/service.ts';
 import type { BackupParts } from './backup-routes.ts';
-import type { EndingParts } from './ending-routes.ts';
+import type { EndingParts } from './ending-parts.ts';
 
 /** The log of one process of one launch. The main process is called `main`. */
 export interface LogName {

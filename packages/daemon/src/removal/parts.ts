@@ -2,7 +2,7 @@ import type { EngineApi, Requester } from '@idunn/authority';
 import type { FleetEnding } from '@idunn/client';
 import { removeFleetGroups } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { EndingParts } from '../api/ending-routes.ts';
+import type { EndingParts } from '../api/ending-parts.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
 import type { ObserverKeeper } from '../observer/keeper.ts';

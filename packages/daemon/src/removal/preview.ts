@@ -29,7 +29,7 @@ export async function previewRemoval(
   const bound = fleet.last.fleet.bindings.get(target);
   const binding = bound?.binding;
   const isDeleted = deleteState && state !== null;
-  const stores = state === null ? [] : (await stateEntries(state)).map((entry) => join(state.root, entry));
+  const stores = state === null ? [] : stateEntries(state).map((entry) => join(state.root, entry));
   const roots = [...new Set([state?.root, binding?.state?.root])];
   const backups = new Set([undefined, binding].map((one) => backupSettings(directories, target, one).directory));
   const leaves = [

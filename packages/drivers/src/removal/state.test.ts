@@ -40,12 +40,6 @@ test('the declared stores, the claim and the lease file go; the root and its oth
   assert.deepEqual(await left(top), ['root', 'root/notes.txt']);
 });
 
-test('a store that is the whole root leaves it empty', async (t) => {
-  const top = await yard(t, ['root/a/b', 'root/.hidden', 'root/.idunn-claim.json']);
-  await deleteState(stateIn(top, { kind: 'files', path: '.' }));
-  assert.deepEqual(await left(top), ['root']);
-});
-
 test('a link in the place of a store, or above it, leads to no deletion outside the root', async (t) => {
   const top = await yard(t, ['root/notes.txt', 'other/app.db']);
   for (const name of ['data', 'uploads']) await symlink(join(top, 'other'), join(top, 'root', name));

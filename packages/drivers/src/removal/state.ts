@@ -8,24 +8,19 @@ import { removeTree } from '../user/tree.ts';
 
 const SIDE_FILES = ['-wal', '-shm', '-journal'];
 
-/** The paths of a state's stores, relative to its root. A store that is the whole root stands for each entry of it. */
-export async function stateEntries({ root, stores }: StateContract): Promise<readonly string[]> {
-  const isWhole = stores.some(({ path }) => join(root, path, '/') === join(root, '/'));
-  if (isWhole) return (await namesIn(root)).filter((name) => !name.startsWith(OWN_FILES));
-  return stores.flatMap(({ kind, path }) =>
-    kind === 'sqlite' ? [...SIDE_FILES.map((end) => path + end), path] : path,
-  );
-}
+/** The paths of a state's stores, relative to its root. */
+export const stateEntries = ({ stores }: StateContract): readonly string[] =>
+  stores.flatMap(({ kind, path }) => (kind === 'sqlite' ? [...SIDE_FILES.map((end) => path + end), path] : path));
 
 /**
- * Deletes the declared stores, then the lease file and the owner claim. The root is the operator's: it stays, with
+ * Deletes the declared stores, then Idunn's own files beside them. The root is the operator's: it stays, with
  * whatever else is in it. A link is deleted and never followed, so nothing outside the root is touched.
  */
 export async function deleteState(state: StateContract): Promise<void> {
   const root = await resolved(state.root);
   if (root === null) return;
   const own = (await namesIn(root)).filter((name) => name.startsWith(OWN_FILES));
-  for (const entry of [...(await stateEntries(state)), ...own]) {
+  for (const entry of [...stateEntries(state), ...own]) {
     const path = join(root, entry);
     if ((await resolved(dirname(path))) === dirname(path)) await removeTree(path);
   }
