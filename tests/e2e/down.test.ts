@@ -45,6 +45,7 @@ test('a service and its fleet are taken down and removed', async (t) => {
 
   await t.test('fleet down ends every process; the target is still down under the next daemon, until up', async () => {
     assert.match((await exits(0, 'fleet', 'down')).out, /was down already[^]*router, daemon have exited/);
+    await exits(2, 'fleet', 'remove', '--confirm', 'another');
     assert.deepEqual(fleetProcesses({ fleet: directory, runtime }), []);
     await fleet.daemon();
     const { health, down, lease } = (await seen()) ?? {};

@@ -1,7 +1,13 @@
 export { type Answer, answered, type DeepReadonly, declined } from './answer.ts';
 export { API_HEADER, API_VERSION, OPERATOR_SOCKET, SOCKET_PATH_LIMIT_BYTES } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';
-export { type Account, type FleetDirectories, fleetDirectories, operatorSocket } from './fleet/directories.ts';
+export {
+  type Account,
+  type FleetDirectories,
+  fleetDirectories,
+  fleetIdIn,
+  operatorSocket,
+} from './fleet/directories.ts';
 export {
   checkFleetTrusted,
   FLEET_FILE,

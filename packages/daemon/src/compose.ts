@@ -83,7 +83,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   engine.subscribe((event) => {
     if (event.event === 'outcome') drivers.backup.discard(event.transaction);
     bindings.hear(event);
-    if (event.event === 'outcome' && event.outcome === 'admitted') backups.scheduler.look();
+    if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
     notifiers.hear(event);
     events.append(event);
     metrics.hear(event);

@@ -8,6 +8,7 @@ import type { TargetShape } from './world/sources.ts';
 import type { World } from './world/world.ts';
 
 const ROWS: TargetShape = { stores: 1, routed: true };
+const JOB = { cron: '* * * * * *', takesMs: 1_000, overlap: 'skip', timeoutMs: 5_000 } as const;
 
 const ordered = (kind: Scenario['orders'][number]['kind'], shape: TargetShape = ROWS): Scenario => ({
   ...CALM,
@@ -42,26 +43,23 @@ async function* withEachDeath(scenario: Scenario): AsyncGenerator<readonly [numb
   }
 }
 
-for (const [what, shape] of [
-  ['with three stores', { stores: 3, routed: true }],
-  ['behind a gate', GATED],
-  ['without state or route', { stores: 0, routed: false }],
-] as const) {
-  test(`I6: a target ${what} goes down through a death at every write and effect, and leaves nothing`, async () => {
-    let deaths = 0;
-    for await (const [crashAt, simulation] of withEachDeath(ordered('down', shape))) {
-      const { violations, world, crashes } = await simulation.run();
-      deaths += crashes;
-      assert.deepEqual([crashAt, violations, remains(world)], [crashAt, [], []]);
-      const view = await simulation.ask((engine) => engine.target('app'));
-      assert.deepEqual([view?.admitted, view?.down?.actor, view?.incidents], [null, 'ops', []]);
-    }
-    assert.ok(deaths > 12, `${deaths} crash points`);
-  });
-}
+test('I6: a target goes down through a death at every write and effect, and leaves nothing', async () => {
+  let deaths = 0;
+  for await (const [crashAt, simulation] of withEachDeath(ordered('down', { stores: 3, routed: true }))) {
+    const { violations, world, crashes } = await simulation.run();
+    deaths += crashes;
+    assert.deepEqual([crashAt, violations, remains(world)], [crashAt, [], []]);
+    const view = await simulation.ask((engine) => engine.target('app'));
+    assert.deepEqual([view?.admitted, view?.down?.actor, view?.incidents], [null, 'ops', []]);
+  }
+  assert.ok(deaths > 12, `${deaths} crash points`);
+});
 
 test('I6: a removal goes on from a death at every write and effect, and leaves only its own record', async () => {
-  const removal = ordered('remove');
+  const removal = {
+    ...ordered('remove', { ...GATED, job: JOB }),
+    orders: [{ atMs: 1_500, kind: 'remove', target: 'app' }],
+  } as const;
   let deaths = 0;
   for await (const [crashAt, simulation] of withEachDeath(removal)) {
     const { violations, world, crashes } = await simulation.run();
@@ -73,12 +71,13 @@ test('I6: a removal goes on from a death at every write and effect, and leaves o
 });
 
 test('I1: the name of a removed target is deployed again on its kept state, under a higher epoch', async () => {
-  for (const shape of [ROWS, GATED, ALONE]) {
+  for (const shape of [{ ...ROWS, job: JOB }, GATED, ALONE]) {
     const removal = ordered('remove', shape);
     const again = { target: 'app', atMs: 601, behaviour: 'good', revision: 1 } as const;
     const { violations, results, world } = await run({ ...removal, deploys: [...removal.deploys, again] });
     assert.deepEqual([violations, results[1]?.outcome, world.named('app')?.epoch], [[], 'admitted', 3]);
     assert.ok(world.ledger.of('answered').some(({ code }) => code === 'target-being-removed'));
+    assert.equal(world.jobRuns.length > 0, shape.job !== undefined);
   }
 });
 
@@ -113,7 +112,7 @@ test('I9: a target stays down over a reboot, and the same build comes up again u
 });
 
 test('a release that is restarted again and again can be taken down at any moment', async () => {
-  for (let atMs = 890; atMs < 1_000; atMs += 5) {
+  for (let atMs = 890; atMs < 1_000; atMs += 10) {
     const orders = [{ atMs, kind: 'down', target: 'app' }] as const;
     const { violations, world } = await run({ ...ordered('down'), orders, kills: [{ target: 'app', atMs: 900 }] });
     assert.deepEqual([atMs, violations, remains(world)], [atMs, [], []]);

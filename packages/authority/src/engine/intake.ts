@@ -63,6 +63,10 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
       return refused(refusal('target-being-removed', `${last.value.id} is removing ${command.target}.`));
     }
     const nothing = command.kind === 'restart' && target.admitted === null && target.stranded === null;
+    if (nothing && target.down !== undefined) {
+      const remedy = `Run idunn up ${command.target} to start it again.`;
+      return refused(refusal('nothing-to-restart', `${target.down.actor} took ${command.target} down.`, { remedy }));
+    }
     if (nothing) return refused(refusal('nothing-to-restart', `Nothing of ${command.target} is admitted.`));
     const receipts = await journal.read('receipts', command.target);
     if (receipts !== null && isPastKeeping(receipts.value, command.operationId)) {

@@ -1,4 +1,4 @@
-import type { Answer, CommandRequest, FleetEnding, Status } from '@idunn/client';
+import { type CommandRequest, type FleetEnding, fleetIdIn, type Status } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import { startDetached } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -27,18 +27,34 @@ export async function endFleet(
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const status = await statusByDaemon(opened.value);
-  if (!status.ok) return refuse(environment, opened.value.json, status.refusal);
-  return (verb === 'down' ? fleetDown : fleetRemove)(opened.value, status.value, options);
-}
-
-/** Services and helpers outlive the daemon, and only a daemon can stop them and record it. */
-async function statusByDaemon({ client, located, directories, environment }: Context): Promise<Answer<Status>> {
+  const context = opened.value;
+  const { client, located, directories, json } = context;
+  const end = verb === 'down' ? fleetDown : fleetRemove;
   const status = await client.status();
-  if (status.ok || status.refusal.code !== 'daemon-unreachable') return status;
+  if (status.ok) return end(context, status.value, options);
+  if (status.refusal.code !== 'daemon-unreachable') return refuse(environment, json, status.refusal);
+  // Only a daemon can stop the services and record it. None is started for a removal that is not confirmed.
+  const confirm = (await fleetIdIn(located.directory)) ?? '';
+  const unconfirmed = verb === 'remove' ? await confirmRemoval(context, confirm, [], options) : null;
+  if (unconfirmed !== null) return unconfirmed;
   environment.err.write('No daemon runs; starting one to end the fleet.\n');
   const started = await startDetached(located.directory, directories.logs, (name) => environment.variable(name));
-  return started.ok ? client.status() : started;
+  const now = started.ok ? await client.status() : started;
+  return now.ok ? end(context, now.value, { ...options, confirm }) : refuse(environment, json, now.refusal);
+}
+
+function confirmRemoval(
+  context: Context,
+  name: string,
+  details: readonly string[],
+  { confirm }: EndFleetOptions,
+): Promise<number | null> {
+  const warning = [
+    `This removes every target of ${name}, ends its daemon and helpers, and deletes its history, keys, stored secrets,`,
+    'releases, caches and logs. States, backups, fleet.toml and the bindings stay.',
+    ...details,
+  ];
+  return confirmName(context, { name, command: 'idunn fleet remove', warning }, confirm);
 }
 
 async function fleetDown(context: Context, status: Status, options: EndFleetOptions): Promise<number> {
@@ -65,13 +81,8 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
     if (!removal.ok) return refuse(environment, json, removal.refusal);
     kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
   }
-  const warning = [
-    `This removes every target (${targets.join(', ') || 'there is none'}), ends the daemon and its helpers,`,
-    'and deletes the fleet’s history, keys, stored secrets, releases, caches and logs.',
-    ...renderLeftovers('It leaves:', kept),
-  ];
-  const question = { name: status.fleet, command: 'idunn fleet remove', warning };
-  const unconfirmed = await confirmName(context, question, options.confirm);
+  const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept)];
+  const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
   for (const target of targets) {
     const request: CommandRequest = {

@@ -12,12 +12,18 @@ export function renderInspect(answer: Inspect, nowMs: number, style: Style): str
   return [
     `${style.dim(kind)} ${style.bold(id)}`,
     ...standing(answer as Inspect & Inspected, nowMs, style),
-    ...(dossier === null ? unsealed(kind) : renderDossier(dossier, style)),
+    ...(dossier === null ? unsealed(answer as Inspect & Inspected) : renderDossier(dossier, style)),
   ];
 }
 
-const unsealed = (kind: Inspect['kind']): string[] =>
-  kind === 'authorization' ? [] : ['', 'It has no sealed release on record.'];
+function unsealed({ kind, value }: Inspected): string[] {
+  if (kind === 'authorization') return [];
+  const isDown = kind === 'target' && value.down !== undefined;
+  return [
+    '',
+    isDown ? `Nothing is admitted; see idunn release list ${value.target}.` : 'It has no sealed release on record.',
+  ];
+}
 
 function standing({ kind, value }: Inspected, nowMs: number, style: Style): string[] {
   switch (kind) {

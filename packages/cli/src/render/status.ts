@@ -59,7 +59,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
   const { admitted } = target;
   const head = [
     style.bold(target.target),
-    healthMark(target.health, style),
+    isStopping(target) ? style.bold('stopping') : healthMark(target.health, style),
     ...(admitted === null
       ? []
       : [
@@ -95,6 +95,10 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
 
 const stopText = ({ by, reason, since, clearedBy }: TargetStatus['freezes'][number], nowMs: number): string =>
   printable(`by ${by}, ${ago(since, nowMs)}: ${reason}; to clear it: ${clearedBy}`);
+
+/** The released `health` calls every transaction `deploying`. */
+const isStopping = ({ health, transaction }: TargetStatus): boolean =>
+  health === 'deploying' && (transaction?.kind === 'down' || transaction?.kind === 'remove');
 
 function downLines({ target, down }: TargetStatus, nowMs: number): string[] {
   if (down === undefined) return [];

@@ -44,6 +44,12 @@ export async function fleetDirectories(directory: string, account: Account): Pro
   return trusted.ok ? answered(directories) : trusted;
 }
 
+/** The id in a fleet's file, without a daemon; `null` if it has none. */
+export async function fleetIdIn(directory: string): Promise<string | null> {
+  const { id }: { readonly id?: unknown } = (await readToml(join(directory, FLEET_FILE))).value;
+  return typeof id === 'string' ? id : null;
+}
+
 export const operatorSocket = ({ runtime }: Pick<FleetDirectories, 'runtime'>): string =>
   join(runtime, OPERATOR_SOCKET);
 

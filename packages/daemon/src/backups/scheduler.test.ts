@@ -16,14 +16,19 @@ const fileAt = (atMs: number): BackupFile =>
 function bench(lastMs: number | null) {
   const time = new FakeTime();
   const seen = { attempts: 0, pruned: 0, causes: [] as string[], isUnsure: false };
-  const world = { isBound: true, isValid: true, answer: async (): Promise<Outcome<BackupFile>> => ok(fileAt(0)) };
+  const world = {
+    isBound: true,
+    isValid: true,
+    isRemoved: false,
+    answer: async (): Promise<Outcome<BackupFile>> => ok(fileAt(0)),
+  };
   const scheduler = new BackupScheduler({
     keeper: {
       settingsOf: () => {
         const schedule = world.isBound && world.isValid ? { cron: '0 0 * * *', timeZone: 'UTC' } : null;
         return { directory: '/backups', isOwn: false, keep: 2, schedule };
       },
-      servedPlan: async () => ({ state: {} }) as Plan,
+      servedPlan: async () => (world.isRemoved ? null : ({ state: {} } as Plan)),
       scheduled: async () => (lastMs === null ? [] : [fileAt(lastMs)]),
       take: () => {
         seen.attempts += 1;
@@ -92,4 +97,13 @@ test('a binding with a fault keeps its schedule; one without a schedule ends it 
   Object.assign(world, { isValid: true, isBound: false });
   await pass(RETRY_MS);
   assert.deepEqual([seen.attempts, seen.causes], [2, []]);
+});
+
+test('a target that was removed is not backed up, though its binding stays', async () => {
+  const { seen, world, pass } = bench(null);
+  world.answer = async () => refused(refusal('backup-no-space', 'The disk is full.'));
+  await pass(0);
+  world.isRemoved = true;
+  await pass(RETRY_MS);
+  assert.deepEqual([seen.attempts, seen.causes], [1, []]);
 });

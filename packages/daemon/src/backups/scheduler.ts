@@ -74,6 +74,12 @@ export class BackupScheduler {
   async #work(): Promise<void> {
     for (const [target, watched] of this.#watched) {
       try {
+        // Nothing is due before a release with state has served, or after the target was removed.
+        if (((await this.#means.keeper.servedPlan(target))?.state ?? null) === null) {
+          watched.dueMs = 'unread';
+          watched.failure = null;
+          continue;
+        }
         if (watched.dueMs === 'unread') await this.#read(target, watched);
         if (attemptMs(watched) <= this.#means.clock.wallMs()) await this.#take(target, watched);
       } catch (fault) {
@@ -82,10 +88,9 @@ export class BackupScheduler {
     }
   }
 
-  /** Nothing is due before a release with state has served. Then the first backup is due at once. */
+  /** The first backup is due at once. */
   async #read(target: string, watched: Watched): Promise<void> {
     const { keeper, clock } = this.#means;
-    if (((await keeper.servedPlan(target))?.state ?? null) === null) return;
     const nowMs = clock.wallMs();
     // Set first, so that a directory which never answers makes the backup overdue.
     watched.dueMs = nowMs;
