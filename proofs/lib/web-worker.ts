@@ -10,6 +10,9 @@ export const WEB: WrappedApp = {
     NOTES.text(version, atStart).replace('(DATABASE_PATH)', '(DATABASE_PATH, { timeout: 5000 })'),
 };
 
+/** How long a worker goes on writing after SIGTERM, as one does that finishes its job. */
+const FINISH_MS = 500;
+
 /**
  * A worker that knows nothing of Idunn. It reads the next entries and marks them as done a moment later, outside any
  * transaction: two workers side by side would do some twice. Every turn also leaves a beat.
@@ -24,6 +27,7 @@ const next = database.prepare('SELECT seq, id FROM entries WHERE seq > (SELECT c
 const finish = database.prepare('INSERT INTO done VALUES (?, ?)');
 const beat = database.prepare('INSERT INTO beats (version, pid) VALUES (${version}, ?)');
 console.log('worker ${version} works');
+process.on('SIGTERM', () => setTimeout(process.exit, ${FINISH_MS}));
 for (;;) {
   const entries = next.all();
   await pause(20);

@@ -20,15 +20,17 @@ const once = (behaviour: Behaviour, shape = WITH_WORKER): Scenario => ({
 function assertOneWorker({ violations, world }: Report, at: unknown = 'calm'): void {
   assert.deepEqual([at, violations], [at, []]);
   const granted = new Set<string>();
+  const holder = world.named('app')?.activation;
   let working: string | null = null;
   for (const entry of world.ledger.entries) {
     if (entry.kind === 'granted') granted.add(entry.activation);
     if (entry.kind === 'emptied' || entry.kind === 'reboot') working = null;
     if (entry.kind !== 'forked') continue;
-    assert.deepEqual([at, working, granted.has(entry.activation)], [at, null, true]);
+    assert.deepEqual([at, working, holder === undefined || granted.has(entry.activation)], [at, null, true]);
     working = entry.activation;
   }
-  assert.deepEqual([at, working], [at, world.named('app')?.activation]);
+  const serving = [...world.processes.values()].filter(({ alive }) => alive).map(({ id }) => id);
+  assert.deepEqual([at, working], [at, ...serving]);
 }
 
 /** Runs a scenario with a death at each crash point from its last command on; answers how that command ended. */
@@ -49,6 +51,25 @@ test('I1, I6: a deployment replaces the worker after its grant, from a death at 
 
 test('I1: beside a program that compares the row, the worker is fenced by its end', async () => {
   assertOneWorker(await run(twoDeploys('good', { ...WITH_WORKER, attended: false })));
+});
+
+test('without state too, and where builds cannot overlap, the old worker ends before the new one starts', async () => {
+  for (const shape of [
+    { ...WITH_WORKER, stores: 0 },
+    { ...WITH_WORKER, alone: true },
+  ]) {
+    for (const second of ['good', 'worker-exits-at-start'] as const) {
+      assertOneWorker(await run(twoDeploys(second, shape)), [shape, second]);
+    }
+  }
+});
+
+test('I7: a candidate that dies anywhere leaves one worker running', async () => {
+  const scenario = twoDeploys('good', { ...WITH_WORKER, worker: 'restart-target' });
+  const calm = await run(scenario);
+  for (let at = calm.begun.at(-1) ?? 1; at <= calm.points; at += 3) {
+    assertOneWorker(await run({ ...scenario, misfortune: { at, what: 'candidate' } }), at);
+  }
 });
 
 test('I6: a worker that exits while it settles rolls the build back, and the old worker runs again', async () => {

@@ -67,6 +67,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       return restore(context, effect);
     case 'start-companion':
       return startCompanion(context, effect, await planOf(context, effect.subject));
+    case 'stop-companions':
+      return (
+        (await machine.workload.stopCompanions?.(effect.activation, effect.names, effect.graceMs)) ?? ok('stopped')
+      );
     case 'stage-route': {
       const { route } = await planOf(context, effect);
       return route === null ? unfit(effect) : ports.route.stage(target, route, effect.members);

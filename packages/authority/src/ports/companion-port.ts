@@ -9,8 +9,8 @@ export type CompanionRun = { readonly name: string; readonly run: number } & (
       readonly pid: number;
       readonly runningMs: number;
     }
-  /** `how` completes a sentence about it: `exited with code 3`. */
-  | { readonly state: 'ended'; readonly how: string }
+  /** `how` completes a sentence about it: `exited with code 3`. `asked`: `stopCompanions` ended it. */
+  | { readonly state: 'ended'; readonly how: string; readonly asked?: true }
 );
 
 export interface CompanionRequest extends Omit<LaunchRequest, 'requestId' | 'start'> {
@@ -28,6 +28,8 @@ export interface CompanionPort {
    * from `sealed` is killed. Nothing starts in an activation that has ended or does not hold the lease (I1).
    */
   startCompanion(request: CompanionRequest): Promise<Outcome<CompanionRun>>;
+  /** Asks these companions to end, kills them after `graceMs`, and leaves the rest of the activation running. */
+  stopCompanions(activation: string, names: readonly string[], graceMs: number): Promise<Outcome<'stopped'>>;
   /** Those of `names` that were ever started in the activation, by this daemon or an earlier one. */
   companions(target: string, activation: string, names: readonly string[]): Promise<Evidence<readonly CompanionRun[]>>;
 }

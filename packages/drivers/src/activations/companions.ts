@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import type { CompanionPort, CompanionRequest, CompanionRun, Exit, WorkloadEvent } from '@idunn/authority';
-import { type Evidence, type Outcome, ok, seen } from '@idunn/kernel';
+import { type Evidence, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
 import { z } from 'zod';
 import { makeDirectory, namesIn, placePrivate, readOwnIfThere, removeEmpty, unlinkIfThere } from '../files.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
@@ -14,6 +14,7 @@ const runSchema = z.strictObject({
   proven: z.boolean(),
   /** How it ended, where a daemon saw that. */
   how: z.exactOptional(z.string()),
+  asked: z.exactOptional(z.literal(true)),
 });
 type RunRecord = z.infer<typeof runSchema>;
 
@@ -60,6 +61,21 @@ export class Companions implements CompanionPort {
       await writeRun(file, judged);
       return ok(how === null ? livingRun(process, judged) : endedRun(name, judged));
     });
+  }
+
+  async stopCompanions(activation: string, names: readonly string[], graceMs: number): Promise<Outcome<'stopped'>> {
+    const running = await this.#turns.take(activation, async () => {
+      const found = (await this.#site.joined(activation)).filter(({ name }) => names.includes(name));
+      for (const process of found) {
+        const file = this.#file(activation, process.name);
+        await writeRun(file, { ...recordOf(process, readRun(file)), how: 'was stopped for a deployment', asked: true });
+      }
+      return found;
+    });
+    // Outside the turn, so that `status` answers during the grace.
+    const answers = await Promise.all(running.map((process) => process.stop(graceMs)));
+    const left = answers.find((answer) => answer.kind === 'unknown');
+    return left === undefined ? ok('stopped') : refused(refusal('evidence-unknown', left.because));
   }
 
   companions(target: string, activation: string, names: readonly string[]): Promise<Evidence<readonly CompanionRun[]>> {
@@ -118,11 +134,12 @@ function livingRun(process: JoinedProcess, { run, proven }: RunRecord): Companio
   return { name, run, state: proven ? 'running' : 'starting', pid, runningMs: process.runningMs() };
 }
 
-const endedRun = (name: string, { run, how = 'ended' }: RunRecord): CompanionRun => ({
+const endedRun = (name: string, { run, how = 'ended', asked }: RunRecord): CompanionRun => ({
   name,
   run,
   state: 'ended',
   how,
+  ...(asked === undefined ? {} : { asked }),
 });
 
 const inWords = ({ code, signal }: Exit): string =>

@@ -162,6 +162,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       supervisor.subscribe(listener);
     },
     startCompanion: (request) => companions.startCompanion(request),
+    stopCompanions: (activation, names, graceMs) => companions.stopCompanions(activation, names, graceMs),
     companions: (target, activation, names) => companions.companions(target, activation, names),
     watch,
     onWatch: (listener) => void watchers.push(listener),

@@ -2,7 +2,7 @@ import type { LaunchRequest, MintRequest, StopAnswer, WorkloadHandle, WorkloadPo
 import { absent, type Evidence, keyIdOf, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { Activation, ObservedRuntime } from '@idunn/readiness';
 import { UNSTARTABLE } from '../world/behaviour.ts';
-import { startWorker, workerOf } from '../world/companion.ts';
+import { startWorker, stopWorker, workerOf } from '../world/companion.ts';
 import { waitAtGate } from '../world/gate.ts';
 import { live } from '../world/life.ts';
 import { Process } from '../world/process.ts';
@@ -79,6 +79,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
         far: true,
       }),
     startCompanion: (request) => life.effect('start-companion', () => startWorker(world, request), { far: true }),
+    stopCompanions: (activation) => life.effect('stop-companions', () => stopWorker(world, activation)),
     companions: (_target, activation) =>
       life.read(() => {
         const process = world.processes.get(activation);

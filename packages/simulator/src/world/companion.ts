@@ -10,7 +10,7 @@ const WORKER = 'worker';
 export function workerOf(world: World, { worker, child, handle }: Process): CompanionRun | null {
   if (worker === null) return null;
   const about = { name: WORKER, run: worker.run };
-  if (!child) return { ...about, state: 'ended', how: 'exited with code 1' };
+  if (!child) return { ...about, state: 'ended', how: 'exited with code 1', ...(worker.asked && { asked: true }) };
   return { ...about, state: 'running', pid: handle.identity.pid, runningMs: world.time.nowMs - worker.sinceMs };
 }
 
@@ -28,12 +28,22 @@ export function startWorker(world: World, { target, activation, state, run }: Co
   const lifeMs = lifeOf(process, worker.run);
   if (lifeMs !== null) {
     world.time.after(lifeMs, () => {
-      if (!process.child) return;
+      if (!process.child || process.worker !== worker) return;
       world.empty(process);
       world.listeners.companionEnded(target, process.id);
     });
   }
   return ok({ name: WORKER, run: worker.run, state: 'running', pid: process.handle.identity.pid, runningMs: 0 });
+}
+
+export function stopWorker(world: World, activation: string): Outcome<'stopped'> {
+  const process = world.processes.get(activation);
+  if (process?.child === true && process.worker !== null) {
+    process.worker = { ...process.worker, asked: true };
+    world.empty(process);
+    world.listeners.companionEnded(process.activation.target, activation);
+  }
+  return ok('stopped');
 }
 
 /** `null`: it runs until it is stopped. */

@@ -29,7 +29,7 @@ export class Process {
   /** A child that it has forked lives, and writes. */
   child = false;
   /** The newest run of its companion, which is that child. */
-  worker: { readonly run: number; readonly sinceMs: number } | null = null;
+  worker: { readonly run: number; readonly sinceMs: number; readonly asked?: true } | null = null;
   /** The job that has joined it and runs. */
   job: JobRun | null = null;
   /** A part of its state is no database and has no row. */

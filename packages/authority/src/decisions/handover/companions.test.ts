@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CompanionRun } from '../../ports/companion-port.ts';
-import { answered, CANDIDATE, evidence, HANDOVER, laterBy, NEW, transaction } from '../../testing/samples.ts';
+import { answered, CANDIDATE, evidence, HANDOVER, laterBy, NEW, OLD, transaction } from '../../testing/samples.ts';
+import { decide } from '../decide.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { decideBy } from '../steps/steps.ts';
 import { startCompanions, unsettled } from './companions.ts';
@@ -58,4 +59,15 @@ test('a missed deadline names a companion only if it waited for one', () => {
     runs.map((run) => unsettled(context(run))),
     [null, 'w', null],
   );
+});
+
+test('old companions end before the route holds, and their time comes on top of the deadline', () => {
+  const { plans } = evidence({});
+  const old = { ...OLD.plan, launch: { ...OLD.plan.launch, companions: [worker] } };
+  const e = evidence({ plans: { ...plans, [OLD.subject.plan]: old } });
+  const { stopMs } = NEW.plan.deadlines;
+  const stop = { kind: 'stop-companions', activation: 'act-old', names: ['w'], graceMs: stopMs };
+  assert.deepEqual(decide(transaction(HANDOVER), e), { kind: 'act', effect: stop, reached: 'incumbent-fenced' });
+  const { untilMs } = handoverContext(transaction(HANDOVER), e, HANDOVER, HANDOVER.passage);
+  assert.equal(untilMs, (context(null).untilMs ?? 0) + stopMs);
 });

@@ -1,13 +1,33 @@
 import { refusal } from '@idunn/kernel';
 import type { Companion } from '@idunn/release';
 import type { CompanionRun } from '../../ports/companion-port.ts';
+import { handoverEndsFirst } from '../checks/strategy.ts';
 import { wait } from '../steps/decision.ts';
 import { companionKey } from '../steps/effects.ts';
-import { ask, attempt, type Fallible, fail, repeat, retryAfter, together } from '../steps/steps.ts';
+import { isGone, planOf } from '../steps/evidence.ts';
+import { ask, attempt, bestEffort, type Fallible, fail, repeat, retryAfter, together } from '../steps/steps.ts';
 import { currentLaunch, type HandoverContext } from './progress.ts';
 
 /** How often a companion is looked at while it settles. */
 const LOOK_MS = 250;
+
+/**
+ * The predecessors' companions end while their main process still serves, so a worker that finishes its job holds up
+ * no request. This is no fence: where there is state, the whole tree is still seen gone before the row moves (I1).
+ */
+export function* stopCompanions(h: HandoverContext): Fallible {
+  const { e, handover, plan } = h;
+  // What failed is stopped whole, at once.
+  if (h.kind === 'return' && handoverEndsFirst(e, handover)) return;
+  const graceMs = h.kind === 'deployment' ? plan.deadlines.stopMs : plan.deadlines.relinquishMs;
+  for (const { document, plan: digest } of handover.predecessors) {
+    const { activation } = document;
+    const names = planOf(e, digest).launch.companions?.map(({ name }) => name);
+    if (names === undefined || isGone(e, activation) || activation === handover.successor.launch.id) continue;
+    const effect = { kind: 'stop-companions', activation, names, graceMs } as const;
+    yield* bestEffort(e, effect, `the further processes of ${activation} to end`);
+  }
+}
 
 /**
  * A deployment is admitted only once every companion has run for its settling time. They start after the grant (I1),
@@ -15,6 +35,8 @@ const LOOK_MS = 250;
  * continuity starts them, and one that keeps failing does not keep the service down (I9).
  */
 export function* startCompanions(h: HandoverContext): Fallible {
+  // Without state, nothing has stopped the old ones yet.
+  yield* stopCompanions(h);
   if (h.kind !== 'deployment') return;
   yield* together((h.plan.launch.companions ?? []).map((companion) => settle(h, companion)));
 }

@@ -3,7 +3,7 @@ import { isPast } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
 import { decideBy, type Fallible, inPhase } from '../steps/steps.ts';
 import { admit, checkLeaseAndRoute, recordPhases } from './admission.ts';
-import { startCompanions } from './companions.ts';
+import { startCompanions, stopCompanions } from './companions.ts';
 import { moveLease, stopIncumbentWrites } from './fence.ts';
 import { awaitActive, awaitReady, grant, observeRoute, passGate, publishRoute } from './granted.ts';
 import { checkDeadline, checkLeaseRow } from './guards.ts';
@@ -20,6 +20,7 @@ function* handOver(h: HandoverContext): Fallible<Decision> {
   yield* checkDeadline(h);
   yield* runSuccessor(h);
   if (h.progress.at !== 'granted') {
+    yield* stopCompanions(h);
     yield* holdRoute(h);
     yield* stopIncumbentWrites(h);
     // The next decision finds the lease moved, and continues below.

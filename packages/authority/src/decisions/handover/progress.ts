@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import { longestSettleMs, type Plan } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
@@ -66,8 +66,18 @@ function handoverDeadlineMs(h: Omit<HandoverContext, 'untilMs'>): number | null 
   const launchMs = handoverStandsAlone(e, handover) ? plan.deadlines.startMs + plan.deadlines.warmingMs : 0;
   const own = phaseRow(phase).deadline.at(-1);
   const enteredMs = e.marks.reached[phase];
-  if (own === undefined || enteredMs === undefined || handover.relaunches > 0) return spanMs + launchMs;
-  return Math.min(spanMs + launchMs, enteredMs + plan.deadlines[own] + (granted ? 0 : launchMs));
+  const capMs = spanMs + launchMs + companionsMs(h);
+  if (own === undefined || enteredMs === undefined || handover.relaunches > 0) return capMs;
+  const beforeGrantMs = granted ? 0 : launchMs;
+  const withCompanionsMs = !granted || phase === 'route-observed' ? companionsMs(h) : 0;
+  return Math.min(capMs, enteredMs + plan.deadlines[own] + beforeGrantMs + withCompanionsMs);
+}
+
+/** The time that old companions may take to end, and new ones to start and settle, comes on top of a deadline. */
+function companionsMs({ e, handover, plan: { launch, deadlines } }: Omit<HandoverContext, 'untilMs'>): number {
+  const stops = handover.predecessors.some(({ plan }) => planOf(e, plan).launch.companions !== undefined);
+  const startMs = launch.companions === undefined ? 0 : deadlines.startMs + longestSettleMs(launch.companions);
+  return (stops ? deadlines.stopMs : 0) + startMs;
 }
 
 function deadlinePhase(e: DeployEvidence, granted: boolean): Phase {

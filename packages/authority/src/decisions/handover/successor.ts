@@ -10,6 +10,7 @@ import { firstWordUntilMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone } from '../steps/evidence.ts';
 import { bestEffort, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { stopCompanions } from './companions.ts';
 import { stopPredecessors } from './fence.ts';
 import { amend, type HandoverContext, holderIn, mayAbort } from './progress.ts';
 import { holdRoute } from './route-hold.ts';
@@ -27,6 +28,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   const { tx, e, handover, plan, untilMs } = h;
   const { subject, launch } = handover.successor;
   if (handoverStandsAlone(e, handover)) {
+    yield* stopCompanions(h);
     yield* holdRoute(h);
     yield* stopPredecessors(h);
     const blocked = besideNobody(h);

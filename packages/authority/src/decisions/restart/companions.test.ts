@@ -69,3 +69,8 @@ test('I10: nothing is started for what cannot be seen, and a refused start is an
   assert.equal(decided([running('b')], { answers }), 'process-down');
   assert.equal(decided([running('b')], { answers, now: laterBy(2_000) }), 'start a 1');
 });
+
+test('I7: a companion that a handover stopped in vain starts again at once, and is not counted', () => {
+  const stopped: CompanionRun = { name: 'a', run: 2, state: 'ended', how: 'was stopped', asked: true };
+  assert.equal(decided([stopped, running('b')], { record: endedAt(1, 3), hold: unknown('no') }), 'start a 3');
+});

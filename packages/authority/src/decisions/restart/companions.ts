@@ -61,6 +61,8 @@ function* keep(
       wakeAtMs: earliest([starting.wakeAtMs, unsteady.wakeAtMs]),
     };
   }
+  // A handover stopped it, and was given up.
+  if (run.asked === true) return yield* start(e, replica, name, run.run + 1);
   if (onExit === 'restart-target') {
     // Not `failed`: the main process still serves, so the handover replaces it while the route holds.
     return yield bringBack(e, replica, 'process-ended', `lost its process ${name}, which ${run.how}`);

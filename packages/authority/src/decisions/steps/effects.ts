@@ -63,6 +63,7 @@ export interface EffectShapes {
     asks: { subject: Deployable; document: Activation; name: string; run: number; back: boolean };
     answers: CompanionRun;
   };
+  'stop-companions': { asks: { activation: string; names: readonly string[]; graceMs: number }; answers: 'stopped' };
   /** What the process is now; `null` when exactly this one is gone. */
   'observe-process': { asks: { handle: WorkloadHandle; release: Digest }; answers: ObservedRuntime | null };
   'publish-activation': { asks: { document: Activation; observed: ObservedRuntime }; answers: 'acknowledged' };
@@ -197,6 +198,7 @@ export function effectKey(effect: Effect): string {
     case 'withdraw-expected':
       return `${effect.kind} ${effect.incarnation}`;
     case 'confirm':
+    case 'stop-companions':
     case 'end-process':
     case 'demote':
     case 'retire':
