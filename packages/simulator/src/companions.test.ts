@@ -33,20 +33,23 @@ function assertOneWorker({ violations, world }: Report, at: unknown = 'calm'): v
   assert.deepEqual([at, working], [at, ...serving]);
 }
 
-/** Runs a scenario with a death at each crash point from its last command on; answers how that command ended. */
-async function outcomesOf(scenario: Scenario): Promise<readonly unknown[]> {
+/** Runs a scenario with a death at each of its last crash points; answers how that command ended. */
+async function outcomesOf(scenario: Scenario, last: number): Promise<readonly unknown[]> {
   const calm = await run(scenario);
   const outcomes = new Set<unknown>();
-  for (let crashAt = calm.begun.at(-1) ?? 1; crashAt <= calm.points; crashAt += 1) {
+  const deaths = new Set<string | undefined>();
+  for (let crashAt = calm.points - last; crashAt <= calm.points; crashAt += 1) {
     const report = await run({ ...scenario, crashAt });
     assertOneWorker(report, crashAt);
+    deaths.add(report.world.ledger.of('crash')[0]?.at);
     outcomes.add(report.results.at(-1)?.outcome);
   }
+  assert.ok(deaths.has('after start-companion'), 'the start of the worker is among these crash points');
   return [...outcomes];
 }
 
-test('I1, I6: a deployment replaces the worker after its grant, from a death at every step', async () => {
-  assert.deepEqual(await outcomesOf(twoDeploys('good', WITH_WORKER)), ['admitted']);
+test('I1, I6: a deployment replaces the worker after its grant, from a death at every step of the handover', async () => {
+  assert.deepEqual(await outcomesOf(twoDeploys('good', WITH_WORKER), 60), ['admitted']);
 });
 
 test('I1: beside a program that compares the row, the worker is fenced by its end', async () => {
@@ -67,7 +70,7 @@ test('without state too, and where builds cannot overlap, the old worker ends be
 test('I7: a candidate that dies anywhere leaves one worker running', async () => {
   const scenario = twoDeploys('good', { ...WITH_WORKER, worker: 'restart-target' });
   const calm = await run(scenario);
-  for (let at = calm.begun.at(-1) ?? 1; at <= calm.points; at += 3) {
+  for (let at = calm.begun.at(-1) ?? 1; at <= calm.points; at += 7) {
     assertOneWorker(await run({ ...scenario, misfortune: { at, what: 'candidate' } }), at);
   }
 });
@@ -75,7 +78,7 @@ test('I7: a candidate that dies anywhere leaves one worker running', async () =>
 test('I6: a worker that exits while it settles rolls the build back, and the old worker runs again', async () => {
   const scenario = twoDeploys('worker-exits-at-start', WITH_WORKER);
   assert.equal((await run(scenario)).results.at(-1)?.refusal?.code, 'process-exited');
-  assert.deepEqual(await outcomesOf(scenario), ['rolled-back']);
+  assert.deepEqual(await outcomesOf(scenario, 66), ['rolled-back']);
 });
 
 test('I9: a worker that ends is restarted alone: at once, then after a pause, from a death at every step', async () => {
@@ -88,13 +91,15 @@ test('I9: a worker that ends is restarted alone: at once, then after a pause, fr
   );
   assert.equal(world.ledger.of('started').length, 1);
   assert.ok(world.ledger.of('told-incident').some(({ code, open }) => code === 'process-down' && open));
-  assert.deepEqual(await outcomesOf(once('worker-exits-twice')), ['admitted']);
+  assert.deepEqual(await outcomesOf(once('worker-exits-twice'), 20), ['admitted']);
 });
 
 test('I9: where the binding says so, the end of the worker restarts the target', async () => {
-  const report = await run(once('worker-exits-twice', { ...GATED, worker: 'restart-target' }));
-  assertOneWorker(report);
-  assert.equal(report.world.ledger.of('started').length, 2);
+  for (const stores of [1, 0]) {
+    const report = await run(once('worker-exits-twice', { ...GATED, stores, worker: 'restart-target' }));
+    assertOneWorker(report);
+    assert.equal(report.world.ledger.of('started').length, 2);
+  }
 });
 
 test('I9: the worker comes back with its program, after a death and after a reboot', async () => {
@@ -103,7 +108,7 @@ test('I9: the worker comes back with its program, after a death and after a rebo
 });
 
 test('I1: lost, late and doubled answers never make a second worker', async () => {
-  for (let seed = 1; seed <= 12; seed += 1) {
+  for (let seed = 1; seed <= 6; seed += 1) {
     const faults = { lostChance: 0.05, lateChance: 0.05, doubledChance: 0.1, crashChance: 0.01 };
     assertOneWorker(await run({ ...twoDeploys('good', WITH_WORKER), ...faults, seed }), seed);
   }

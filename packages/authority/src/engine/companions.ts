@@ -2,14 +2,18 @@ import { type Evidence, type Outcome, seen, unknown } from '@idunn/kernel';
 import { companionLaunch, type Plan, sealedProgram } from '@idunn/release';
 import type { EffectOf } from '../decisions/steps/effects.ts';
 import type { CompanionRun } from '../ports/companion-port.ts';
-import { type FleetPorts, machineFor } from '../ports/engine-ports.ts';
+import { type FleetPorts, type MachinePorts, machineFor } from '../ports/engine-ports.ts';
 import type { Replica } from '../records/replica.ts';
 import type { CompanionView } from './api.ts';
-import type { Performing } from './perform.ts';
+import type { Library } from './library.ts';
 
 /** Tells the driver what to run, and what the seal says it must see running (I2). */
 export async function startCompanion(
-  { machine: { workload }, library, target }: Performing,
+  {
+    machine: { workload },
+    library,
+    target,
+  }: { readonly machine: MachinePorts; readonly library: Library; readonly target: string },
   { subject, document, name, run, back }: EffectOf<'start-companion'>,
   plan: Plan,
 ): Promise<Outcome<CompanionRun>> {

@@ -6,6 +6,7 @@ import type { Concern, ContinuityDecision, ContinuityEvidence, Rest } from '../d
 import type { Effect } from '../decisions/steps/effects.ts';
 import { NOT_READ } from '../decisions/steps/evidence.ts';
 import { capabilitiesFor } from '../ports/capabilities.ts';
+import type { CompanionRun } from '../ports/companion-port.ts';
 import { machineFor } from '../ports/engine-ports.ts';
 import { type ContinuityRecord, noContinuity } from '../records/continuity.ts';
 import type { Replica } from '../records/replica.ts';
@@ -55,7 +56,7 @@ export class RestartController {
   #record: Versioned<ContinuityRecord> | null = null;
   #loaded = false;
   #process: Evidence<ObservedRuntime> = NOT_READ;
-  #companions: NonNullable<ContinuityEvidence['companions']> = NOT_READ;
+  #companions: { readonly activation: string; readonly runs: Evidence<readonly CompanionRun[]> } | null = null;
   /** Counts looks and dropped readings, so that the result of an overtaken look is not kept. */
   #asked = 0;
   #hold: ContinuityEvidence['hold'] = NOT_READ;
@@ -105,7 +106,7 @@ export class RestartController {
 
   dropReadings(): void {
     this.#process = NOT_READ;
-    this.#companions = NOT_READ;
+    this.#companions = null;
     this.#asked += 1;
   }
 
@@ -200,7 +201,7 @@ export class RestartController {
       plan,
       head: this.#host.head,
       process: this.#process,
-      companions: this.#companions,
+      companions: this.#companions?.activation === activation ? this.#companions.runs : NOT_READ,
       presence: machineFor(ports, target.target).channel.presence(activation),
       word: ports.observerFor(this.#host.target).read(replica.incarnation),
       hold: this.#hold,
@@ -228,7 +229,7 @@ export class RestartController {
   async #lookAtCompanions(replica: Replica, plan: Plan): Promise<void> {
     const asked = this.#asked;
     const runs = await readCompanions(this.#core.ports, replica, plan);
-    if (asked === this.#asked) this.#companions = runs;
+    if (asked === this.#asked) this.#companions = { activation: replica.document.activation, runs };
   }
 
   async #readProjected({ word }: ContinuityEvidence): Promise<ContinuityEvidence['projected']> {
@@ -242,7 +243,6 @@ export class RestartController {
     if (this.#heard?.activation !== activation) {
       this.#heard = { activation, sinceMs: this.#core.ports.clock.monotonicMs() };
       this.#process = NOT_READ;
-      this.#companions = NOT_READ;
       this.#forgetLease();
     }
     return this.#heard.sinceMs;
@@ -322,7 +322,7 @@ export class RestartController {
       this.#cancelTimer = null;
       // A process that could not be judged is looked at again; one that lives is told of by its death.
       if (this.#process.kind === 'unknown') this.dropReadings();
-      this.#companions = NOT_READ;
+      this.#companions = null;
       if (concerns.some(({ code }) => OF_ROWS.has(code))) {
         this.#previousLease = this.#lease;
         this.#lease = LEASE_NOT_READ;

@@ -1,5 +1,6 @@
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { LaunchRequest } from './workload-port.ts';
+import type { Activation } from '@idunn/readiness';
+import type { LaunchContract, StateContract } from '@idunn/release';
 
 /** The newest run of a companion in one activation. Runs count from 1. */
 export type CompanionRun = { readonly name: string; readonly run: number } & (
@@ -13,8 +14,13 @@ export type CompanionRun = { readonly name: string; readonly run: number } & (
   | { readonly state: 'ended'; readonly how: string; readonly asked?: true }
 );
 
-export interface CompanionRequest extends Omit<LaunchRequest, 'requestId' | 'start'> {
-  /** `launch` is this companion's own contract. */
+export interface CompanionRequest {
+  readonly target: string;
+  readonly activation: Activation;
+  readonly release: Digest;
+  /** This companion's own contract. */
+  readonly launch: LaunchContract;
+  readonly state: StateContract | null;
   readonly name: string;
   readonly run: number;
   /** What must be seen to run. `executable` is `null` where a changed interpreter of the host is allowed (I9). */

@@ -4,11 +4,10 @@ import { type TestContext, test } from 'node:test';
 import type { CompanionRequest, CompanionRun } from '@idunn/authority';
 import { digestBytes, seen } from '@idunn/kernel';
 import { createProcessDriver, type ProcessDriver } from '../process/driver.ts';
-import { Bench, must, RELEASE } from '../process/testing/bench.ts';
+import { Bench, GROUPS, must, RELEASE } from '../process/testing/bench.ts';
 
 async function serving(t: TestContext) {
   const bench = new Bench(t);
-  if (!bench.driver.endsProvable) return void t.skip('no control groups here');
   const launch = bench.sleep();
   const activation = must(await bench.driver.activation((await bench.start(launch)).activation));
   const sealed = { executable: digestBytes(readFileSync(bench.file('sleep'))), entry: null };
@@ -19,9 +18,8 @@ async function serving(t: TestContext) {
 const start = async (driver: ProcessDriver, request: CompanionRequest): Promise<CompanionRun> =>
   must((await driver.startCompanion?.(request)) ?? assert.fail());
 
-test('I6: a run starts once, also when it is asked for again after its end', async (t) => {
-  const { bench, request } = (await serving(t)) ?? {};
-  if (bench === undefined || request === undefined) return;
+test('I6: a run starts once, also when it is asked for again after its end', GROUPS, async (t) => {
+  const { bench, request } = await serving(t);
   const first = await start(bench.driver, request);
   assert.ok(first.state === 'running');
   const told = bench.death(request.activation.activation);
@@ -37,9 +35,8 @@ test('I6: a run starts once, also when it is asked for again after its end', asy
   assert.deepEqual([second.state, second.run], ['running', 2]);
 });
 
-test('I2, I6: a process that a dead daemon spawned and never recorded is proven, not doubled', async (t) => {
-  const { bench, request } = (await serving(t)) ?? {};
-  if (bench === undefined || request === undefined) return;
+test('I2, I6: a process that a dead daemon spawned and never recorded is proven, not doubled', GROUPS, async (t) => {
+  const { bench, request } = await serving(t);
   const { pid } = must(await bench.driver.join(request));
   const next = createProcessDriver(bench.options);
   t.after(() => next.close());
@@ -49,18 +46,16 @@ test('I2, I6: a process that a dead daemon spawned and never recorded is proven,
   assert.ok(proven.state === 'running' && proven.pid === pid);
 });
 
-test('I2: what is not the sealed program is killed', async (t) => {
-  const { bench, request } = (await serving(t)) ?? {};
-  if (bench === undefined || request === undefined) return;
+test('I2: what is not the sealed program is killed', GROUPS, async (t) => {
+  const { bench, request } = await serving(t);
   const run = await start(bench.driver, { ...request, sealed: { executable: digestBytes('other'), entry: null } });
   assert.ok(run.state === 'ended' && run.how.startsWith('was killed, because it ran'));
   assert.deepEqual(await bench.driver.joined(request.activation.activation), []);
   assert.deepEqual(await bench.driver.companions?.('game', request.activation.activation, ['w']), seen([run]));
 });
 
-test('a stop ends only the companions, and their end says that it was asked for', async (t) => {
-  const { bench, request } = (await serving(t)) ?? {};
-  if (bench === undefined || request === undefined) return;
+test('a stop ends only the companions, and their end says that it was asked for', GROUPS, async (t) => {
+  const { bench, request } = await serving(t);
   const { activation } = request.activation;
   await start(bench.driver, request);
   must(await bench.driver.join({ ...request, name: 'job' }));

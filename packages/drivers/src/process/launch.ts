@@ -5,7 +5,7 @@ import { isatty } from 'node:tty';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import { isErrno, messageOf } from '../errors.ts';
-import type { Stream } from '../supervisor/joining.ts';
+import type { StandardStream } from '../supervisor/joining.ts';
 import { bornInside, type Hierarchy } from './control-group.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
 import type { ProcessFiles } from './process-files.ts';
@@ -16,7 +16,7 @@ export interface Birth {
   readonly files: ProcessFiles;
   readonly log: string;
   /** In place of the log. */
-  readonly stdio?: readonly [Stream, Stream, Stream];
+  readonly stdio?: readonly [StandardStream, StandardStream, StandardStream];
   /** Every group that the program is to be born in. */
   readonly groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[];
   readonly wrapper: readonly string[];

@@ -2,10 +2,10 @@ import type { Readable, Writable } from 'node:stream';
 import type { Exit, LaunchRequest, StopAnswer } from '@idunn/authority';
 import type { Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { StartRequest } from './port.ts';
+import type { StartRequest } from './start-request.ts';
 
 /** A descriptor of the daemon, a pipe (see `JoinedProcess.pipes`), or nothing. */
-export type Stream = number | 'pipe' | 'ignore';
+export type StandardStream = number | 'pipe' | 'ignore';
 
 /** A further process for a living activation. It runs `launch`: the plan's own, or that with another program. */
 export interface JoinRequest extends Omit<LaunchRequest, 'requestId' | 'start'> {
@@ -16,7 +16,7 @@ export interface JoinRequest extends Omit<LaunchRequest, 'requestId' | 'start'> 
   /** Added to the environment of `launch`. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Input, output and errors. Absent: no input, and the rest goes to the log of `name`. */
-  readonly stdio?: readonly [Stream, Stream, Stream];
+  readonly stdio?: readonly [StandardStream, StandardStream, StandardStream];
 }
 
 export type JoinStart = StartRequest & Pick<JoinRequest, 'name' | 'stdio'>;
@@ -39,7 +39,7 @@ export interface JoinedProcess {
    */
   readonly ended: Promise<Exit | null>;
   runningMs(): number;
-  /** Once it has ended: whether a fence or the end of its activation ended it. It may have exited with 0 all the same. */
+  /** Once it has ended: whether a fence or the end of its activation ended it, even if it exited with 0. */
   wasCutOff(): boolean;
   /** What runs (I2), and the digest of the argv that it was started with. */
   observe(): Promise<Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>>;

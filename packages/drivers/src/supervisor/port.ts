@@ -1,18 +1,12 @@
-import type { DriverHandle, LaunchRequest, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import type { DriverHandle, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { MemberProcess } from '@idunn/router';
-import type { LaunchWords } from '../activations/launch-words.ts';
 import type { LogLimits } from '../activations/log-file.ts';
 import type { Executing } from './executing.ts';
 import type { Joining } from './joining.ts';
+import type { StartRequest } from './start-request.ts';
 
-export interface StartRequest extends LaunchRequest {
-  /** What to run, with every slot filled. The program gets this environment and no other. */
-  readonly command: LaunchWords;
-  /** The file that takes the program's output. Its directory exists. Open it for appending: rotation truncates it. */
-  readonly log: string;
-  readonly logLimits: LogLimits;
-}
+export type { StartRequest };
 
 /** What a supervisor remembers of a start, over a restart of the daemon too. */
 export interface RecalledStart {

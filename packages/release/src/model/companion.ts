@@ -1,18 +1,4 @@
-import type { LaunchContract, LaunchProgram, LaunchValue } from './plan.ts';
-
-/** A further process that runs beside the main one for as long as the activation, such as a worker. */
-export interface Companion {
-  readonly name: string;
-  readonly program: LaunchProgram;
-  /** What a start script turns into by `exec`. */
-  readonly becomes?: LaunchProgram;
-  readonly args: readonly LaunchValue[];
-  /** It counts as started once it has run this long, in milliseconds. */
-  readonly settleMs: number;
-  /** Whether a rehearsal starts it too. */
-  readonly rehearsed: boolean;
-  readonly onExit: 'restart-process' | 'restart-target';
-}
+import type { Companion, LaunchContract } from './plan.ts';
 
 /** The contract of one companion or job: its own program and arguments, and everything else of the main process. */
 export function companionLaunch(

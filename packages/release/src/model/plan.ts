@@ -1,6 +1,5 @@
 import type { Digest } from '@idunn/kernel';
 import type { Schedule } from '../schedule/schedule.ts';
-import type { Companion } from './companion.ts';
 import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
 
@@ -192,6 +191,20 @@ export interface PlannedJob {
   /** What a time does that comes while the job runs. */
   readonly overlap: 'skip' | 'queue' | 'replace';
   readonly timeoutMs: number;
+}
+
+/** A further process that runs beside the main one for as long as the activation, such as a worker. */
+export interface Companion {
+  readonly name: string;
+  readonly program: LaunchProgram;
+  /** What a start script turns into by `exec`. */
+  readonly becomes?: LaunchProgram;
+  readonly args: readonly LaunchValue[];
+  /** It counts as started once it has run this long, in milliseconds. */
+  readonly settleMs: number;
+  /** Whether a rehearsal starts it too. */
+  readonly rehearsed: boolean;
+  readonly onExit: 'restart-process' | 'restart-target';
 }
 
 /** What is started, and what it turns into where it is a start script. A companion adds only a further interpreter. */

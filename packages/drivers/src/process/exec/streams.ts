@@ -3,13 +3,13 @@ import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { libc } from '@idunn/kernel/ownership';
 import type { ExecStreams } from '../../supervisor/executing.ts';
-import type { Pipes, Stream } from '../../supervisor/joining.ts';
+import type { Pipes, StandardStream } from '../../supervisor/joining.ts';
 import type { RunsAs } from '../../user/words.ts';
 
 /** Standard streams that wait for their command. */
 export interface OpenedStreams {
   readonly hasTerminal: boolean;
-  readonly stdio: readonly [Stream, Stream, Stream];
+  readonly stdio: readonly [StandardStream, StandardStream, StandardStream];
   /** Call once the command is born. */
   attach(pipes: Pipes): ExecStreams;
   /** Call once no process has them any more, or none ever will. What was written can still be read. */

@@ -8,15 +8,14 @@ import { createSqliteLease } from '../../sqlite-lease/driver.ts';
 import type { JoinRequest } from '../../supervisor/joining.ts';
 import { createProcessDriver } from '../driver.ts';
 import { GatedBench } from '../gate/testing/gated-bench.ts';
-import { codeOf, must, RELEASE } from '../testing/bench.ts';
+import { codeOf, GROUPS, must, RELEASE } from '../testing/bench.ts';
 import { fencingJoined } from './fence.ts';
 
-/** A main process that holds the lease; `null` where the machine has no control groups. */
+/** A main process that holds the lease. */
 async function serving(t: TestContext, more: Partial<LaunchContract> = {}) {
   const lease = createSqliteLease();
   const bench = new GatedBench(t, { lease });
   t.after(() => lease.close());
-  if (!bench.driver.endsProvable) return void t.skip('no control groups here');
   const launch = bench.sleep(more);
   const handle = await bench.start(launch, bench.state);
   await bench.grant(handle, 1);
@@ -28,9 +27,8 @@ async function serving(t: TestContext, more: Partial<LaunchContract> = {}) {
 const lives = (pid: number): boolean =>
   existsSync(`/proc/${pid}`) && !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
 
-test('a joined process has the environment, the pipes and the exit that its caller asks for', async (t) => {
-  const { driver, request } = (await serving(t, { environment: { A: { literal: 'a' } } })) ?? {};
-  if (driver === undefined || request === undefined) return;
+test('a joined process has the environment, the pipes and the exit that its caller asks for', GROUPS, async (t) => {
+  const { driver, request } = await serving(t, { environment: { A: { literal: 'a' } } });
   const argv = ['/bin/sh', '-c', 'sleep 1000 >&- & echo $A $B $!; exit 7'] as const;
   const stdio = ['ignore', 'pipe', 'ignore'] as const;
   const joined = must(await driver.join({ ...request, argv, environment: { B: 'b' }, stdio }));
@@ -40,10 +38,8 @@ test('a joined process has the environment, the pipes and the exit that its call
   assert.deepEqual(await driver.joined(request.activation.activation), []);
 });
 
-test('I6: a name runs once, also for the next daemon, which sees it end', async (t) => {
-  const served = await serving(t);
-  if (served === undefined) return;
-  const { bench, driver, request, handle } = served;
+test('I6: a name runs once, also for the next daemon, which sees it end', GROUPS, async (t) => {
+  const { bench, driver, request, handle } = await serving(t);
   const [first, second] = await Promise.all([driver.join(request), driver.join(request)]);
   const next = createProcessDriver(bench.options);
   t.after(() => next.close());
@@ -56,10 +52,8 @@ test('I6: a name runs once, also for the next daemon, which sees it end', async 
   assert.ok(lives(handle.identity.pid));
 });
 
-test('I1: a stop ends joined processes, nothing joins afterwards, and only logs are left', async (t) => {
-  const served = await serving(t);
-  if (served === undefined) return;
-  const { bench, driver, request, handle } = served;
+test('I1: a stop ends joined processes, nothing joins afterwards, and only logs are left', GROUPS, async (t) => {
+  const { bench, driver, request, handle } = await serving(t);
   const joined = must(await driver.join(request));
   const [stopped, late] = await Promise.all([driver.stop(handle, 1_000), driver.join({ ...request, name: 'late' })]);
   assert.deepEqual([stopped.kind, codeOf(late), lives(joined.pid)], ['gone', 'join-closed', false]);
@@ -68,10 +62,8 @@ test('I1: a stop ends joined processes, nothing joins afterwards, and only logs 
   assert.ok(existsSync(driver.logPath('game', handle.activation, 'w')));
 });
 
-test('I1: the row moves only after joined processes are gone, and then keeps new ones out', async (t) => {
-  const served = await serving(t);
-  if (served === undefined) return;
-  const { bench, driver, request, handle } = served;
+test('I1: the row moves only after joined processes are gone, and then keeps new ones out', GROUPS, async (t) => {
+  const { bench, driver, request, handle } = await serving(t);
   const argv = ['/bin/sh', '-c', 'trap "" TERM; echo deaf; sleep 1000'] as const;
   const joined = must(await driver.join({ ...request, argv, stdio: ['ignore', 'pipe', 'ignore'] }));
   await once(joined.pipes?.stdout ?? assert.fail(), 'data');

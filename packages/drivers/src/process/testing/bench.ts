@@ -1,4 +1,4 @@
-import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -16,11 +16,17 @@ import {
 } from '@idunn/kernel';
 import type { Activation, Expected } from '@idunn/readiness';
 import type { LaunchContract, StateContract } from '@idunn/release';
+import { findGroupRoom, parseHierarchies } from '../control-group.ts';
 import { createProcessDriver, type ProcessDriver } from '../driver.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 
 export const RELEASE: Digest = digestBytes('a release');
 const INCARNATION = `game@${digestBytes('expected')}` as const;
+
+/** The options of a test that needs control groups. */
+export const GROUPS: { readonly skip: boolean } = {
+  skip: findGroupRoom(parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8')), 'bench') === null,
+};
 
 /** Programs for tests, each a packaged entry run by this Node. */
 export const PROGRAMS = {

@@ -1,0 +1,11 @@
+import type { LaunchRequest } from '@idunn/authority';
+import type { LaunchWords } from '../activations/launch-words.ts';
+import type { LogLimits } from '../activations/log-file.ts';
+
+export interface StartRequest extends LaunchRequest {
+  /** What to run, with every slot filled. The program gets this environment and no other. */
+  readonly command: LaunchWords;
+  /** The file that takes the program's output. Its directory exists. Open it for appending: rotation truncates it. */
+  readonly log: string;
+  readonly logLimits: LogLimits;
+}
