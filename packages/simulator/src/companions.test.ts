@@ -48,7 +48,7 @@ async function outcomesOf(scenario: Scenario, last: number): Promise<readonly un
   return [...outcomes];
 }
 
-test('I1, I6: a deployment replaces the worker after its grant, from a death at every step of the handover', async () => {
+test('I1, I6: the worker is replaced after the grant, from a death at every step of the handover', async () => {
   assert.deepEqual(await outcomesOf(twoDeploys('good', WITH_WORKER), 60), ['admitted']);
 });
 
