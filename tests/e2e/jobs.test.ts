@@ -8,22 +8,16 @@ import { jobRun, jobs, logLines, status } from '@idunn/client/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 
-/** `slow` works until it is told to end, and then exits with 0. `check` fails the first time. */
-const PROGRAM = `import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
-const { IDUNN_JOB: job, IDUNN_ACTIVATION: activation } = process.env;
-const file = (name) => process.argv[2] + '/' + name;
-const note = (what) => appendFileSync(file('notes'), what + ' ' + activation + '\\n');
+/** The first time, `check` fails, and `slow` works until it is told to end and then exits with 0. */
+const PROGRAM = `import { existsSync, writeFileSync } from 'node:fs';
+const job = process.env.IDUNN_JOB;
+const mark = process.argv[2] + '/' + job;
+const isFirst = !existsSync(mark);
+process.on('SIGTERM', () => process.exit(console.log('told') ?? 0));
 console.log(job + ' runs');
-if (job === 'check' && !existsSync(file('checked'))) {
-  writeFileSync(file('checked'), '');
-  process.exit(3);
-}
-if (job === 'slow' && !existsSync(file('notes'))) {
-  process.on('SIGTERM', () => process.exit(note('told') ?? 0));
-  setInterval(() => {}, 1000);
-}
-if (job === 'slow') note('began');
-if (job === 'stuck') setInterval(() => {}, 1000);
+if (isFirst) writeFileSync(mark, '');
+if (isFirst && job === 'check') process.exit(3);
+if (isFirst && (job === 'slow' || job === 'stuck')) setInterval(() => {}, 1000);
 `;
 
 const NEVER = 'schedule = "0 0 29 2 *"';
@@ -44,7 +38,6 @@ test('scheduled jobs, and the logs of a target', async (t) => {
   await fleet.daemon();
   const first = await fleet.up('ghostlight');
   assert.equal(first.code, 0, JSON.stringify(first.outcome));
-  const notes = join(fleet.work, 'world/notes');
   const job = async (name: string): Promise<JobStatus | undefined> => {
     const listed = await fleet.client.jobs('ghostlight');
     return listed.ok ? jobs.parse(listed.value).jobs.find((one) => one.job === name) : undefined;
@@ -69,9 +62,9 @@ test('scheduled jobs, and the logs of a target', async (t) => {
     await until(incidents, (open) => !open.includes('job-failed'));
   });
 
-  await t.test('I1: a deployment ends a job before the next build runs it again, though it exits with 0', async () => {
+  await t.test('a run that a deployment cuts off is made up, though it exits with 0', async () => {
     assert.equal((await fleet.idunn('job', 'run', 'ghostlight', 'slow', '--detach', '--reason', 'a test')).code, 0);
-    await until(() => existsSync(notes), Boolean);
+    await until(() => existsSync(join(fleet.work, 'world/slow')), Boolean);
     assert.equal((await fleet.idunn('job', 'run', 'ghostlight', 'slow')).code, 3);
     await fleet.commit({ 'src/other.txt': 'a change' });
     assert.equal((await fleet.up('ghostlight')).code, 0);
@@ -79,19 +72,19 @@ test('scheduled jobs, and the logs of a target', async (t) => {
       () => job('slow'),
       (slow) => slow?.current === null,
     );
-    assert.match(await readFile(notes, 'utf8'), /^began (\S+)\ntold \1\nbegan (?!\1)\S+\n$/);
     const { out } = await fleet.idunn('history', 'ghostlight');
     assert.match(out, /job slow .* cut-off, then succeeded after .* a test/);
   });
 
-  await t.test('logs reach back over launches', async () => {
+  await t.test('I1: the logs of both launches show that the old run ended before the new one began', async () => {
     const read = async (...words: readonly string[]) =>
       logLines.parse(
         JSON.parse((await fleet.idunn('logs', 'ghostlight', '--process', 'slow', '--json', ...words)).out),
       );
-    const { entries: [old, latest] = [] } = await read('--since', '1h');
+    const { entries: [old, told, latest] = [] } = await read('--since', '1h');
     assert.ok(old !== undefined && latest !== undefined && old.activation !== latest.activation);
-    assert.deepEqual((await read('--previous')).entries, [old]);
+    assert.ok(told?.line === 'told' && told.writtenBefore < latest.writtenAfter);
+    assert.deepEqual((await read('--previous')).entries, [old, told]);
     assert.deepEqual((await read('--since', latest.writtenAfter)).lines, ['slow runs']);
   });
 

@@ -59,3 +59,11 @@ test('a wrong pattern, time or name is a usage error, and nothing is asked', asy
   }
   assert.deepEqual(asked, []);
 });
+
+test('a log that the daemon breaks off ends with a failure that says so', async (t) => {
+  const breaks: CannedHandler = (_request, response) =>
+    response.write(`${JSON.stringify(END)}\n`, () => response.destroy());
+  const { environment, err } = await stage(t, { [`${ENTRIES}?lines=100&follow=true`]: breaks });
+  assert.equal(await run(environment(['logs', 'ghostlight', '-f'])), 1);
+  assert.match(err.join(''), /daemon-unreachable.*broke off the log/);
+});

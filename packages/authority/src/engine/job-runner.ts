@@ -1,6 +1,6 @@
 import { type HistoryDraft, moment, type Outcome, ok, StoreFault } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
-import { askRun, type RunRequest } from '../decisions/jobs/ask-run.ts';
+import { type AskedRun, askRun } from '../decisions/jobs/ask-run.ts';
 import { decideJobs, type JobHost } from '../decisions/jobs/jobs.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { JobState, JobsRecord } from '../records/jobs.ts';
@@ -44,7 +44,7 @@ export class JobRunner {
     });
   }
 
-  ask(request: RunRequest): Promise<Outcome<string>> {
+  ask(request: AskedRun): Promise<Outcome<string>> {
     return this.#inTurn(async () => {
       await this.#turn();
       const isAdmitted = (this.#actor.record?.value.admitted ?? null) !== null;

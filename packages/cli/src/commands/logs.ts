@@ -42,6 +42,10 @@ export async function logs(environment: Environment, target: string, options: Lo
     const print = printer(environment, options);
     for await (const entry of chosen(read.value, grep, lines)) print(entry, sinceMs);
     return EXIT.done;
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && error.code === 'ECONNRESET')) throw error;
+    const remedy = 'Run the command again once the daemon runs; the programs go on writing their logs.';
+    return refuse(environment, json, { code: 'daemon-unreachable', reason: 'the daemon broke off the log', remedy });
   } finally {
     forget();
   }
@@ -85,7 +89,7 @@ function printer(
     launches.add(entry.activation);
     const name = process === undefined && entry.process !== 'main' ? `${entry.process} | ` : '';
     if (!json) environment.out.write(`${name}${raw ? entry.line : printable(entry.line.replace(/\r$/, ''))}\n`);
-    else if (follow) printJson(environment, entry);
+    else if (follow) printJson(environment, { ...entry, schema: 'idunn.log-line/v1' });
     else entries.push(entry);
   };
 }

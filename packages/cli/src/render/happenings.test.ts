@@ -91,7 +91,7 @@ test('routine that repeats is one line, until somebody does something', () => {
   ];
   assert.deepEqual(lines(job('a'), job('b'), job('a', 'exit code 1'), job('a'), up, job('a')), [
     'job b|schedule|succeeded|',
-    'job a|schedule|failed: exit code 1|',
+    'job a|schedule|failed (exit code 1)|',
     'job a|schedule|succeeded (2 times)|',
     'deploy|login:ada|queued|hotfix',
     'job a|schedule|succeeded|',
@@ -111,5 +111,21 @@ test('the command reads back to the beginning of what it shows', async (t) => {
     out.join(''),
     'when (UTC)           target  what    who        outcome  why\n' +
       '2026-11-30 09:00:00  notes   deploy  login:ada  aborted  hotfix  a\n',
+  );
+});
+
+test('scheduled runs that differ only in their duration are one line', () => {
+  const ended = (id: string, outcome: string, detail: string, durationMs: number): Drafted => [
+    'job.ended',
+    { job: 'sweep', run: id, outcome, detail, durationMs },
+    'schedule',
+  ];
+  assert.deepEqual(
+    lines(
+      ended('a', 'succeeded', 'exit 0', 20),
+      ended('b', 'failed', 'exit 3', 30),
+      ended('c', 'succeeded', 'exit 0', 40),
+    ),
+    ['job sweep|schedule|failed after 30 ms (exit 3)|', 'job sweep|schedule|succeeded after 40 ms (2 times)|'],
   );
 });

@@ -10,6 +10,8 @@ export interface Happening {
   readonly what: string;
   readonly who: string;
   readonly outcome: string;
+  /** The outcome without its duration, where it has one: runs that differ only in that are equal. */
+  readonly plainOutcome?: string;
   readonly why: string;
   readonly transaction: string | null;
 }
@@ -52,7 +54,7 @@ function folded(all: readonly Happening[]): readonly Happening[] {
   for (const one of all) {
     const isRoutine = ROUTINE.has(one.who) && one.transaction === null;
     if (!isRoutine) stretch += 1;
-    const key = JSON.stringify([stretch, isRoutine, one.subject, one.what, one.outcome, one.why]);
+    const key = JSON.stringify([stretch, isRoutine, one.subject, one.what, one.plainOutcome ?? one.outcome, one.why]);
     const times = (lines.get(key)?.times ?? 0) + 1;
     lines.delete(key);
     lines.set(key, { last: one, times });
@@ -141,6 +143,7 @@ function jobOf(entries: Entries): Told {
     at: text(first['startedAt']) || entries[0].at,
     what: `job ${text(first['job'])}`,
     outcome: ends.length === 0 ? 'asked' : [...earlier, endedText(last)].join(', then '),
+    plainOutcome: [...earlier, last.outcome, last.detail].join(),
   };
 }
 

@@ -24,6 +24,10 @@ const ofAny = ofMain.extend({
   follow: z.stringbool('true or false').optional(),
 });
 
+interface LogsRoute<Query extends z.ZodObject> {
+  Params: { target: string };
+  Querystring: { readonly [Name in keyof Query['shape']]?: string };
+}
 type Asked = FastifyRequest<{ Params: { target: string } }>;
 export type KnowsTarget = (target: string) => Promise<Outcome<'known'>>;
 
@@ -67,7 +71,7 @@ export function logsRoutes(server: FastifyInstance, parts: Pick<ApiParts, 'logs'
     return reply;
   }
 
-  server.get('/v1/targets/:target/logs', async (request: Asked, reply) => {
+  server.get<LogsRoute<typeof ofMain>>('/v1/targets/:target/logs', async (request, reply) => {
     const { target } = request.params;
     const chosen = await choose(request, ofMain, { process: 'main' });
     if (!chosen.ok) return send(reply, chosen);
@@ -76,13 +80,13 @@ export function logsRoutes(server: FastifyInstance, parts: Pick<ApiParts, 'logs'
     const answer: LogLines = { schema: 'idunn.log/v1', target, activation, lines: [...tail] };
     return send(reply, ok(answer));
   });
-  server.get('/v1/targets/:target/logs/follow', async (request: Asked, reply) => {
+  server.get<LogsRoute<typeof ofMain>>('/v1/targets/:target/logs/follow', async (request, reply) => {
     const chosen = await choose(request, ofMain, { process: 'main', lines: LINES_DEFAULT, follow: true });
     if (!chosen.ok) return send(reply, chosen);
     const answer = { asked: chosen.value, type: 'text/plain' };
     return stream(request, reply, answer, (read) => (read === 'end' ? '' : `${read.line}\n`));
   });
-  server.get('/v1/targets/:target/logs/entries', async (request: Asked, reply) => {
+  server.get<LogsRoute<typeof ofAny>>('/v1/targets/:target/logs/entries', async (request, reply) => {
     const { target } = request.params;
     const chosen = await choose(request, ofAny);
     if (!chosen.ok) return send(reply, chosen);

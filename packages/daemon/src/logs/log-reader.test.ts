@@ -50,7 +50,7 @@ test('the last lines reach over rotated files, and include one that was never en
   assert.deepEqual(await lines({ lines: 0 }), []);
 });
 
-test('since a time: every line that may be as new, whole, merged by time; none that is known to be older', async (t) => {
+test('since a time: whole lines that may be as new, merged by time; none known to be older', async (t) => {
   const { lines, path } = await bench(t, {
     'act-1.log': 'old\nbegun early\nunnoted\n',
     'act-1.log.times': '0 0 0\n9 1000 2000\n16 5000 6000\n',

@@ -1,7 +1,7 @@
 import type { JobEnd, JobPort, JobRequest, LeasePort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Scenario } from '../scenario.ts';
-import type { JobRun } from '../world/process.ts';
+import type { SimulatedRun } from '../world/process.ts';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
 
@@ -15,7 +15,7 @@ export function fakeJobs(
   lease: LeasePort,
 ): { readonly jobs: JobPort; readonly lease: LeasePort } {
   /** Only the life that started a process learns its exit. */
-  const own = new Map<string, JobRun>();
+  const own = new Map<string, SimulatedRun>();
   const fenced = new Set<string | null>();
 
   function start({ target, activation: { activation }, state }: JobRequest): Outcome<'started'> {
@@ -28,7 +28,7 @@ export function fakeJobs(
     const { takesMs = 0, exits = [] } = shapes[target]?.job ?? {};
     const code = exits[world.jobRuns.filter((one) => one.target === target).length] ?? 0;
     const { promise: ended, resolve } = Promise.withResolvers<JobEnd>();
-    const run: JobRun = {
+    const run: SimulatedRun = {
       target,
       activation,
       startedMs: world.time.nowMs,

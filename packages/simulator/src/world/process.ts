@@ -4,7 +4,7 @@ import type { Behaviour } from './behaviour.ts';
 import { digestOf } from './sources.ts';
 
 /** One process of a job. */
-export interface JobRun {
+export interface SimulatedRun {
   readonly target: string;
   readonly activation: string;
   readonly startedMs: number;
@@ -31,7 +31,7 @@ export class Process {
   /** The newest run of its companion, which is that child. */
   worker: { readonly run: number; readonly sinceMs: number; readonly asked?: true } | null = null;
   /** The job that has joined it and runs. */
-  job: JobRun | null = null;
+  job: SimulatedRun | null = null;
   /** A part of its state is no database and has no row. */
   readonly besideRows: boolean;
   /** The engine's life that spawned it, which the kernel tells of its death whatever it has left behind. */

@@ -6,7 +6,7 @@ import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';
 import { Ledger } from './ledger.ts';
 import { Pace } from './pace.ts';
-import type { JobRun, Process } from './process.ts';
+import type { Process, SimulatedRun } from './process.ts';
 
 /** The state of one target where its writes go. */
 export interface StateRoot {
@@ -77,7 +77,7 @@ export class World {
   /** The fleet that minted each activation. */
   readonly fleets = new Map<string, string>();
   readonly processes = new Map<string, Process>();
-  readonly jobRuns: JobRun[] = [];
+  readonly jobRuns: SimulatedRun[] = [];
   readonly projections = new Map<IncarnationKey, Projection>();
   /** The executable of each incarnation, as it was published first. */
   readonly sealedAs = new Map<IncarnationKey, string>();

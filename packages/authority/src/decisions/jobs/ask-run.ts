@@ -2,7 +2,7 @@ import { type HistoryDraft, type Moment, type Outcome, ok, refusal, refused } fr
 import type { JobState, WaitingRun } from '../../records/jobs.ts';
 import { askedEntry } from '../../records/requester.ts';
 
-export interface RunRequest {
+export interface AskedRun {
   readonly target: string;
   readonly job: string;
   readonly run: Omit<WaitingRun, 'attempt' | 'since'>;
@@ -12,7 +12,7 @@ export interface RunRequest {
 export function askRun(
   states: readonly JobState[],
   isAdmitted: boolean,
-  { target, job, run }: RunRequest,
+  { target, job, run }: AskedRun,
   now: Moment,
 ): Outcome<{ readonly states: readonly JobState[]; readonly history: readonly HistoryDraft[] }> {
   if (!isAdmitted) return refused(refusal('job-target-down', `${target} is not up, so none of its jobs runs.`));
