@@ -85,13 +85,13 @@ test('commands run beside a service', { skip: !IS_ROOT || !canConfine }, async (
     target: 'notes',
     files: { 'notes.mjs': SERVICE, 'sql.mjs': SQL },
     service: `path = "notes.mjs"\ninterpreter = "node"\nargs = [{ slot = "endpoint-port" }]\nprotocol = "http"
-routed = true\nsecrets = ["token"]\nrequired_environment = ["DATABASE"]`,
+routed = true\nsecrets = ["token"]\nrequired_environment = ["DATABASE", "TOKEN"]`,
     health: 'kind = "http"\npath = "/"\ninterval_ms = 200\ntimeout_ms = 1000\nfreshness_ms = 5000',
     recipe: '\n[state]\nschema = "notes/1"\n\n[[state.store]]\nid = "notes"\nkind = "sqlite"\npath = "notes.db"\n',
     interpreter: { name: 'node', path: NODE },
     port,
     user: 'irc',
-    binding: `\n[environment]\nDATABASE = "{state-path:notes}"\n
+    binding: `\n[environment]\nDATABASE = "{state-path:notes}"\nTOKEN = { secret = "token" }\n
 [state]\nroot = "${root}"\n\n[secret.token]\nfile = "${join(fleet.work, 'token')}"\n`,
   });
   const words = [IDUNN, '--fleet', fleet.directory, 'exec'];
@@ -123,9 +123,9 @@ routed = true\nsecrets = ["token"]\nrequired_environment = ["DATABASE"]`,
   }
 
   await t.test('with its user, directory and secrets; the record has who, why, what and the exit (F30)', async () => {
-    const line = `id -un; ls; cat "$IDUNN_ACTIVATION_DIRECTORY/secrets/token" > /dev/stderr; exit 7`;
+    const line = `id -un; ls; echo "$TOKEN"; cat "$IDUNN_ACTIVATION_DIRECTORY/secrets/token" > /dev/stderr; exit 7`;
     const ran = await fed('', 'notes', '--reason', `a look at ${SECRET}`, '--', 'sh', '-c', line, SECRET);
-    assert.deepEqual([ran.code, ran.out, ran.err], [7, 'irc\nnotes.mjs\nsql.mjs\n', SECRET]);
+    assert.deepEqual([ran.code, ran.out, ran.err], [7, `irc\nnotes.mjs\nsql.mjs\n${SECRET}\n`, SECRET]);
     assert.equal((await fed('', 'notes', '--', 'no-such-program')).code, 127);
     assert.match(
       await history(),
