@@ -112,6 +112,9 @@ const CAUSES: Body = {
   stranded: 'it served without an admission',
 };
 
+/** Requests that are about a commit. Beside a restore, one would be read as that of the backup. */
+const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
+
 function transactionOf(entries: Entries): Told {
   const { request, cause, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
@@ -121,7 +124,7 @@ function transactionOf(entries: Entries): Told {
   const phase = text(bodyOf(entries.findLast((entry) => entry.kind === 'transaction.phase'))['phase']);
   const commit = text(end['revision']).slice(0, 12) || text(objectIn(request)['ref']).slice(0, 40);
   return {
-    what: words(kind === 'up' ? 'deploy' : kind, commit),
+    what: words(kind === 'up' ? 'deploy' : kind, STARTING.has(kind) ? commit : ''),
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
     transaction,
     ...(cause === undefined ? {} : { why: text(CAUSES[text(cause)] ?? cause) }),
