@@ -96,13 +96,13 @@ function tell(entries: Entries): Told {
       const [noun = '', verb = ''] = last.kind.split('.');
       const end = bodyOf(last);
       const what = words(noun, NAMES.map((name) => short(text(body[name]))).find((name) => name !== '') ?? '');
-      return { what, outcome: withCode(text(end['outcome']) || verb, codeIn(end) || text(end['detail']).slice(0, 60)) };
+      return { what, outcome: withCode(text(end['outcome']) || verb, codeIn(end)) };
     }
   }
 }
 
 /** Fields that say which one of its kind a thing is. */
-const NAMES = ['name', 'job', 'commit'] as const;
+const NAMES = ['name', 'commit'] as const;
 
 const CAUSES: Body = {
   died: 'the process exited',

@@ -3,7 +3,6 @@ import type { Socket } from 'node:net';
 import type { Requester } from '@idunn/authority';
 import type { Evidence } from '@idunn/kernel';
 import type { PeerCredentials } from '@idunn/kernel/ownership';
-import type { ApiParts } from './parts.ts';
 
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;
@@ -16,7 +15,7 @@ export const OPERATOR = 'operator';
  * recorded. Call it once the body has passed its schema, which takes the reason by `reasonShape`.
  */
 export async function whoAsks(
-  parts: Pick<ApiParts, 'requester'>,
+  parts: { requester(socket: Socket): Promise<string> },
   { socket, body }: { readonly socket: Socket; readonly body: unknown },
 ): Promise<Requester> {
   const reason = (body as { readonly reason?: unknown } | null | undefined)?.reason;
