@@ -47,6 +47,9 @@ export const proof: Proof = {
         note(`round ${round + 1}: ${found.length} left${death === null ? '' : `; the daemon was killed in ${death}`}`);
       }
       const isUntouched = (await ask(neighbour.url, '/')).body === neighbour.pid;
+      // It is attended, so the attendant has entries to forget too.
+      await succeeds(fleet, 'remove', 'neighbour', '--confirm', 'neighbour');
+      left.push(...recordsLeft(fleet, 'neighbour'), ...filesOf(fleet).filter((line) => line.includes('neighbour')));
       const ended = await fleet.idunn('fleet', 'remove', '--confirm', fleet.id);
       const running = fleetProcesses({ fleet: fleet.directory, runtime: fleet.runtime }).map(({ what }) => what);
       const leftOfFleet = [
@@ -57,7 +60,7 @@ export const proof: Proof = {
       const leaves = [...said].toSorted();
       return {
         figures: {
-          removals: rounds,
+          removals: rounds + 1,
           daemonKills: deaths,
           fewestSeenBefore: fewestSeen,
           left,
@@ -154,14 +157,18 @@ async function killIn(fleet: Fleet, phase: string): Promise<void> {
 async function remains(fleet: Fleet, before: ReadonlySet<string>): Promise<readonly string[]> {
   // A look at the fleet must not bring anything back, such as a key for the binding that stayed.
   await fleet.client.status();
-  const records = mentionsOf(fleet, TARGET).filter((line) => !RECEIPTS.test(line));
-  const removal = records.indexOf('record transaction');
   return [
     ...tracesOf(fleet).filter((line) => !before.has(line)),
-    ...records.filter((_, index) => index !== removal),
+    ...recordsLeft(fleet, TARGET),
     ...openFilesOf(fleet),
     ...((await isListening(portOf(fleet))) ? ['the route'] : []),
   ];
+}
+
+function recordsLeft(fleet: Fleet, target: string): readonly string[] {
+  const records = mentionsOf(fleet, target).filter((line) => !RECEIPTS.test(line));
+  const removal = records.indexOf('record transaction');
+  return records.filter((_, index) => index !== removal);
 }
 
 async function remainsSoon(fleet: Fleet, before: ReadonlySet<string>): Promise<readonly string[]> {

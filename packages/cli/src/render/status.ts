@@ -111,9 +111,8 @@ function downLines({ target, down }: TargetStatus, nowMs: number): string[] {
 /** Who asked for something last; a refused request counts, so that it need not be what runs. */
 function askedLines({ asked = null, desired, down }: TargetStatus, nowMs: number): string[] {
   if (asked === null || (desired === 'down' && down !== undefined)) return [];
-  return [
-    `asked   last by ${asked.actor}, ${ago(asked.since, nowMs)}: ${desired}${asked.ref === null ? '' : ` ${short(asked.ref)}`}`,
-  ];
+  const ref = asked.ref === null ? '' : ` ${short(asked.ref)}`;
+  return [`asked   last by ${asked.actor}, ${ago(asked.since, nowMs)}: ${desired}${ref}`];
 }
 
 function transactionLines({ transaction }: TargetStatus, style: Style): string[] {
