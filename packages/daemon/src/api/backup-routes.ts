@@ -1,18 +1,9 @@
-import type { Requester } from '@idunn/authority';
-import type { BackupAnswer, BackupRequest, Backups } from '@idunn/client';
 import { backupRequest, checkBackupRequest } from '@idunn/client/schemas';
 import type { Outcome } from '@idunn/kernel';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
 import { whoAsks } from './requester.ts';
-
-export interface BackupParts {
-  take(request: BackupRequest, by: Requester, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
-  /** Checks a file as a restore of the target would. */
-  check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
-  list(target: string): Promise<Outcome<Backups>>;
-}
 
 /** A backup changes neither who runs nor who writes, so it is no transaction. It ends when its client goes. */
 export function backupRoutes(

@@ -3,6 +3,9 @@ import type { EngineApi, Requester } from '@idunn/authority';
 import type {
   AuthorizationAnswer,
   Authorizations,
+  BackupAnswer,
+  BackupRequest,
+  Backups,
   BuildAnswer,
   DeepReadonly,
   DoctorCheck,
@@ -25,7 +28,6 @@ import type {
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { ExecService } from '../exec/service.ts';
-import type { BackupParts } from './backup-routes.ts';
 import type { EndingParts } from './ending-parts.ts';
 
 /** The log of one process of one launch. The main process is called `main`. */
@@ -59,6 +61,13 @@ export interface LogReader {
   list(target: string): Promise<readonly LogName[]>;
   /** The lines so far in the order of their times, then `end`, then what is followed until `signal` aborts. */
   read(target: string, asked: LogRequest, signal: AbortSignal): AsyncIterable<TimedLine | 'end'>;
+}
+
+export interface BackupParts {
+  take(request: BackupRequest, by: Requester, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
+  /** Checks a file as a restore of the target would. */
+  check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupAnswer>>;
+  list(target: string): Promise<Outcome<Backups>>;
 }
 
 export interface SecretParts {

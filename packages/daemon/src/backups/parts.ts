@@ -3,7 +3,7 @@ import type { BackupAnswer } from '@idunn/client';
 import type { BackupFile } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { nextTime } from '@idunn/release';
-import type { BackupParts } from '../api/backup-routes.ts';
+import type { BackupParts } from '../api/parts.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
 import { BackupKeeper } from './keeper.ts';

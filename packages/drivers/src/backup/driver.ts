@@ -5,10 +5,10 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
 import { type RestoreMeans, Restorer, stateOf } from './restore.ts';
 import { Scratch } from './scratch.ts';
-import { type BackupRequest, takeBackup } from './take.ts';
+import { type TakeRequest, takeBackup } from './take.ts';
 import { type VerifyRequest, verifyBackup } from './verify.ts';
 
-export interface BackupOptions extends Pick<RestoreMeans, 'directoryOf'> {
+export interface BackupDriverOptions extends Pick<RestoreMeans, 'directoryOf'> {
   /** Where states are copied and unpacked. Under root, the users of workloads must be able to pass to it. */
   readonly scratch: string;
   readonly lease: SqliteLease;
@@ -17,7 +17,7 @@ export interface BackupOptions extends Pick<RestoreMeans, 'directoryOf'> {
 }
 
 export interface BackupDriver extends RestorePort {
-  take(request: BackupRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
+  take(request: TakeRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** A transaction has ended. If it was a restore, what it has unpacked goes. */
@@ -27,7 +27,13 @@ export interface BackupDriver extends RestorePort {
 }
 
 /** Makes the driver, which first removes what a dead daemon left unfinished. */
-export function createBackupDriver({ scratch: root, lease, directoryOf, timers, log }: BackupOptions): BackupDriver {
+export function createBackupDriver({
+  scratch: root,
+  lease,
+  directoryOf,
+  timers,
+  log,
+}: BackupDriverOptions): BackupDriver {
   const scratch = new Scratch(root, timers);
   const swept = scratch.sweep().catch((error: unknown) => log(`${root} cannot be cleared: ${messageOf(error)}`));
   const restorer = new Restorer({ scratch, lease, directoryOf });

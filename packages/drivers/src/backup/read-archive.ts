@@ -16,7 +16,7 @@ import {
 } from './manifest.ts';
 
 /** Where the content of a backup goes. */
-export interface Sink {
+export interface ArchiveSink {
   /** Called before any entry. False ends the reading. */
   begin(manifest: BackupManifest): boolean;
   /** Takes the chunks to their end. The entry's directory has come before it. */
@@ -24,7 +24,7 @@ export interface Sink {
 }
 
 /** Reads everything and keeps nothing. */
-export const NOWHERE: Sink = {
+export const NOWHERE: ArchiveSink = {
   begin: () => true,
   async entry(_entry, _mtime, chunks) {
     for await (const chunk of chunks) void chunk;
@@ -36,7 +36,7 @@ export const readManifest = (file: string): Promise<BackupManifest> =>
   readArchive(file, { ...NOWHERE, begin: () => false });
 
 /** Reads a backup and compares its content with its manifest. Throws with the first thing that is wrong. */
-export async function readArchive(file: string, sink: Sink): Promise<BackupManifest> {
+export async function readArchive(file: string, sink: ArchiveSink): Promise<BackupManifest> {
   const tar = extract();
   const reading = pipeline(createReadStream(file), createGunzip({ chunkSize: 131_072 }), tar);
   // The loop below hears of a failure too.

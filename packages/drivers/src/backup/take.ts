@@ -24,7 +24,7 @@ const UNDECLARED = 'is left out: the recipe does not declare it as a store';
 export const isComplete = ({ manifest }: BackupFile): boolean =>
   manifest.flaws.every((flaw) => flaw.endsWith(UNDECLARED));
 
-export interface BackupRequest {
+export interface TakeRequest {
   /** Names the work's directory and its draft. */
   readonly id: string;
   readonly state: StateContract;
@@ -42,7 +42,7 @@ export interface BackupMeans {
 /** Copies a state while its program may write, and packs it. The file gets its name once it was read back whole. */
 export async function takeBackup(
   { scratch, lease }: BackupMeans,
-  request: BackupRequest,
+  request: TakeRequest,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const { id, file, state } = request;
@@ -74,7 +74,7 @@ export async function takeBackup(
 const EXISTS = 'it exists, and a backup replaces nothing';
 
 /** Makes the empty draft before any long work; answers why it cannot be made. */
-async function beginDraft({ file, state }: BackupRequest, draft: string): Promise<string | null> {
+async function beginDraft({ file, state }: TakeRequest, draft: string): Promise<string | null> {
   if (existsSync(file)) return EXISTS;
   try {
     const place = join(await realpath(dirname(file)), basename(file));
@@ -89,7 +89,7 @@ async function beginDraft({ file, state }: BackupRequest, draft: string): Promis
 
 async function copyWithFacts(
   lease: BackupMeans['lease'],
-  request: BackupRequest,
+  request: TakeRequest,
   copy: string,
   site: CopySite,
 ): Promise<Outcome<BackupFacts>> {
@@ -131,5 +131,5 @@ async function positionOf(
 const unwritable = (file: string, because: string): Outcome<never> =>
   refused(refusal('backup-unwritable', `${file} cannot be written: ${because}.`));
 
-const failed = ({ about }: BackupRequest, because: string): Outcome<never> =>
+const failed = ({ about }: TakeRequest, because: string): Outcome<never> =>
   refused(refusal('backup-failed', `The state of ${about.target} could not be backed up: ${because}.`));

@@ -6,7 +6,7 @@ import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 /** Entries of one `files` store. */
 const ENTRIES_LIMIT = 1_000_000;
 
-export interface Entry {
+export interface WalkedEntry {
   /** Below its pinned directory, until the walk goes on. */
   readonly name: string;
   /** From the top. */
@@ -18,9 +18,9 @@ export interface Entry {
  * Every entry, parents first, in the order of the names. A directory is read through its own descriptor, so no link
  * takes its place. `onOddName` hears of names that are not UTF-8, which are passed over.
  */
-export function* walk(top: SyncPinned, onOddName?: (path: string) => void): Generator<Entry> {
+export function* walk(top: SyncPinned, onOddName?: (path: string) => void): Generator<WalkedEntry> {
   let entries = 0;
-  function* below(directory: SyncPinned, above: string): Generator<Entry> {
+  function* below(directory: SyncPinned, above: string): Generator<WalkedEntry> {
     for (const own of readdirSync(directory.path, 'buffer').toSorted((a, b) => a.compare(b))) {
       entries += 1;
       if (entries > ENTRIES_LIMIT) throw new Error(`${readlinkSync(top.path)} has more than ${ENTRIES_LIMIT} entries`);

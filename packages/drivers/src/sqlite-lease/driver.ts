@@ -14,7 +14,7 @@ const REMEMBERED_ROOTS = 10_000;
 
 /** The lease port on SQLite in WAL mode. */
 export interface SqliteLease extends LeasePort {
-  /** The steps of `exchange.ts`. They run in the disk's thread, so that no reading opens a store between two renames. */
+  /** The steps of `exchange.ts`, in the disk's thread: no reading opens a store between two renames. */
   exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>>;
   finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>>;
   /** Closes the connections to one state, so that the daemon holds none of its files open. */
