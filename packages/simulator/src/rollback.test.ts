@@ -121,6 +121,13 @@ test('a rollback brings a target up that is down', async () => {
   assert.deepEqual([view?.desired, view?.lease?.state, view?.route?.members.length], ['up', 'held', 1]);
 });
 
+test('a rollback that a freeze holds can be cancelled, and does not run when the freeze is cleared', async () => {
+  const freezes = [{ target: 'app', fromMs: 1_500, untilMs: 6_000, unreadable: false }];
+  const orders = [{ atMs: 3_000, kind: 'cancel', target: 'app' }] as const;
+  const { results, violations } = await run({ ...thereAndBack(), freezes, orders });
+  assert.deepEqual([violations, results[2]?.outcome], [[], 'cancelled']);
+});
+
 test('the second of two rollbacks at once does not bring the bad release back', async () => {
   const { submit, up, rollBack } = operator();
   await up('good/1');

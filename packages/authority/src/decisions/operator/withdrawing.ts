@@ -8,16 +8,6 @@ import { decideBy } from '../steps/steps.ts';
 
 type Kind = NonNullable<TransactionRecord['withdrawal']>['kind'];
 
-/** An operator cannot cancel continuity's restart (I9). */
-const CANCELLABLE: ReadonlySet<TransactionRecord['request']['kind']> = new Set([
-  'up',
-  'takeover',
-  'restart',
-  'restore',
-  'down',
-  'remove',
-]);
-
 /**
  * Why a transaction cannot be cancelled or expired; `null` if it can. The engine asks this in the compare-and-swap that
  * records the withdrawal, so the transaction cannot pass its fence in between.
@@ -31,7 +21,8 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   if (tx.ended || tx.withdrawal !== null || phase === 'aborting') {
     return refusal('nothing-to-cancel', `${tx.id} ${wordFor(tx)}.`);
   }
-  if (!CANCELLABLE.has(tx.request.kind)) {
+  // Only a hold suspends restarts (I9).
+  if (tx.request.kind === 'continuity') {
     return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which cannot be cancelled.`);
   }
   return isBeforeFence(phase)
