@@ -78,21 +78,22 @@ export class Operators {
     const engine = this.#engine();
     if (engine === null) return;
     const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local' };
-    if (order.kind === 'restore') {
-      const { kind, target, file = BACKUPS.good } = order;
-      const taken = await this.#asked(engine, { ...about, kind, target, file });
-      if (taken === null) return;
-      if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
-    } else if (order.kind === 'restart' || order.kind === 'down' || order.kind === 'remove') {
-      const request = order.kind === 'remove' ? { kind: order.kind, deleteState: false } : { kind: order.kind };
-      const taken = await this.#asked(engine, { ...about, ...request, target: order.target });
-      if (taken === null) return;
-      if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
-    } else {
+    if (order.kind === 'cancel' || order.kind === 'expire') {
       const view = await engine.target(order.target);
       const transaction = this.#orderedAbout.get(index) ?? view?.transaction?.id ?? 'none';
       this.#orderedAbout.set(index, transaction);
       if ((await this.#asked(engine, { ...about, kind: order.kind, transaction })) === null) return;
+    } else {
+      const requests = {
+        restart: { kind: 'restart' },
+        rollback: { kind: 'rollback', to: null },
+        restore: { kind: 'restore', file: order.file ?? BACKUPS.good },
+        down: { kind: 'down' },
+        remove: { kind: 'remove', deleteState: false },
+      } as const;
+      const taken = await this.#asked(engine, { ...about, ...requests[order.kind], target: order.target });
+      if (taken === null) return;
+      if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
     }
     this.#ordered.add(index);
   }

@@ -68,7 +68,7 @@ export interface Scenario {
   /** What operators ask for beside deployments. */
   readonly orders: readonly {
     readonly atMs: number;
-    readonly kind: 'cancel' | 'expire' | 'restart' | 'restore' | 'down' | 'remove';
+    readonly kind: 'cancel' | 'expire' | 'restart' | 'rollback' | 'restore' | 'down' | 'remove';
     readonly target: string;
     /** What a restore reads; a good backup by default. */
     readonly file?: string;
@@ -150,6 +150,18 @@ function kindOf(roll: Dice): Pick<TargetShape, 'attended' | 'alone' | 'mixed'> {
   return { attended: roll.hits(0.6), alone: roll.hits(0.4), mixed: roll.hits(0.3) };
 }
 
+/** Rollbacks and downs have dice of their own, so that most seeds keep their scenario. */
+const APART = 0xbac3;
+
+type Order = Scenario['orders'][number];
+
+const ordersOf = (roll: Dice, chance: number, kinds: readonly Order['kind'][], targets: readonly string[]): Order[] =>
+  Array.from({ length: roll.hits(chance) ? roll.between(1, 3) : 0 }, () => ({
+    atMs: roll.between(10, 9_000),
+    kind: roll.pick(kinds),
+    target: roll.pick(targets),
+  }));
+
 /** A scenario that a seed stands for: a few targets and deployments, with whatever can go wrong. */
 export function scenarioOf(seed: number): Scenario {
   const roll = dice(seed);
@@ -186,11 +198,10 @@ export function scenarioOf(seed: number): Scenario {
       freezes: several(0.3, () => ({ target: roll.pick(targets), unreadable: roll.hits(0.3), ...span() })),
       holds: several(0.2, () => ({ target: roll.pick(targets), unreadable: roll.hits(0.3), ...span() })),
       reboots: several(0.15, () => ({ atMs: roll.between(100, 12_000) })),
-      orders: Array.from({ length: roll.hits(0.4) ? roll.between(1, 3) : 0 }, () => ({
-        atMs: roll.between(10, 9_000),
-        kind: roll.pick(['cancel', 'expire', 'restart'] as const),
-        target: roll.pick(targets),
-      })),
+      orders: [
+        ...ordersOf(roll, 0.4, ['cancel', 'expire', 'restart'], targets),
+        ...ordersOf(dice(seed ^ APART), 0.15, ['rollback', 'rollback', 'down'], targets),
+      ],
       observerDown: several(0.2, span),
       wallSteps: several(0.3, () => ({ atMs: roll.between(0, 6_000), byMs: roll.pick([-3_600_000, 3_600_000]) })),
       lateChance: roll.hits(0.2) ? 0.03 : 0,

@@ -14,6 +14,7 @@ export function stopIntent(entry: Entry, kinds: ReadonlySet<string> = ENDS): Tar
 }
 
 const ENDS: ReadonlySet<string> = new Set(['down', 'remove']);
+const STARTS: ReadonlySet<string> = new Set(['up', 'rollback']);
 /** A restore stops everything too, and the target comes back by itself. */
 export const RESTORES: ReadonlySet<string> = new Set(['restore']);
 
@@ -26,7 +27,7 @@ function downSince({ ledger }: World): ReadonlyMap<string, number> {
     if (entry.kind !== 'durable') continue;
     for (const { key, next } of entry.mutations) {
       const tx = key.kind === 'transaction' ? (next as unknown as TransactionRecord | null) : null;
-      if (tx?.request.kind === 'up' && tx.state.phase === 'planned') since.delete(tx.target);
+      if (tx?.state.phase === 'planned' && STARTS.has(tx.request.kind)) since.delete(tx.target);
     }
   }
   return since;
