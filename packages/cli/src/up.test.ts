@@ -58,6 +58,13 @@ const deploying = (...events: object[]): Record<string, unknown> => ({
   [EVENTS]: stream({ event: 'snapshot', data: snapshot }, ...events.map((data) => ({ data }))),
 });
 
+test('F2: a queued command says whose command is ahead, and how to withdraw it', async (t) => {
+  const ahead = [{ transaction: 'tx-0', actor: 'login:ada', phase: 'sealed' }];
+  const { environment, err } = await stage(t, { ...deploying(outcome()), 'POST /v1/commands': { ...RECEIPT, ahead } });
+  await run(environment(['down', 'ghostlight']));
+  assert.match(err.join(''), /^Queued behind tx-0 of login:ada, in sealed\.\n.*idunn cancel/);
+});
+
 test('up in plain lines ends with one sentence that says what is admitted', async (t) => {
   const { environment, out, asked } = await stage(t, deploying(materialized, outcome()));
   assert.equal(await run(environment(['up', 'ghostlight'])), 0);

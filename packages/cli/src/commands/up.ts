@@ -61,9 +61,17 @@ export async function run(context: Context, request: CommandRequest, options: Fo
   }
   const { transaction, target, asSealed } = receipt.value;
   if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
-  environment.err.write(leftOut(await left));
+  environment.err.write(behind(receipt.value) + leftOut(await left));
   const outcome = await followTransaction(context, { request, target, transaction }, options);
   return exitOfOutcome(outcome);
+}
+
+/** The command ahead may wait on a freeze for days, and this one's own events say nothing of that (F2). */
+function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
+  if (repeated || ahead.length === 0) return '';
+  const lines = ahead.map(({ transaction, actor, phase }) => `Queued behind ${transaction} of ${actor}, in ${phase}.`);
+  const next = `idunn status ${target} shows what it waits on, and idunn cancel TRANSACTION withdraws it.`;
+  return `${[...lines, next].map(printable).join('\n')}\n`;
 }
 
 /** Git never runs as root. */
