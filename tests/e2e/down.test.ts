@@ -40,6 +40,7 @@ test('a service and its fleet are taken down and removed', async (t) => {
       (await exits(0, 'status', 'ghostlight')).out,
       /down {4}by \S+, .*: moving racks; .*idunn up ghostlight/,
     );
+    assert.match((await exits(0, 'plan', 'ghostlight')).out, /no difference from the release that served last/);
     assert.match((await exits(3, 'down', 'observer')).err, /observer-needed/);
   });
 

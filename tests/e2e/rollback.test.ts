@@ -60,6 +60,7 @@ test('a service goes back to a retained release, and its settings are shown and 
     ]);
     await said(0, 'rollback', '--reason', 'too wild');
     assert.deepEqual(await running(), [first, 'calm', 'second secret']);
+    assert.match(await said(0, 'status'), /asked +last by .*: rollback\n/);
     const rows = `${first.slice(0, 12)} .* UTC +\\S+ +admitted +too wild\n.* ${second.slice(0, 12)} .* previous`;
     assert.match(await said(0, 'release', 'list'), new RegExp(rows));
     await rename(`${fleet.repository}.away`, fleet.repository);

@@ -13,7 +13,7 @@ import { type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import type { Drivers } from './drivers.ts';
 import type { Ground } from './ground.ts';
-import { admittedDossier, dossierOf } from './verify/dossier.ts';
+import { dossierOf } from './verify/dossier.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
 
@@ -73,15 +73,19 @@ export function releaseParts(
       return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
     },
     async compared(plan) {
-      const running = await admittedDossier(store, plan.target);
-      if (running === null || running.body === null) return plan;
-      const { release, revision: commit, document } = running.body;
+      const record = await read('target', plan.target);
+      const served = record?.admitted ?? record?.down?.last ?? null;
+      const before = served === null ? null : await dossierOf(store, served.incarnation);
+      if (served === null || before === null) return plan;
+      const changed = { release: served.release, commit: served.revision, changes: planChanges(before.plan, plan) };
+      if (before.body === null) return { ...plan, difference: { ...changed, changedSecrets: [], down: true } };
+      const { activation } = before.body.document;
       const changedSecrets: string[] = [];
       for (const secret of plan.launch.secrets) {
         const alone = { ...plan.launch, secrets: [secret] };
-        if (await drivers.workload.secretsChanged?.(document.activation, alone)) changedSecrets.push(secret.name);
+        if (await drivers.workload.secretsChanged?.(activation, alone)) changedSecrets.push(secret.name);
       }
-      return { ...plan, difference: { release, commit, changes: planChanges(running.plan, plan), changedSecrets } };
+      return { ...plan, difference: { ...changed, changedSecrets } };
     },
   };
 }

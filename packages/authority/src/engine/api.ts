@@ -211,7 +211,12 @@ export interface TargetView {
   /** How what is admitted makes room for the next, with the reason of an outage by design; `null` before. */
   readonly rollout: RolloutContract | null;
   /** Who asked for what is desired, `null` before the first time. */
-  readonly asked: { readonly actor: string; readonly ref: string | null; readonly since: string } | null;
+  readonly asked: {
+    readonly actor: string;
+    readonly ref: string | null;
+    readonly since: string;
+    readonly rollback?: true;
+  } | null;
   readonly transaction: {
     readonly id: string;
     readonly kind: string;

@@ -7,7 +7,7 @@ import { processesOf } from '../ports/handle.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RouteMember } from '../ports/route-port.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
-import type { TargetRecord } from '../records/target.ts';
+import type { DesiredRecord, TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { IncarnationView, StopView, TargetView } from './api.ts';
@@ -61,6 +61,12 @@ async function stopsOn(
     hold: hold.kind === 'seen' ? stopView(hold.value) : null,
     unread,
   };
+}
+
+async function askedOf({ journal }: EngineCore, desired: DesiredRecord): Promise<TargetView['asked']> {
+  const asked = { actor: desired.actor, ref: desired.ref, since: isoAt(desired.at) };
+  const operation = await journal.read('operation', desired.operation);
+  return operation?.value.request.kind === 'rollback' ? { ...asked, rollback: true } : asked;
 }
 
 /** One target from records and live evidence; what cannot be read shows as null with an incident, never as a guess. */
@@ -128,8 +134,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
         : null,
     static: null,
     rollout: admitted === null ? null : (plan?.rollout ?? null),
-    asked:
-      desired === null ? null : { actor: desired.value.actor, ref: desired.value.ref, since: isoAt(desired.value.at) },
+    asked: desired === null ? null : await askedOf(core, desired.value),
     transaction:
       run === undefined
         ? null

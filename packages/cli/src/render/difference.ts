@@ -9,12 +9,12 @@ type Change = NonNullable<PlanAnswer['difference']>['changes'][number];
 /** How a plan differs from the admitted release. A secret shows only its name (F30). */
 export function renderDifference({ difference }: PlanAnswer, style: Style): string[] {
   if (difference === undefined) return [];
-  const { commit, changes, changedSecrets } = difference;
+  const { commit, changes, changedSecrets, down } = difference;
   const rows = [
     ...changes.map((change) => [`  ${printable(change.setting)}`, changeOf(change, style)]),
     ...changedSecrets.map((name) => [`  secret.${name}`, 'has a new value']),
   ];
-  const running = `the admitted release (commit ${short(commit)})`;
+  const running = `${down ? 'the release that served last' : 'the admitted release'} (commit ${short(commit)})`;
   return rows.length === 0
     ? ['', `no difference from ${running}`]
     : ['', `${style.bold('difference')} from ${running}`, ...table(rows)];

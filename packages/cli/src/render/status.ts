@@ -112,7 +112,7 @@ function downLines({ target, down }: TargetStatus, nowMs: number): string[] {
 function askedLines({ asked = null, desired, down }: TargetStatus, nowMs: number): string[] {
   if (asked === null || (desired === 'down' && down !== undefined)) return [];
   const ref = asked.ref === null ? '' : ` ${short(asked.ref)}`;
-  return [`asked   last by ${asked.actor}, ${ago(asked.since, nowMs)}: ${desired}${ref}`];
+  return [`asked   last by ${asked.actor}, ${ago(asked.since, nowMs)}: ${asked.rollback ? 'rollback' : desired}${ref}`];
 }
 
 function transactionLines({ transaction }: TargetStatus, style: Style): string[] {

@@ -297,6 +297,8 @@ export const plan = z.object({
       changes: z.array(z.object({ setting: z.string(), before: z.string().nullable(), after: z.string().nullable() })),
       /** The names of the secrets whose values have changed since the process started. */
       changedSecrets: z.array(z.string()),
+      /** The target is down: the release is the one that served last, and secret values are not compared. */
+      down: z.exactOptional(z.literal(true)),
     }),
   ),
 });

@@ -129,7 +129,16 @@ export const targetStatus = z.object({
   /** Of what is admitted. */
   rollout: rollout.nullable(),
   /** Who asked for what is desired, and when; `ref` is `null` where the binding's own was meant. */
-  asked: z.exactOptional(z.object({ actor: z.string(), ref: z.string().nullable(), since: instant }).nullable()),
+  asked: z.exactOptional(
+    z
+      .object({
+        actor: z.string(),
+        ref: z.string().nullable(),
+        since: instant,
+        rollback: z.exactOptional(z.literal(true)),
+      })
+      .nullable(),
+  ),
   transaction: transaction.nullable(),
   queued: z.array(z.object({ transaction: z.string(), actor: z.string(), since: instant })),
   continuity: z.object({ streak: z.int(), nextAttemptAt: instant.nullable() }),
