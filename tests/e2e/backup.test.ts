@@ -120,12 +120,12 @@ test('backups and restores of real services', async (t) => {
     async () => {
       const { stores } = await backUp(fleet, 'ghostlight', '--to', `${fleet.work}/`);
       assert.equal((await fleet.idunn('down', 'ghostlight')).code, 0);
-      const asked = await fleet.client.command({ kind: 'restore', operationId: 'ruined', target: 'ghostlight', file });
-      assert.ok(asked.ok);
       const root = join(fleet.work, 'world');
       const database = join(root, stores[0]?.path ?? '');
       await truncate(`${database}-wal`);
       await writeFile(database, 'ruined');
+      const asked = await fleet.client.command({ kind: 'restore', operationId: 'ruined', target: 'ghostlight', file });
+      assert.ok(asked.ok);
       await until(
         () => fleet.client.transaction(asked.value.transaction),
         (view) => view.ok && view.value.phase !== 'planned' && view.value.phase !== 'queued',
