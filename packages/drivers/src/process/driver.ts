@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Exit, ProcessHandle, RunningLaunch } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
@@ -152,7 +152,8 @@ export function createProcessSupervisor(
     watch: (handle) => deaths.watch(handle, filesOf(handle.activation).alive),
     subscribe: (listener) => deaths.subscribe(listener),
     async stop(handle, graceMs) {
-      const singleProcess = ticketOf(handle.activation)?.singleProcess === true;
+      // A retired activation has no ticket any more. Its mark says that nobody was left of it (I9).
+      const singleProcess = ticketOf(handle.activation)?.singleProcess ?? existsSync(filesOf(handle.activation).gone);
       const fifo = filesOf(handle.activation).alive;
       stopping.add(handle.activation);
       execs.endOf(handle.activation, 'service-stopped');

@@ -61,6 +61,14 @@ test('F25: a program that ends at once is not waited for', async (t) => {
   }
 });
 
+test('I9: a single process that was retired is still seen gone, as when it is left holding the lease', async (t) => {
+  const bench = new Bench(t, { controlGroups: 'never' });
+  const handle = await bench.start(bench.sleep({ singleProcess: true }));
+  await bench.driver.stop(handle, 60_000);
+  await bench.driver.retire('game', handle.activation);
+  assert.equal((await bench.driver.stop(handle, 60_000)).kind, 'gone');
+});
+
 test('I10: without a control group the parent’s end proves nothing of its children', async (t) => {
   const bench = new Bench(t, { controlGroups: 'never' });
   const handle = await bench.start(bench.launch('stubborn'));
