@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type { StateContract } from '@idunn/release';
 import { pack } from 'tar-stream';
@@ -132,4 +133,11 @@ test('nothing is written outside the directory, by a path or through a link', as
     assert.match(await whyNot(), /^backup-damaged.*escaped lies/);
     assert.ok(!existsSync(join(work, 'escaped')));
   }
+});
+
+test('a backup of the first format is restored for ever', async (t) => {
+  const { work } = await packed(t);
+  const golden = fileURLToPath(new URL('../../golden/backup-v1.tar.gz', import.meta.url));
+  assert.ok((await unpack(golden, join(work, 'out'), STATE)).ok);
+  assert.equal(readFileSync(join(work, 'out/uploads/link'), 'utf8'), 'kept for ever\n');
 });

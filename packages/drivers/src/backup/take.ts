@@ -6,6 +6,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { makeCopy } from '../copy/make-copy.ts';
 import type { CopySite } from '../copy/run-program.ts';
+import { outermost } from '../copy/stores.ts';
 import { isErrno, messageOf } from '../errors.ts';
 import { namesIn } from '../files.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
@@ -18,6 +19,7 @@ import type { Scratch } from './scratch.ts';
 
 /** So many undeclared names are reported. */
 const UNDECLARED_LIMIT = 10;
+const SIDE_FILE = /-(?:wal|shm|journal)$/;
 const UNDECLARED = 'is left out: the recipe does not declare it as a store';
 
 /** The backup holds its stores faithfully. */
@@ -110,12 +112,17 @@ async function copyWithFacts(
 
 /** What a program keeps beside its stores is in no backup. Its operator should learn that before it is needed. */
 async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
-  const declared = new Set(stores.map(({ path }) => path.split('/')[0]));
-  return (await namesIn(root))
-    .filter((name) => !name.startsWith(OWN_FILES) && !declared.has(name))
-    .filter((name) => !declared.has(name.replace(/-(?:wal|shm|journal)$/, '')))
-    .slice(0, UNDECLARED_LIMIT)
-    .map((name) => `${name} ${UNDECLARED}`);
+  const declared = new Set(outermost(stores).map(({ path }) => path));
+  const found: string[] = [];
+  const search = async (directory: string): Promise<void> => {
+    for (const path of (await namesIn(join(root, directory))).map((name) => join(directory, name))) {
+      if (path.startsWith(OWN_FILES) || declared.has(path) || declared.has(path.replace(SIDE_FILE, ''))) continue;
+      if ([...declared].some((store) => store.startsWith(`${path}/`))) await search(path);
+      else found.push(path);
+    }
+  };
+  await search('.');
+  return found.slice(0, UNDECLARED_LIMIT).map((path) => `${path} ${UNDECLARED}`);
 }
 
 /** The lease row knows which schema was written last. A state without a row has the schema of its build. */

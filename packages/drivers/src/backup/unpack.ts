@@ -1,5 +1,15 @@
-import { lstatSync, mkdirSync, statfsSync } from 'node:fs';
-import { chmod, mkdir, open, symlink } from 'node:fs/promises';
+import {
+  chmodSync,
+  closeSync,
+  fchmodSync,
+  futimesSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  statfsSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
@@ -29,7 +39,7 @@ export async function unpack(file: string, to: string, state: StateContract): Pr
     const damage = oddStore(to, state) ?? damageIn(to, state.stores);
     if (damage !== null) throw new Error(damage);
     // Its owner can always enter and change a directory, or it could not be moved into place.
-    for (const [path, mode] of modes) await chmod(path, mode | 0o700);
+    for (const [path, mode] of modes) chmodSync(path, mode | 0o700);
     return ok(manifest);
   } catch (error) {
     if (isErrno(error, 'ENOSPC', 'EDQUOT')) return refused(refusal('backup-no-space', `${dirname(to)} is full.`));
@@ -39,14 +49,19 @@ export async function unpack(file: string, to: string, state: StateContract): Pr
 
 async function write(path: string, entry: ArchiveEntry, mtime: Date, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   if (entry.type !== 'file') {
-    await (entry.linkname === null ? mkdir(path, { mode: 0o700 }) : symlink(entry.linkname, path));
+    if (entry.linkname === null) mkdirSync(path, { mode: 0o700 });
+    else symlinkSync(entry.linkname, path);
     for await (const chunk of chunks) void chunk;
     return;
   }
-  await using file = await open(path, 'wx', 0o600);
-  await file.writeFile(chunks);
-  await file.chmod(entry.mode);
-  await file.utimes(mtime, mtime);
+  const file = openSync(path, 'wx', 0o600);
+  try {
+    for await (const chunk of chunks) writeFileSync(file, chunk);
+    fchmodSync(file, entry.mode);
+    futimesSync(file, mtime, mtime);
+  } finally {
+    closeSync(file);
+  }
 }
 
 function whyNoRoom({ contentBytes }: BackupManifest, to: string): Refusal | null {

@@ -1,4 +1,4 @@
-import { constants, createReadStream, readlinkSync } from 'node:fs';
+import { constants, createReadStream, readFileSync, readlinkSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
@@ -17,6 +17,8 @@ import {
 
 /** A restore waits for the copy of what it replaces, so speed counts more than size. */
 const GZIP = { level: 1, chunkSize: 131_072 };
+/** Files up to this size are read at once, and gzip is fed pieces of it. Each asynchronous step costs a thread switch. */
+const PIECE_BYTES = 1_048_576;
 
 interface Source {
   readonly entry: ArchiveEntry;
@@ -30,12 +32,15 @@ export async function writeArchive(copy: string, to: string, facts: BackupFacts)
   const content = new ContentDigest();
   for (const { entry, file } of sourcesIn(copy)) {
     content.begin(entry);
-    if (file !== null) for await (const chunk of createReadStream(file)) content.take(chunk as Buffer);
+    if (file === null) continue;
+    const chunks =
+      entry.size <= PIECE_BYTES ? [readFileSync(file)] : createReadStream(file, { highWaterMark: PIECE_BYTES });
+    for await (const chunk of chunks) content.take(chunk as Buffer);
   }
   const tar = pack();
   await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
   const feeding = feed(tar, copy, { ...facts, ...content.end() }).catch((error: Error) => tar.destroy(error));
-  await pipeline(tar as AsyncIterable<Uint8Array>, createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) =>
+  await pipeline(inPieces(tar as AsyncIterable<Uint8Array>), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) =>
     archive.writeFile(chunks),
   );
   await feeding;
@@ -49,11 +54,26 @@ async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<
     const { path, linkname, ...rest } = entry;
     const header = { ...rest, name: `${STATE}/${path}`, mtime, ...(linkname === null ? {} : { linkname }) };
     await new Promise<void>((resolve, reject) => {
-      const sink = tar.entry(header, (error) => (error ? reject(error) : resolve()));
-      if (file !== null) createReadStream(file).on('error', reject).pipe(sink);
+      const done = (error?: Error | null): void => (error ? reject(error) : resolve());
+      if (file === null) tar.entry(header, done);
+      else if (entry.size <= PIECE_BYTES) tar.entry(header, readFileSync(file), done);
+      else createReadStream(file, { highWaterMark: PIECE_BYTES }).on('error', reject).pipe(tar.entry(header, done));
     });
   }
   tar.finalize();
+}
+
+async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  const piece: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    piece.push(chunk);
+    bytes += chunk.length;
+    if (bytes < PIECE_BYTES) continue;
+    yield Buffer.concat(piece.splice(0));
+    bytes = 0;
+  }
+  yield Buffer.concat(piece);
 }
 
 /** Root may pack what a workload's user has copied, so everything is pinned and no link is followed. */

@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, mkdirSync, statfsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { resultCodeOf } from '@idunn/kernel';
 import type { StateStore } from '@idunn/release';
 import { pinDirectory, pinFile } from '../no-follow.ts';
 import { copyDatabase } from './copy-database.ts';
@@ -65,7 +66,13 @@ async function copyStore(
   const name = `${directory.path}/${basename(path)}`;
   using database = pinFile(name);
   if (database === null) return;
-  await copyDatabase({ name, isForeign: orders.as === 'root' }, target);
+  try {
+    await copyDatabase({ name, isForeign: orders.as === 'root' }, target);
+  } catch (error) {
+    // SQLite's own messages name no file.
+    if (error instanceof Error && resultCodeOf(error) !== null) error.message = `${path}: ${error.message}`;
+    throw error;
+  }
   ownLike(database.status, target);
 }
 

@@ -212,3 +212,19 @@ test('the copier reads with its user’s rights, and as root no hard link', {
   assert.equal((await place.copy(stores, 1e9, { as })).answer.kind, 'denied');
   assert.match(JSON.stringify((await place.copy(stores, 1e9, { as: 'root' })).answer), /linked has 2 links/);
 });
+
+test('a copy that is to be kept has every link, and names what it lacks', async (t) => {
+  const place = new Place(t);
+  const all: StateStore = { id: 'all', kind: 'files', path: 'data' };
+  new DatabaseSync(place.file).close();
+  symlinkSync('/nowhere', join(place.from, 'data/absolute'));
+  writeFileSync(Buffer.from(`${place.from}/data/caf\xe9`, 'latin1'), 'text');
+  const { to, answer } = await place.copy([db, all], 1e9, { isKept: true });
+  assert.match(JSON.stringify(answer), /"copied".*data\/caf. is left out/);
+  assert.equal(readlinkSync(join(to, 'data/absolute')), '/nowhere');
+  writeFileSync(place.file, 'no database, though it is declared as one');
+  assert.match(
+    JSON.stringify((await place.copy([db, all], 1e9, { isKept: true })).answer),
+    /"failed".*app.db is damaged/,
+  );
+});

@@ -165,7 +165,7 @@ export const driversErrors = entries({
   },
   'store-missing': {
     reason: 'A store that this state had before is missing.',
-    remedy: 'Mount its disk or restore the file; Idunn does not create an empty replacement.',
+    remedy: 'Mount its disk or run idunn restore; Idunn does not create an empty replacement.',
     blame: 'system',
     retry: 'retryable',
   },
@@ -207,7 +207,7 @@ export const driversErrors = entries({
   },
   'lease-row-missing': {
     reason: 'A store that Idunn has leased before has no lease row any more.',
-    remedy: 'Restore the store from its last backup while no program has it open; idunn status shows what is known.',
+    remedy: 'Run idunn restore with its last backup; idunn status shows what is known.',
     blame: 'system',
     retry: 'final',
   },
