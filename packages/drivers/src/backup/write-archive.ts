@@ -17,7 +17,7 @@ import {
 
 /** A restore waits for the copy of what it replaces, so speed counts more than size. */
 const GZIP = { level: 1, chunkSize: 131_072 };
-/** Files up to this size are read at once, and gzip is fed pieces of it. Each asynchronous step costs a thread switch. */
+/** A file up to this size is read at once, and gzip gets pieces of it: each asynchronous step is costly. */
 const PIECE_BYTES = 1_048_576;
 
 interface Source {

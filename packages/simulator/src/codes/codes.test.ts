@@ -21,6 +21,13 @@ const RAISING: readonly string[] = [
 /** Why a code is never reached by them. One that is reached all the same has no place here. */
 const UNREACHED: Partial<Record<Code, string>> = {
   'attendant-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',
+  'backup-damaged': 'the answer to a restore; restore.test.ts reaches it',
+  'backup-failed': 'the daemon reports it; the simulated world schedules no backups',
+  'backup-not-accepted': 'the answer to a restore of a target without state',
+  'backup-overdue': 'the daemon reports it; the simulated world schedules no backups',
+  'backup-unreadable': 'the answer to a restore; restore.test.ts reaches it',
+  'restore-failed': 'the simulated machine has a driver that restores',
+  'restore-unfinished': 'an incident of a restore; restore-state.test.ts reaches it',
   'binding-missing': 'the daemon reports it; the simulated world has no binding files',
   'engine-fault': 'a defect of Idunn’s own; the checker of faults allows none',
   'exchange-faults-repeated': 'the simulated proxy has no faults of its own',
