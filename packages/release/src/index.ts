@@ -36,7 +36,7 @@ export { type Fleet, routeName } from './fleet/fleet.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export type { NotifierFile } from './fleet/schema.ts';
-export { companionLaunch, longestSettleMs } from './model/companion.ts';
+export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
 export type * from './model/plan.ts';
 export { startKindOf } from './model/plan.ts';
 export type * from './model/sealed-release.ts';

@@ -54,16 +54,18 @@ test('I2: what is not the sealed program is killed', GROUPS, async (t) => {
   assert.deepEqual(await bench.driver.companions?.('game', request.activation.activation, ['w']), seen([run]));
 });
 
-test('a stop ends only the companions, and their end says that it was asked for', GROUPS, async (t) => {
+test('a stop ends only those named, and their end says that it was asked for', GROUPS, async (t) => {
   const { bench, request } = await serving(t);
   const { activation } = request.activation;
   await start(bench.driver, request);
-  must(await bench.driver.join({ ...request, name: 'job' }));
-  must((await bench.driver.stopCompanions?.(activation, ['w'], 10_000)) ?? assert.fail());
+  const job = must(await bench.driver.join({ ...request, name: 'job' }));
+  must(await bench.driver.join({ ...request, name: 'other' }));
+  must((await bench.driver.stopCompanions?.(activation, ['w', 'job'], 10_000)) ?? assert.fail());
+  assert.equal(job.wasCutOff(), true);
   const run = await start(bench.driver, request);
   assert.ok(run.state === 'ended' && run.asked);
   assert.deepEqual(
     (await bench.driver.joined(activation)).map(({ name }) => name),
-    ['job'],
+    ['other'],
   );
 });

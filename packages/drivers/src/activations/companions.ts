@@ -73,7 +73,7 @@ export class Companions implements CompanionPort {
       return found;
     });
     // Outside the turn, so that `status` answers during the grace.
-    const answers = await Promise.all(running.map((process) => process.stop(graceMs)));
+    const answers = await Promise.all(running.map((process) => process.cutOff(graceMs)));
     const left = answers.find((answer) => answer.kind === 'unknown');
     return left === undefined ? ok('stopped') : refused(refusal('evidence-unknown', left.because));
   }

@@ -39,12 +39,14 @@ export interface JoinedProcess {
    */
   readonly ended: Promise<Exit | null>;
   runningMs(): number;
-  /** Once it has ended: whether a fence or the end of its activation ended it, even if it exited with 0. */
+  /** Once it has ended: whether `cutOff`, a fence or the end of its activation ended it, even if it exited with 0. */
   wasCutOff(): boolean;
   /** What runs (I2), and the digest of the argv that it was started with. */
   observe(): Promise<Evidence<ObservedRuntime & { readonly launchedArgv: ObservedRuntime['argv'] }>>;
   /** Ends it and its descendants, and no other process of the activation. */
   stop(graceMs: number): Promise<StopAnswer>;
+  /** As `stop`, for a process whose work is still wanted. */
+  cutOff(graceMs: number): Promise<StopAnswer>;
 }
 
 /** Needed to run more than one program in an activation. */

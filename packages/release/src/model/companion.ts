@@ -9,6 +9,12 @@ export function companionLaunch(
   return { ...shared, program, ...(becomes === undefined ? {} : { becomes }), args };
 }
 
+/** The names of its companions and jobs. */
+export const joinedNames = ({ companions = [], jobs = [] }: LaunchContract): readonly string[] => [
+  ...companions.map(({ name }) => name),
+  ...jobs.map(({ id }) => id),
+];
+
 /** How long the slowest of them takes to count as started, in milliseconds. */
 export const longestSettleMs = (companions: readonly Pick<Companion, 'settleMs'>[] = []): number =>
   Math.max(0, ...companions.map(({ settleMs }) => settleMs));

@@ -38,6 +38,7 @@ export function startWorker(world: World, { target, activation, state, run }: Co
 
 export function stopWorker(world: World, activation: string): Outcome<'stopped'> {
   const process = world.processes.get(activation);
+  process?.cutJob();
   if (process?.child === true && process.worker !== null) {
     process.worker = { ...process.worker, asked: true };
     world.empty(process);

@@ -61,6 +61,19 @@ test('a missed deadline names a companion only if it waited for one', () => {
   );
 });
 
+test('old jobs end before the route holds too, so that a slow one fails no request', () => {
+  const { plans } = evidence({});
+  const schedule = { cron: '@daily', timeZone: 'UTC' };
+  const job = { id: 'j', program: launch.program, args: [], schedule, overlap: 'skip', timeoutMs: 1 } as const;
+  const old = { ...OLD.plan, launch: { ...OLD.plan.launch, jobs: [job] } };
+  const e = evidence({ plans: { ...plans, [OLD.subject.plan]: old } });
+  const { stopMs } = NEW.plan.deadlines;
+  const stop = { kind: 'stop-companions', activation: 'act-old', names: ['j'], graceMs: stopMs };
+  assert.deepEqual(decide(transaction(HANDOVER), e), { kind: 'act', effect: stop, reached: 'incumbent-fenced' });
+  const { untilMs } = handoverContext(transaction(HANDOVER), e, HANDOVER, HANDOVER.passage);
+  assert.equal(untilMs, (context(null).untilMs ?? 0) + stopMs);
+});
+
 test('old companions end before the route holds, and their time comes on top of the deadline', () => {
   const { plans } = evidence({});
   const old = { ...OLD.plan, launch: { ...OLD.plan.launch, companions: [worker] } };

@@ -1,5 +1,5 @@
 import { refusal } from '@idunn/kernel';
-import type { Companion } from '@idunn/release';
+import { type Companion, joinedNames } from '@idunn/release';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import { handoverEndsFirst } from '../checks/strategy.ts';
 import { wait } from '../steps/decision.ts';
@@ -12,8 +12,8 @@ import { currentLaunch, type HandoverContext } from './progress.ts';
 const LOOK_MS = 250;
 
 /**
- * The predecessors' companions end while their main process still serves, so a worker that finishes its job holds up
- * no request. This is no fence: where there is state, the whole tree is still seen gone before the row moves (I1).
+ * The predecessors' companions and jobs end while their main process still serves, so one that ends slowly holds up
+ * no request. This is no fence: where there is state, they are still seen gone before the row moves (I1).
  */
 export function* stopCompanions(h: HandoverContext): Fallible {
   const { e, handover, plan } = h;
@@ -22,8 +22,8 @@ export function* stopCompanions(h: HandoverContext): Fallible {
   const graceMs = h.kind === 'deployment' ? plan.deadlines.stopMs : plan.deadlines.relinquishMs;
   for (const { document, plan: digest } of handover.predecessors) {
     const { activation } = document;
-    const names = planOf(e, digest).launch.companions?.map(({ name }) => name);
-    if (names === undefined || isGone(e, activation) || activation === handover.successor.launch.id) continue;
+    const names = joinedNames(planOf(e, digest).launch);
+    if (names.length === 0 || isGone(e, activation) || activation === handover.successor.launch.id) continue;
     const effect = { kind: 'stop-companions', activation, names, graceMs } as const;
     yield* bestEffort(e, effect, `the further processes of ${activation} to end`);
   }

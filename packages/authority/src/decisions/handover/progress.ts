@@ -1,4 +1,4 @@
-import { longestSettleMs, type Plan } from '@idunn/release';
+import { joinedNames, longestSettleMs, type Plan } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
@@ -73,9 +73,9 @@ function handoverDeadlineMs(h: Omit<HandoverContext, 'untilMs'>): number | null 
   return Math.min(capMs, enteredMs + plan.deadlines[own] + beforeGrantMs + withCompanionsMs);
 }
 
-/** The time that old companions may take to end, and new ones to start and settle, comes on top of a deadline. */
+/** The time that old companions and jobs may take to end, and new companions to settle, comes on top of a deadline. */
 function companionsMs({ e, handover, plan: { launch, deadlines } }: Omit<HandoverContext, 'untilMs'>): number {
-  const stops = handover.predecessors.some(({ plan }) => planOf(e, plan).launch.companions !== undefined);
+  const stops = handover.predecessors.some(({ plan }) => joinedNames(planOf(e, plan).launch).length > 0);
   const startMs = launch.companions === undefined ? 0 : deadlines.startMs + longestSettleMs(launch.companions);
   return (stops ? deadlines.stopMs : 0) + startMs;
 }

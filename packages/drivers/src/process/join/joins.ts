@@ -132,8 +132,13 @@ export class Joins implements Joining {
         await ended;
         return stopped;
       },
+      cutOff(graceMs) {
+        running.isCutOff = true;
+        return process.stop(graceMs);
+      },
     };
-    this.#running.set(key, { process, died: () => death.resolve(null), isCutOff: false });
+    const running: Running = { process, died: () => death.resolve(null), isCutOff: false };
+    this.#running.set(key, running);
     return process;
   }
 
