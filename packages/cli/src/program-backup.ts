@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
-import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
+import { type Finish, reason, withTransactionOptions } from './program-options.ts';
 
 /** The commands that copy a service's state out and back in. */
 export function backupCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -23,18 +23,14 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       const { backup } = await import('./commands/backup.ts');
       finish(await backup(environment, target, command.optsWithGlobals()));
     });
-  idunn
-    .command('restore')
-    .description('stop a target, replace its state by a backup, and start it again; the old state is kept')
-    .argument('<target>', 'a target', targetName)
-    .requiredOption('--from <file>', 'a file that idunn backup wrote, in this fleet or another')
-    .addOption(operation)
-    .addOption(reason)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { restore } = await import('./commands/restore.ts');
-      finish(await restore(environment, target, command.optsWithGlobals()));
-    });
+  withTransactionOptions(
+    idunn
+      .command('restore')
+      .description('stop a target, replace its state by a backup, and start it again; the old state is kept')
+      .argument('<target>', 'a target', targetName)
+      .requiredOption('--from <file>', 'a file that idunn backup wrote, in this fleet or another'),
+  ).action(async (target: string, _options, command: Command) => {
+    const { restore } = await import('./commands/restore.ts');
+    finish(await restore(environment, target, command.optsWithGlobals()));
+  });
 }

@@ -1,41 +1,33 @@
 import { type Command, Option } from 'commander';
 import { targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
-import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
+import { type Finish, plain, reason, withTransactionOptions } from './program-options.ts';
 
 /** The commands that end a service or a fleet. */
 export function downCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  idunn
-    .command('down')
-    .description('drain and stop a target until the next up; its state is kept')
-    .argument('<target>', 'a target', targetName)
-    .addOption(operation)
-    .addOption(reason)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { down } = await import('./commands/down.ts');
-      finish(await down(environment, target, command.optsWithGlobals()));
-    });
-  idunn
-    .command('remove')
-    .description('stop a target and delete what Idunn keeps of it; its state stays unless you ask')
-    .argument('<target>', 'a target', targetName)
-    .option('--confirm <name>', 'the target’s name, instead of typing it')
-    .option('--delete-state', 'also delete the stores of its state')
-    .option('--backup', 'take it down and back up its state first')
-    .option('--no-backup', 'do not offer a backup')
-    .addOption(new Option('--backup-to <file>', 'like --backup, to this file or directory').conflicts('backup'))
-    .addOption(operation)
-    .addOption(reason)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { remove } = await import('./commands/remove.ts');
-      finish(await remove(environment, target, command.optsWithGlobals()));
-    });
+  withTransactionOptions(
+    idunn
+      .command('down')
+      .description('drain and stop a target until the next up; its state is kept')
+      .argument('<target>', 'a target', targetName),
+  ).action(async (target: string, _options, command: Command) => {
+    const { down } = await import('./commands/down.ts');
+    finish(await down(environment, target, command.optsWithGlobals()));
+  });
+  withTransactionOptions(
+    idunn
+      .command('remove')
+      .description('stop a target and delete what Idunn keeps of it; its state stays unless you ask')
+      .argument('<target>', 'a target', targetName)
+      .option('--confirm <name>', 'the target’s name, instead of typing it')
+      .option('--delete-state', 'also delete the stores of its state')
+      .option('--backup', 'take it down and back up its state first')
+      .option('--no-backup', 'do not offer a backup')
+      .addOption(new Option('--backup-to <file>', 'like --backup, to this file or directory').conflicts('backup')),
+  ).action(async (target: string, _options, command: Command) => {
+    const { remove } = await import('./commands/remove.ts');
+    finish(await remove(environment, target, command.optsWithGlobals()));
+  });
   const fleet = idunn.command('fleet').description('end the whole fleet, with its daemon and helpers');
   for (const [verb, what] of [
     ['down', 'take every target down, then end the observer, the helpers and the daemon'],

@@ -1,10 +1,10 @@
-import { Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { operationName, reasonText, wholeNumber } from './arguments.ts';
 
 /** Takes what a command came to: its exit code. */
 export type Finish = (code: number) => void;
 
-export const operation = new Option(
+const operation = new Option(
   '--operation-id <id>',
   'idempotency key: a request repeated with this id runs only once',
 ).argParser(operationName);
@@ -15,3 +15,7 @@ export const timeout = new Option(
   'stop following after this many seconds; the work continues',
 ).argParser(wholeNumber);
 export const plain = new Option('--plain', 'print plain lines, even on a terminal');
+
+/** Adds the options of every command that asks for a transaction and follows it. */
+export const withTransactionOptions = (command: Command): Command =>
+  command.addOption(reason).addOption(operation).addOption(detach).addOption(timeout).addOption(plain);

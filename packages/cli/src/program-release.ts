@@ -1,27 +1,23 @@
 import type { Command } from 'commander';
 import { retainedName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
-import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
+import { type Finish, withTransactionOptions } from './program-options.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  idunn
-    .command('rollback')
-    .description('hand over to a retained release, under its own settings and without a build')
-    .argument('<target>', 'a target', targetName)
-    .option(
-      '--to <build>',
-      'a build, commit or release from idunn release list (default: the previous release)',
-      retainedName,
-    )
-    .addOption(operation)
-    .addOption(reason)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { rollback } = await import('./commands/rollback.ts');
-      finish(await rollback(environment, target, command.optsWithGlobals()));
-    });
+  withTransactionOptions(
+    idunn
+      .command('rollback')
+      .description('hand over to a retained release, under its own settings and without a build')
+      .argument('<target>', 'a target', targetName)
+      .option(
+        '--to <build>',
+        'a build, commit or release from idunn release list (default: the previous release)',
+        retainedName,
+      ),
+  ).action(async (target: string, _options, command: Command) => {
+    const { rollback } = await import('./commands/rollback.ts');
+    finish(await rollback(environment, target, command.optsWithGlobals()));
+  });
   idunn
     .command('release')
     .description('show the releases that Idunn retains')

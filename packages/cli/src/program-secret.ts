@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { targetName } from './arguments.ts';
 import type * as Commands from './commands/secret.ts';
 import type { Environment } from './edge/environment.ts';
-import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
+import { type Finish, reason, withTransactionOptions } from './program-options.ts';
 
 const EXAMPLES = `
 Examples:
@@ -59,31 +59,27 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
     .action(async (target: string | undefined, _options, command: Command) => {
       finish(await (await commands()).listSecrets(environment, target, command.optsWithGlobals()));
     });
-  secret
-    .command('rotate')
-    .description('replace a value and hand over to a process that has it, or replace the machine’s key')
-    .argument('[target]', 'a target', targetName)
-    .argument('[name]', 'the name of the secret')
-    .allowExcessArguments()
-    // A repeat would store another value, and not restart again.
-    .addOption(new Option(generate.flags, generate.description).conflicts(['raw', 'operationId']))
-    .addOption(raw)
-    .addOption(new Option('--key', 'encrypt all stored secrets under a new key').conflicts(['generate', 'raw']))
-    .addOption(operation)
-    .addOption(reason)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string | undefined, name: string | undefined, { key }, command: Command) => {
-      if (key === true && target === undefined) {
-        return finish(await (await commands()).rotateSecretKey(environment, command.optsWithGlobals()));
-      }
-      if (key === true || target === undefined || name === undefined) {
-        return command.error('error: give either a target and a name, or --key');
-      }
-      checkName(command, name);
-      finish(await (await commands()).rotateSecret(environment, target, name, command.optsWithGlobals()));
-    });
+  withTransactionOptions(
+    secret
+      .command('rotate')
+      .description('replace a value and hand over to a process that has it, or replace the machine’s key')
+      .argument('[target]', 'a target', targetName)
+      .argument('[name]', 'the name of the secret')
+      .allowExcessArguments()
+      // A repeat would store another value, and not restart again.
+      .addOption(new Option(generate.flags, generate.description).conflicts(['raw', 'operationId']))
+      .addOption(raw)
+      .addOption(new Option('--key', 'encrypt all stored secrets under a new key').conflicts(['generate', 'raw'])),
+  ).action(async (target: string | undefined, name: string | undefined, { key }, command: Command) => {
+    if (key === true && target === undefined) {
+      return finish(await (await commands()).rotateSecretKey(environment, command.optsWithGlobals()));
+    }
+    if (key === true || target === undefined || name === undefined) {
+      return command.error('error: give either a target and a name, or --key');
+    }
+    checkName(command, name);
+    finish(await (await commands()).rotateSecret(environment, target, name, command.optsWithGlobals()));
+  });
   secret
     .command('remove')
     .description('delete a stored value')

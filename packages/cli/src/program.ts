@@ -1,7 +1,5 @@
 import { Command, Option } from 'commander';
 import {
-  commitName,
-  digestName,
   momentName,
   portNumber,
   processName,
@@ -18,8 +16,9 @@ import type { Environment } from './edge/environment.ts';
 import { backupCommands } from './program-backup.ts';
 import { downCommands } from './program-down.ts';
 import { jobCommands } from './program-job.ts';
+import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
-import { detach, type Finish, operation, plain, reason, timeout } from './program-options.ts';
+import { type Finish, reason, withTransactionOptions } from './program-options.ts';
 import { releaseCommands } from './program-release.ts';
 import { secretCommands } from './program-secret.ts';
 
@@ -76,20 +75,16 @@ export function program(environment: Environment, finish: Finish): Command {
       const { daemon } = await import('./commands/daemon.ts');
       finish(await daemon(environment, command.optsWithGlobals()));
     });
-  idunn
-    .command('up')
-    .description('deploy the newest commit that the binding admits, for a target or a profile')
-    .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
-    .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
-    .addOption(reason)
-    .addOption(operation)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { up } = await import('./commands/up.ts');
-      finish(await up(environment, target, command.optsWithGlobals()));
-    });
+  withTransactionOptions(
+    idunn
+      .command('up')
+      .description('deploy the newest commit that the binding admits, for a target or a profile')
+      .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
+      .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself'),
+  ).action(async (target: string, _options, command: Command) => {
+    const { up } = await import('./commands/up.ts');
+    finish(await up(environment, target, command.optsWithGlobals()));
+  });
   idunn
     .command('plan')
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
@@ -165,50 +160,39 @@ export function program(environment: Environment, finish: Finish): Command {
       const { verify } = await import('./commands/verify.ts');
       finish(await verify(environment, target, command.optsWithGlobals()));
     });
-  idunn
-    .command('takeover')
-    .description('take a target’s state over from another owner or an unrecorded activation')
-    .argument('<target>', 'a target', targetName)
-    .option('--confirm <name>', 'the owner (FLEET/TARGET) to replace, or the activation (act-…) to stop', standingName)
-    .addOption(reason)
-    .addOption(operation)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { takeover } = await import('./commands/takeover.ts');
-      finish(await takeover(environment, target, command.optsWithGlobals()));
-    });
-  idunn
-    .command('restart')
-    .description('start a new process of the admitted release and hand over to it')
-    .argument('<target>', 'a target', targetName)
-    .addOption(reason)
-    .addOption(operation)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { restart } = await import('./commands/restart.ts');
-      finish(await restart(environment, target, command.optsWithGlobals()));
-    });
+  withTransactionOptions(
+    idunn
+      .command('takeover')
+      .description('take a target’s state over from another owner or an unrecorded activation')
+      .argument('<target>', 'a target', targetName)
+      .option(
+        '--confirm <name>',
+        'the owner (FLEET/TARGET) to replace, or the activation (act-…) to stop',
+        standingName,
+      ),
+  ).action(async (target: string, _options, command: Command) => {
+    const { takeover } = await import('./commands/takeover.ts');
+    finish(await takeover(environment, target, command.optsWithGlobals()));
+  });
+  withTransactionOptions(
+    idunn
+      .command('restart')
+      .description('start a new process of the admitted release and hand over to it')
+      .argument('<target>', 'a target', targetName),
+  ).action(async (target: string, _options, command: Command) => {
+    const { restart } = await import('./commands/restart.ts');
+    finish(await restart(environment, target, command.optsWithGlobals()));
+  });
   for (const [kind, what] of [
     ['cancel', 'cancel a transaction that has not yet fenced the incumbent'],
     ['expire', 'time out the current phase now (from warming to route-observed)'],
   ] as const) {
-    idunn
-      .command(kind)
-      .description(what)
-      .argument('<transaction>', 'a transaction id, as idunn status shows it')
-      .addOption(reason)
-      .addOption(operation)
-      .addOption(detach)
-      .addOption(timeout)
-      .addOption(plain)
-      .action(async (transaction: string, _options, command: Command) => {
-        const { withdraw } = await import('./commands/restart.ts');
-        finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
-      });
+    withTransactionOptions(
+      idunn.command(kind).description(what).argument('<transaction>', 'a transaction id, as idunn status shows it'),
+    ).action(async (transaction: string, _options, command: Command) => {
+      const { withdraw } = await import('./commands/restart.ts');
+      finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
+    });
   }
   downCommands(idunn, environment, finish);
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
@@ -239,26 +223,6 @@ export function program(environment: Environment, finish: Finish): Command {
   return idunn;
 }
 
-function authorizeCommand(idunn: Command, environment: Environment, finish: Finish): void {
-  idunn
-    .command('authorize')
-    .description('sign an authorization to deploy a commit to a target')
-    .argument('<target>', 'a target', targetName)
-    .option('--commit <id>', 'the full id of the commit', commitName)
-    .option('--build <digest>', 'authorize only the build with this digest', digestName)
-    .option('--key <file>', 'the authorizer’s key file; by default ~/.config/idunn/authorizer')
-    .option('--from <when>', 'the authorization is valid from this time', momentName)
-    .option('--until <when>', 'the authorization expires at this time', momentName, '7d')
-    .option('--sequence <n>', 'the sequence number (default: the next one)', wholeNumber)
-    .option('--for <fleet>', 'sign for this fleet without its daemon, and print the envelope', targetName)
-    .option('--envelope <file>', 'submit an authorization that was signed elsewhere')
-    .option('--list', 'list the authorizations and their signers')
-    .action(async (target: string, _options, command: Command) => {
-      const { authorize } = await import('./commands/authorize.ts');
-      finish(await authorize(environment, target, command.optsWithGlobals()));
-    });
-}
-
 const STOPPED = { freeze: 'deployments', hold: 'restarts' } as const;
 
 function stopCommands(idunn: Command, environment: Environment, finish: Finish, kind: 'freeze' | 'hold'): void {
@@ -283,55 +247,6 @@ function stopCommands(idunn: Command, environment: Environment, finish: Finish, 
     if (verb === 'engage') command.requiredOption('--reason <text>', 'the reason, shown to anyone who is blocked');
     if (verb === 'clear') command.option('--reason <text>', 'the reason to record');
   }
-}
-
-function keyCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const key = idunn.command('key').description('manage the fleet’s keys; only public keys are printed');
-  key
-    .command('list')
-    .description('list the keys and their purposes')
-    .action(async (_options, command: Command) => {
-      const { listKeys } = await import('./commands/key.ts');
-      finish(await listKeys(environment, command.optsWithGlobals()));
-    });
-  key
-    .command('show')
-    .description('show one public key')
-    .argument('<name>', 'a name from key list, or the path of a key file')
-    .action(async (name: string, _options, command: Command) => {
-      const { showKey } = await import('./commands/key.ts');
-      finish(await showKey(environment, name, command.optsWithGlobals()));
-    });
-  key
-    .command('create')
-    .description('create a target’s service signer before its first deployment')
-    .argument('<target>', 'a target', targetName)
-    .action(async (target: string, _options, command: Command) => {
-      const { createKey } = await import('./commands/key.ts');
-      finish(await createKey(environment, target, command.optsWithGlobals()));
-    });
-  key
-    .command('authorizer')
-    .description('create a personal key that authorizes releases')
-    .argument('[file]', 'the private key file (default: ~/.config/idunn/authorizer)')
-    .option('--until <when>', 'the key expires at this time', momentName, '730d')
-    .action(async (file: string | undefined, _options, command: Command) => {
-      const { createAuthorizer } = await import('./commands/key.ts');
-      finish(await createAuthorizer(environment, file, command.optsWithGlobals()));
-    });
-  key
-    .command('rotate')
-    .description('replace a target’s service signer and redeploy the running commit')
-    .argument('<target>', 'a target', targetName)
-    .addOption(reason)
-    .addOption(operation)
-    .addOption(detach)
-    .addOption(timeout)
-    .addOption(plain)
-    .action(async (target: string, _options, command: Command) => {
-      const { rotateKey } = await import('./commands/key.ts');
-      finish(await rotateKey(environment, target, command.optsWithGlobals()));
-    });
 }
 
 function completionCommands(idunn: Command, environment: Environment, finish: Finish): void {
