@@ -1,6 +1,7 @@
-import { chmod, lstat, readdir, readFile, rmdir, unlink } from 'node:fs/promises';
+import { readdir, readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { FleetDirectories } from '@idunn/client';
+import { removeTree } from '@idunn/kernel/ownership';
 
 /**
  * What Idunn makes in each of its directories. `fleet.toml` may name a directory that holds other things too, so
@@ -34,14 +35,6 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
     await rmdir(directory).catch(({ code }: NodeJS.ErrnoException) => code === 'ENOENT' || left.push(directory));
   }
   return left.toSorted();
-}
-
-/** Sealed releases are read-only, so each directory is opened first. A link is deleted, never followed. */
-async function removeTree(path: string): Promise<void> {
-  if (!(await lstat(path)).isDirectory()) return unlink(path);
-  await chmod(path, 0o700);
-  for (const entry of await readdir(path)) await removeTree(join(path, entry));
-  await rmdir(path);
 }
 
 const namesIn = (directory: string): Promise<readonly string[]> =>

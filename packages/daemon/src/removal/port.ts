@@ -1,8 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/authority';
-import { deleteState, removeActivations, removeTree } from '@idunn/drivers';
+import { deleteState, removeActivations } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { removeBuilds } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { DAEMON_KINDS, type Ground } from '../ground.ts';

@@ -1,10 +1,10 @@
 import { mkdir, readlink, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { CopySite } from '../copy/run-program.ts';
 import { makeDirectory, namesIn, unlinkIfThere } from '../files.ts';
 import { letPass } from '../user/give.ts';
-import { removeTree } from '../user/tree.ts';
 
 /** Copying, packing and unpacking may each take so long. */
 const LIMIT_MS = 6 * 3_600_000;

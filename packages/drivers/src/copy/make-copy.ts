@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { makeDirectory } from '../files.ts';
 import { chooseUser } from '../user/choose.ts';
 import { giveTo, letPass, takeBack } from '../user/give.ts';
-import { removeTree } from '../user/tree.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { runCopier } from './run-copier.ts';
 import type { CopySite } from './run-program.ts';

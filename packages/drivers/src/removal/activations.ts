@@ -1,7 +1,7 @@
 import type { WorkloadPort } from '@idunn/authority';
+import { removeTree } from '@idunn/kernel/ownership';
 import { activationFiles } from '../activations/activation-directory.ts';
 import { isDirectory } from '../files.ts';
-import { removeTree } from '../user/tree.ts';
 
 /**
  * Removes what is left of a target's ended activations. A retirement leaves the files that a program made in its own

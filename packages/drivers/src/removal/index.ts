@@ -1,4 +1,3 @@
-export { removeTree } from '../user/tree.ts';
 export { removeActivations } from './activations.ts';
 export { removeFleetGroups } from './groups.ts';
 export { deleteState, stateEntries } from './state.ts';

@@ -1,10 +1,10 @@
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { isErrno } from '../errors.ts';
 import { namesIn } from '../files.ts';
 import { OWN_FILES } from '../sqlite-lease/lease-carriers.ts';
-import { removeTree } from '../user/tree.ts';
 
 const SIDE_FILES = ['-wal', '-shm', '-journal'];
 

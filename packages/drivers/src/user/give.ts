@@ -1,17 +1,17 @@
 import { chmod, lstat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { pin } from '@idunn/kernel/ownership';
+import { pin, takeDirectory } from '@idunn/kernel/ownership';
 import { isErrno } from '../errors.ts';
 import { isClosed } from './modes.ts';
-import { giveEntries, setOwner, take } from './tree.ts';
+import { giveEntries, setOwner } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
 /** Hands a private directory, and everything in it, to the user it is for. */
 export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid'>): Promise<void> {
   await using top = await pin(directory);
   if (top?.status.isDirectory() !== true) throw new Error(`${directory} is not a directory`);
-  await take(top);
+  await takeDirectory(top);
   await giveEntries(top, owner);
   await setOwner(top, owner, 0o700);
 }
@@ -20,7 +20,7 @@ export async function giveTo(directory: string, owner: Pick<RunsAs, 'uid' | 'gid
 export async function takeBack(directory: string): Promise<void> {
   if (process.geteuid?.() !== 0) return;
   await using top = await pin(directory);
-  if (top?.status.isDirectory() === true) await take(top);
+  if (top?.status.isDirectory() === true) await takeDirectory(top);
 }
 
 /** A directory of ours that others pass through without seeing what is in it; only root has others. */

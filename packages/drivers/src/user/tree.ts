@@ -1,6 +1,5 @@
-import { randomUUID } from 'node:crypto';
-import { chmod, chown, lchown, lstat, readdir, readlink, rename, rmdir, unlink } from 'node:fs/promises';
-import { type Pinned, pin } from '@idunn/kernel/ownership';
+import { chmod, chown, lchown, lstat, readlink } from 'node:fs/promises';
+import { entriesOf, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { FileOwner } from '../files.ts';
 
 /** Entries of one tree that are handed over, and directories above one entry: each holds a descriptor. */
@@ -14,14 +13,6 @@ export async function setOwner({ path }: Pinned, { uid, gid }: FileOwner, mode: 
   await chown(path, uid, gid);
   await chmod(path, mode);
 }
-
-/** Makes a directory ours alone: nobody else makes, renames or removes anything in it, by no descriptor either. */
-export const take = (directory: Pinned): Promise<void> =>
-  setOwner(directory, { uid: process.geteuid?.() ?? 0, gid: -1 }, 0o700);
-
-/** A name is bytes, and need not be UTF-8. */
-export const entriesOf = async ({ path }: Pinned): Promise<readonly Buffer[]> =>
-  (await readdir(path, 'buffer')).map((name) => Buffer.concat([Buffer.from(`${path}/`), name]));
 
 /**
  * Gives everything in a directory that was taken to a user, who alone may write it then. Each directory is root's
@@ -54,22 +45,4 @@ export async function giveEntries(top: Pinned, owner: FileOwner): Promise<void> 
     }
   };
   await giveAll(top, 1);
-}
-
-/** Removes a directory in which a program may have put anything, and may still: nothing outside it is touched. */
-export async function removeTree(path: string): Promise<void> {
-  await using top = await pin(path);
-  if (top === null) return;
-  const remove = async (name: string | Buffer, depth: number): Promise<void> => {
-    await using entry = await pin(name);
-    if (entry === null) return;
-    if (!entry.status.isDirectory()) return await unlink(name);
-    await take(entry);
-    if (depth > DEPTH_LIMIT) return await rename(name, `${top.path}/${randomUUID()}`);
-    for (let left = await entriesOf(entry); left.length > 0; left = await entriesOf(entry)) {
-      for (const below of left) await remove(below, depth + 1);
-    }
-    await rmdir(name);
-  };
-  await remove(path, 0);
 }

@@ -15,6 +15,7 @@ import {
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { seen, unknown } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { processFiles } from '../process/process-files.ts';
 import { Bench, codeOf, must } from '../process/testing/bench.ts';
@@ -22,7 +23,6 @@ import { logged } from '../process/testing/logs.ts';
 import { chooseUser } from './choose.ts';
 import { closeState, letRead, openState } from './door.ts';
 import { type NamedWriter, StateAccess } from './keeper.ts';
-import { removeTree } from './tree.ts';
 import type { RunsAs } from './words.ts';
 
 /** Numbers that nobody has; only root can run as them. */

@@ -4,4 +4,5 @@ export { type PeerCredentials, peerOf } from './peer.ts';
 export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned } from './pin.ts';
 export { lives } from './process.ts';
 export { sharedRead } from './shared-read.ts';
+export { entriesOf, removeTree, takeDirectory } from './tree.ts';
 export { PathTrust, type Untrusted } from './trusted-path.ts';

@@ -53,7 +53,10 @@ export async function writeWhole(path: string, text: string): Promise<void> {
 /** Removes a file of ours that is not whole. */
 export const discardFile = (path: string): Promise<void> => rm(path, { force: true });
 
-/** Removes a copy that is ours, directories that were copied closed to their owner included. */
+/**
+ * Removes a copy that is ours, directories that were copied closed to their owner included. The `removeTree` of
+ * `@idunn/kernel/ownership` needs Linux's `/proc`, which this library does not ask for.
+ */
 export async function removeTree(path: string): Promise<void> {
   await openUp(path);
   await rm(path, { recursive: true, force: true });

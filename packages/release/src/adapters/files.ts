@@ -106,7 +106,8 @@ const LONG_PATH_BYTES = 2_048;
 /**
  * Deletes a tree, read-only directories included; links are deleted, never followed. Whatever names a program gave:
  * bytes that are no text, and directories so deep that no path leads there, which are brought up first. It goes by
- * names, so nobody else may be writing in the tree.
+ * names, so nobody else may be writing in the tree. The `removeTree` of `@idunn/kernel/ownership` allows that, but
+ * takes about ten times as long.
  */
 export async function removeTree(path: string): Promise<void> {
   const top = Buffer.from(path);

@@ -1,8 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
 import { isSegment } from '../../activations/activation-directory.ts';
 import { namesIn } from '../../files.ts';
-import { removeTree } from '../../user/tree.ts';
 import { type ProcessFiles, processFiles } from '../process-files.ts';
 
 const PREFIX = 'rehearsal-';
