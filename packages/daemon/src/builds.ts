@@ -4,7 +4,7 @@ import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BuildShelf } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
-import { admitBindings } from './drivers.ts';
+import { admitBindings } from './fleet/admit-bindings.ts';
 import type { Ground } from './ground.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 

@@ -50,11 +50,10 @@ import {
   stagesDirectory,
 } from '@idunn/release';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
-import type { FleetReading } from './fleet/fleet-source.ts';
+import { admitBindings } from './fleet/admit-bindings.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { assembleObserver } from './observer/installed-program.ts';
-import { isRemoved } from './removal/records.ts';
 
 /** Everything outside that the daemon drives. */
 export interface Drivers {
@@ -320,28 +319,6 @@ function hiddenFromSteps({ root, directories, bindings }: Fleet): readonly strin
 async function endRehearsals(workload: ProcessDriver, log: (text: string) => void): Promise<void> {
   const left = await workload.endRehearsals().catch((error: unknown) => [String(error)]);
   for (const why of left) log(why);
-}
-
-/**
- * Reads the fleet anew; a binding that is seen for the first time is admitted, which makes its target's service
- * signer.
- */
-export async function admitBindings(
-  { fleet, keyring, store }: Ground,
-  target?: string,
-): Promise<Outcome<FleetReading>> {
-  const reading =
-    target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read()) : await fleet.readFor(target);
-  if (!reading.ok) return reading;
-  for (const bound of reading.value.fleet.bindings.keys()) {
-    if (keyring.anchors(bound).length > 0) continue;
-    if ((await keyring.signer(bound)).ok) continue;
-    // The binding of a removed target may stay. It gets a new signer only when somebody plans it again.
-    if (bound !== target && (await isRemoved(store, bound))) continue;
-    const key = await keyring.admit(bound);
-    if (!key.ok && bound === target) return key;
-  }
-  return reading;
 }
 
 const gitMissing = (): Outcome<never> =>

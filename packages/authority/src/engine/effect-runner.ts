@@ -1,7 +1,8 @@
 import { type Effect, type EffectAnswer, effectKey, isLong } from '../decisions/steps/effects.ts';
 import { machineFor } from '../ports/engine-ports.ts';
 import type { EngineCore } from './core.ts';
-import { type Performing, perform } from './perform.ts';
+import { perform } from './perform.ts';
+import type { Performing } from './performing.ts';
 
 /** How many answers a runner remembers; it drops the oldest beyond that. */
 const ANSWERS_LIMIT = 512;

@@ -3,6 +3,7 @@ import type { IncidentCode } from '../model/incident-code.ts';
 import type { FleetPorts } from '../ports/engine-ports.ts';
 import { type IncidentRecord, incidentKey } from '../records/incident.ts';
 import type { EngineEvent, Incident, IncidentEvent } from './api.ts';
+import { eventOf, historyOf } from './incident-news.ts';
 import { type Journal, put } from './journal.ts';
 import { isoAt } from './show.ts';
 import { StoreOutage } from './store-outage.ts';
@@ -18,8 +19,8 @@ export const CLOSED_LIMIT = 256;
 
 export type Causes = ReadonlyMap<IncidentCode, string>;
 /**
- * Who looks at what of a target: its actor, the stops on it, its route, the observer's verdicts; and of
- * the whole fleet, the links to the programs beside the daemon.
+ * Who looks at what of a target: its actor, its backups, jobs and binding, the stops on it, its route, the observer's
+ * verdicts; and of the whole fleet, the links to the programs beside the daemon.
  */
 export type IncidentSource = 'backups' | 'jobs' | 'work' | 'stops' | 'binding' | 'route' | 'verdicts' | 'links';
 
@@ -338,22 +339,4 @@ export class IncidentBook {
       `the incident ${mutations[0]?.key.id ?? 'of the store'}: ${result.kind}`,
     );
   }
-}
-
-function historyOf(
-  kind: 'incident.opened' | 'incident.closed',
-  { id, target, code, detail, openedAt, told }: IncidentRecord,
-  { wallMs: atMs }: Moment,
-): HistoryDraft {
-  const body = { incident: id, code, detail, since: isoAt(openedAt), told };
-  return { kind, subject: target, actor: 'idunn', tenant: 'local', atMs, body };
-}
-
-function eventOf(
-  state: IncidentEvent['state'],
-  { id: incident, target, code, detail }: IncidentRecord,
-  at: Moment,
-): IncidentEvent {
-  const { remedy } = catalogue[code];
-  return { event: 'incident', at: isoAt(at), target, transaction: null, state, incident, code, detail, remedy };
 }

@@ -1,31 +1,17 @@
 import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, type StateContract, startKindOf } from '@idunn/release';
+import { startKindOf } from '@idunn/release';
 import { standsAlone } from '../decisions/checks/strategy.ts';
-import type { Effect, EffectKind, EffectOf, EffectResult } from '../decisions/steps/effects.ts';
+import type { Effect, EffectOf, EffectResult } from '../decisions/steps/effects.ts';
 import type { ChannelPort } from '../ports/channel-port.ts';
-import { type FleetPorts, type MachinePorts } from '../ports/engine-ports.ts';
-import type { LeasePort, LeaseRows } from '../ports/lease-port.ts';
 import { startCompanion } from './companions.ts';
 import { emptyRoute } from './empty-route.ts';
 import { erase } from './erase.ts';
 import { Journal } from './journal.ts';
-import type { Library } from './library.ts';
+import { confirm, lease, speak } from './perform-lease.ts';
+import { type Performing, planOf, unfit } from './performing.ts';
 
 /** Lines of a dead candidate's log that come with its refusal. */
-export const LAST_LINES = 20;
-/** How long a process may take to read the nonce back. */
-export const ECHO_MS = 1_000;
-
-export interface Performing {
-  readonly ports: FleetPorts;
-  /** The ports of the target's machine. */
-  readonly machine: MachinePorts;
-  readonly library: Library;
-  readonly target: string;
-  readonly signal: AbortSignal;
-  readonly progress: (note: { readonly step: string; readonly text: string }) => void;
-  readonly takenPorts: (except: string | null) => readonly number[];
-}
+const LAST_LINES = 20;
 
 /**
  * Carries out one effect. A port that throws has failed in a way of its own; its words are kept, nothing is inferred.
@@ -256,82 +242,6 @@ async function restore(
     : machine.restore.replace({ ...effect.request, plan }, signal);
 }
 
-/** The lease connection's part. */
-async function speak(
-  context: Performing,
-  effect:
-    | EffectOf<'open-channel'>
-    | EffectOf<'echo'>
-    | EffectOf<'relinquish'>
-    | EffectOf<'withdraw'>
-    | EffectOf<'grant'>,
-): Promise<Outcome<unknown>> {
-  const { channel } = context.machine;
-  switch (effect.kind) {
-    case 'open-channel':
-      return channel.open(effect.handle);
-    case 'echo': {
-      const stores = (await planOf(context, effect)).state?.stores ?? [];
-      const echoed = await channel.echo(effect.activation, effect.nonce, ECHO_MS);
-      const carrying = stores.filter(({ kind }) => kind === 'sqlite');
-      return ok(echoed.kind === 'seen' && carrying.every(({ id }) => echoed.value[id] === effect.nonce));
-    }
-    case 'relinquish': {
-      const { requestId, epoch, termMs, withinMs } = effect;
-      return ok(await channel.relinquish(effect.activation, { requestId, epoch, termMs }, withinMs));
-    }
-    case 'withdraw':
-      await channel.withdraw(effect.activation, effect.requestId);
-      return ok('withdrawn');
-    case 'grant':
-      return channel.grant(effect.grant.activation, effect.grant);
-  }
-}
-
-/** The lease driver's part. */
-async function lease(
-  context: Performing,
-  effect: EffectOf<'prepare-lease'> | EffectOf<'write-claim'> | EffectOf<'write-nonce'> | EffectOf<'swap'>,
-): Promise<Outcome<unknown>> {
-  const { state } = await planOf(context, effect);
-  if (state === null) return unfit(effect);
-  const port = context.machine.lease;
-  switch (effect.kind) {
-    case 'prepare-lease':
-      return port.prepare(state);
-    case 'write-claim':
-      return port.writeClaim(state, effect.claim, effect.over);
-    case 'write-nonce':
-      return port.writeNonce(state, effect.nonce);
-    case 'swap': {
-      const { from, to } = effect.move;
-      const { release, stateSchema, deadlineMs } = effect;
-      return ok(await port.swap(state, { from, to: { ...to, release, stateSchema }, deadlineMs }));
-    }
-  }
-}
-
-/** The row is made durable and then read; the route is read by itself meanwhile (I3). */
-async function confirm(context: Performing, effect: EffectOf<'confirm'>): Promise<Outcome<EffectResult<'confirm'>>> {
-  const { state, route } = await planOf(context, effect);
-  const router = context.ports.route;
-  const [rows, served, report] = await Promise.all([
-    state === null ? ok(null) : durableRows(context.machine.lease, state),
-    route === null ? null : router.read(route.name),
-    route === null ? null : router.switchReport(route.name),
-  ]);
-  if (!rows.ok) return rows;
-  if (served !== null && served.kind !== 'seen') return refused(refusal('route-unreadable', whyNot(served)));
-  return ok({ rows: rows.value, route: served?.value ?? null, report: report?.kind === 'seen' ? report.value : null });
-}
-
-async function durableRows(port: LeasePort, state: StateContract): Promise<Outcome<LeaseRows>> {
-  const durable = await port.sync(state);
-  if (!durable.ok) return durable;
-  const read = await port.read(state);
-  return read.kind === 'seen' ? ok(read.value) : refused(refusal('lease-row-unreadable', whyNot(read)));
-}
-
 async function autopsy(
   { machine, target }: Performing,
   { activation, word, process }: EffectOf<'autopsy'>,
@@ -354,21 +264,7 @@ function lastPresence(channel: ChannelPort, activation: string): Json {
 const relayed = (word: EffectOf<'autopsy'>['word']): Json =>
   word === null || word.present === null ? null : { state: word.present.state, epoch: word.present.epoch };
 
-async function planOf(
-  { library }: Performing,
-  { plan }: { readonly plan: Parameters<Library['plan']>[0] },
-): Promise<Plan> {
-  const found = await library.plan(plan);
-  if (found === null) throw new Error(`the plan ${plan} is not recorded`);
-  return found;
-}
-
 const seenOr = <T, D>(evidence: Evidence<T>, otherwise: D): Outcome<T | D> => {
   if (evidence.kind === 'seen') return ok(evidence.value);
   return evidence.kind === 'absent' ? ok(otherwise) : refused(refusal('evidence-unknown', evidence.because));
-};
-const whyNot = (evidence: Evidence<unknown>): string =>
-  evidence.kind === 'unknown' ? evidence.because : 'it is absent';
-const unfit = (effect: { readonly kind: EffectKind }): never => {
-  throw new Error(`${effect.kind} has nothing to act on`);
 };

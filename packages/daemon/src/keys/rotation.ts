@@ -1,7 +1,7 @@
 import { askedEntry, type Requester } from '@idunn/authority';
 import type { KeyAnswer } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { admitBindings } from '../drivers.ts';
+import { admitBindings } from '../fleet/admit-bindings.ts';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import { keyAnswer } from './keyring.ts';
 import { signerInUse } from './retirement.ts';

@@ -1,0 +1,26 @@
+import { type Outcome, ok } from '@idunn/kernel';
+import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { isRemoved } from '../removal/records.ts';
+import type { FleetReading } from './fleet-source.ts';
+
+/**
+ * Reads the fleet anew; a binding that is seen for the first time is admitted, which makes its target's service
+ * signer.
+ */
+export async function admitBindings(
+  { fleet, keyring, store }: Ground,
+  target?: string,
+): Promise<Outcome<FleetReading>> {
+  const reading =
+    target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read()) : await fleet.readFor(target);
+  if (!reading.ok) return reading;
+  for (const bound of reading.value.fleet.bindings.keys()) {
+    if (keyring.anchors(bound).length > 0) continue;
+    if ((await keyring.signer(bound)).ok) continue;
+    // The binding of a removed target may stay. It gets a new signer only when somebody plans it again.
+    if (bound !== target && (await isRemoved(store, bound))) continue;
+    const key = await keyring.admit(bound);
+    if (!key.ok && bound === target) return key;
+  }
+  return reading;
+}
