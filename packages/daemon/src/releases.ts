@@ -1,18 +1,11 @@
-import {
-  type Admission,
-  admissionsOf,
-  chooseRelease,
-  keyOf,
-  type RecordOf,
-  type TargetRecord,
-  whyStateMovedOn,
-} from '@idunn/authority';
+import { type Admission, admissionsOf, chooseRelease, type TargetRecord, whyStateMovedOn } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import type { Drivers } from './drivers.ts';
 import type { Ground } from './ground.ts';
+import { readRecord } from './records.ts';
 import { dossierOf } from './verify/dossier.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
@@ -22,9 +15,6 @@ export function releaseParts(
   { store }: Ground,
   drivers: Drivers,
 ): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared'> {
-  const read = async <K extends 'target' | 'transaction'>(kind: K, id: string): Promise<RecordOf<K> | undefined> =>
-    (await store.get(keyOf(kind, id)))?.value as RecordOf<K> | undefined;
-
   /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
     const { release, incarnation } = admission;
@@ -43,7 +33,7 @@ export function releaseParts(
   async function listed(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Listed> {
     const { build, revision: commit, release, incarnation, transaction } = admission;
     const planned = await planOf(record, admission, signal);
-    const asked = await read('transaction', transaction);
+    const asked = await readRecord(store, 'transaction', transaction);
     return {
       build,
       commit,
@@ -60,20 +50,19 @@ export function releaseParts(
 
   return {
     async releases(target, signal) {
-      const record = await read('target', target);
+      const record = await readRecord(store, 'target', target);
       const releases: Listed[] = [];
-      if (record !== undefined)
-        for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
+      if (record !== null) for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
       return { schema: 'idunn.releases/v1', target, releases };
     },
     async rollbackPlan(target, to, signal) {
-      const record = await read('target', target);
-      if (record === undefined) return refused(refusal('nothing-to-roll-back', `${target} was never deployed.`));
+      const record = await readRecord(store, 'target', target);
+      if (record === null) return refused(refusal('nothing-to-roll-back', `${target} was never deployed.`));
       const chosen = chooseRelease(record, to);
       return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
     },
     async compared(plan) {
-      const record = await read('target', plan.target);
+      const record = await readRecord(store, 'target', plan.target);
       const served = record?.admitted ?? record?.down?.last ?? null;
       const before = served === null ? null : await dossierOf(store, served.incarnation);
       if (served === null || before === null) return plan;

@@ -37,6 +37,9 @@ export function pinFile(name: string): SyncPinned | null {
   throw new Error(`${readlinkSync(other.path)} is not a regular file`);
 }
 
+/** The endings of the files that SQLite keeps beside a database. */
+export const SIDE_FILES = ['-wal', '-shm', '-journal'] as const;
+
 /**
  * Opens a database in a pinned directory. SQLite takes no descriptor and resolves links by itself, so what it opened is
  * held against what was pinned before it reads a page.
@@ -45,7 +48,7 @@ export function openDatabase(name: string, timeoutMs: number): DatabaseSync {
   using file = pinFile(name);
   if (file === null) throw Object.assign(new Error(`${name} is not there`), { code: 'ENOENT' });
   const path = readlinkSync(file.path);
-  for (const side of ['-wal', '-shm', '-journal']) {
+  for (const side of SIDE_FILES) {
     using beside = pinFile(`${name}${side}`);
     // As root SQLite gives these to the database's owner.
     if (beside !== null && beside.status.nlink > 1) throw new Error(`${path}${side} has ${beside.status.nlink} links`);

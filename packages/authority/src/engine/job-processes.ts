@@ -66,7 +66,7 @@ export class JobProcesses {
       if (attempt.end !== null) ends.set(job, attempt.end);
       else if (running.stopping !== null && !attempt.isStopping) {
         attempt.isStopping = true;
-        void this.#insist(job, attempt, () => this.#port().stop({ activation, job }, GRACE_MS));
+        void this.#retry(job, attempt, () => this.#port().stop({ activation, job }, GRACE_MS));
       }
     }
     return ends;
@@ -79,7 +79,7 @@ export class JobProcesses {
   #await(job: string, activation: string, begun: Attempt['begun']): Attempt {
     const attempt: Attempt = { begun, isStopping: false, end: null };
     this.#attempts.set(job, attempt);
-    void this.#insist(job, attempt, async () => {
+    void this.#retry(job, attempt, async () => {
       const end = (await begun) ?? (await this.#port().ended({ activation, job }));
       attempt.end = { ...end, at: moment(this.#core.ports.clock) };
       this.#onEnd();
@@ -88,7 +88,7 @@ export class JobProcesses {
   }
 
   /** Asks the driver until it answers, while this attempt is the job's. */
-  async #insist(job: string, attempt: Attempt, ask: () => Promise<void>): Promise<void> {
+  async #retry(job: string, attempt: Attempt, ask: () => Promise<void>): Promise<void> {
     await attempt.begun;
     if (this.#core.stopped || attempt.end !== null || this.#attempts.get(job) !== attempt) return;
     try {
@@ -98,7 +98,7 @@ export class JobProcesses {
       this.#core.fault(fault, this.#actor.target);
       const cancel = this.#core.ports.timers.after(PAUSE_MS, () => {
         this.#pauses.delete(cancel);
-        void this.#insist(job, attempt, ask);
+        void this.#retry(job, attempt, ask);
       });
       this.#pauses.add(cancel);
     }

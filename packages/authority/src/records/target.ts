@@ -22,7 +22,7 @@ export type Admitted = z.infer<typeof admittedSchema>;
 const downSchema = z.strictObject({ last: deployableSchema.nullable(), ...requesterShape, at: momentSchema });
 
 /** A release that was admitted, and so can be rolled back to. `transaction` admitted it last. */
-export const admissionSchema = z.strictObject({
+const admissionSchema = z.strictObject({
   ...deployableSchema.shape,
   transaction: nameSchema,
   admittedAt: momentSchema,

@@ -2,15 +2,13 @@ import type { BackupAnswer, Backups } from '@idunn/client';
 import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 import { table } from './table.ts';
-import { bytes, plural, short } from './words.ts';
-
-const timeOf = (instant: string): string => `${instant.slice(0, 19).replace('T', ' ')} UTC`;
+import { bytes, dateTimeOf, plural, short } from './words.ts';
 
 export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswer, style: Style): string[] {
   const { target, takenAt, file, stores, stateSchema, flaws } = backup;
   const good = style.good(`${signsOf(style).yes} ${what}:`);
   return [
-    `${good} the state of ${style.bold(printable(target))} as of ${timeOf(takenAt)}`,
+    `${good} the state of ${style.bold(printable(target))} as of ${dateTimeOf(takenAt)}`,
     ...table([
       ['  file', `${printable(file)} (${bytes(backup.bytes)})`],
       ['  stores', `${printable(stores.map(({ path }) => path).join(', '))} (${bytes(backup.contentBytes)})`],
@@ -23,7 +21,7 @@ export function renderBackup(what: 'backed up' | 'verified', backup: BackupAnswe
 export function renderBackups({ target, directory, schedule, backups, unreadable }: Backups, style: Style): string[] {
   const rows = backups.map((one) =>
     [
-      timeOf(one.takenAt),
+      dateTimeOf(one.takenAt),
       one.kind,
       bytes(one.bytes),
       one.stateSchema,
@@ -43,6 +41,6 @@ export function renderBackups({ target, directory, schedule, backups, unreadable
 }
 
 function scheduled({ cron, timeZone, keep, nextAt }: NonNullable<Backups['schedule']>): string {
-  const next = nextAt === null ? '' : ` The next is at ${timeOf(nextAt)}.`;
+  const next = nextAt === null ? '' : ` The next is at ${dateTimeOf(nextAt)}.`;
   return `Scheduled at "${cron}" (${timeZone}), keeping ${plural(keep, 'scheduled backup')}.${next}`;
 }

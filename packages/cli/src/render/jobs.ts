@@ -2,7 +2,7 @@ import type { JobStatus, Jobs } from '@idunn/client';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { ago, duration } from './words.ts';
+import { ago, dateTimeOf, duration } from './words.ts';
 
 type Ended = JobStatus['recent'][number];
 
@@ -42,5 +42,5 @@ function nextText({ current, nextAt }: JobStatus, nowMs: number): string {
     const attempt = current.attempt === 1 ? '' : `, attempt ${current.attempt}`;
     return `${current.state} since ${ago(current.since, nowMs)}${attempt}`;
   }
-  return nextAt === null ? 'after idunn up' : `${nextAt.slice(0, 10)} ${nextAt.slice(11, 19)} UTC`;
+  return nextAt === null ? 'after idunn up' : dateTimeOf(nextAt);
 }

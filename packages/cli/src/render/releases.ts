@@ -2,7 +2,7 @@ import type { Releases } from '@idunn/client';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { short, timeOf } from './words.ts';
+import { dateTimeOf, short } from './words.ts';
 
 /** One line for each release, then the reason for each that a rollback would refuse. */
 export function renderReleases({ target, releases }: Releases, style: Style): string[] {
@@ -11,7 +11,7 @@ export function renderReleases({ target, releases }: Releases, style: Style): st
     short(build),
     short(commit),
     short(release),
-    `${admittedAt.slice(0, 10)} ${timeOf(admittedAt)}`,
+    dateTimeOf(admittedAt),
     printable(actor ?? 'unknown'),
     [role === 'admitted' ? style.good(role) : role, ...(refusal === null ? [] : [style.bad(refusal.code)])].join(', '),
     printable(reason ?? ''),

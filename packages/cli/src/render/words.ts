@@ -29,6 +29,9 @@ export function ago(instant: string, nowMs: number): string {
 /** The time of day of an instant, in UTC. */
 export const timeOf = (instant: string): string => `${instant.slice(11, 19)} UTC`;
 
+/** The date and time of an instant, in UTC. */
+export const dateTimeOf = (instant: string): string => `${instant.slice(0, 10)} ${timeOf(instant)}`;
+
 /** The first digits of a digest, an incarnation key, an activation id or a commit; enough to tell them apart by eye. */
 export function short(id: string): string {
   const hexadecimal = /(?:sha256:|act-|tx-)?([0-9a-f]{12})[0-9a-f]{12,}$/.exec(id);

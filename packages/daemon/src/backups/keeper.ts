@@ -1,11 +1,12 @@
 import { stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { askedEntry, keyOf, type RecordOf, type Requester } from '@idunn/authority';
+import { askedEntry, lastServed, type Requester } from '@idunn/authority';
 import { type BackupFile, type BackupListing, type BackupManifest, fileNameOf, listBackups } from '@idunn/drivers';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
+import { readRecord } from '../records.ts';
 import { type BackupSettings, backupDirectory, backupSettings } from './settings.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
@@ -38,10 +39,9 @@ export class BackupKeeper {
   /** The plan of the release that served last; `null` if none did. */
   async servedPlan(target: string): Promise<Plan | null> {
     const { store } = this.#ground;
-    const record = (await store.get(keyOf('target', target)))?.value as RecordOf<'target'> | undefined;
-    const digest = (record?.stranded ?? record?.admitted ?? record?.down?.last)?.plan;
-    if (digest === undefined) return null;
-    return ((await store.get(keyOf('plan', digest)))?.value as RecordOf<'plan'> | undefined)?.plan ?? null;
+    const record = await readRecord(store, 'target', target);
+    const last = record === null ? null : lastServed(record);
+    return last === null ? null : ((await readRecord(store, 'plan', last.plan))?.plan ?? null);
   }
 
   async take(

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type EngineApi, type EngineEvent, watchDirectories } from '@idunn/authority';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
-import { listRecords, readRecord } from '../removal/records.ts';
+import { listRecords, readRecord } from '../records.ts';
 
 /** Files that change together are looked at together. */
 const SETTLE_MS = 200;
@@ -69,17 +69,17 @@ export class BindingWatch {
     const { store, fleet } = this.#ground;
     await this.#watching.refresh();
     this.#targets ??= new Set((await listRecords(store, 'target', null)).map(({ target }) => target));
-    // Reading every binding is costly, so it is done only when the names of the files leave a doubt.
+    // Reading every binding is costly, so it is done only for a target that has no file of its name.
     const files = new Set(await readdir(this.#directory).catch(() => []));
     const bound = new Set([OBSERVER_TARGET, ...fleet.last.targets.filter((target) => files.has(`${target}.toml`))]);
-    const doubted: string[] = [];
+    const unmatched: string[] = [];
     for (const target of this.#targets) {
-      if (!bound.has(target) && (await readRecord(store, 'target', target)) !== null) doubted.push(target);
+      if (!bound.has(target) && (await readRecord(store, 'target', target)) !== null) unmatched.push(target);
     }
-    const { targets, faults } = doubted.length === 0 ? fleet.last : await fleet.read();
+    const { targets, faults } = unmatched.length === 0 ? fleet.last : await fleet.read();
     // A directory that cannot be listed says nothing about its files (I10).
     if (faults.some(({ file }) => file === this.#directory)) return;
-    const missing = new Set(doubted.filter((target) => !targets.includes(target)));
+    const missing = new Set(unmatched.filter((target) => !targets.includes(target)));
     for (const target of new Set([...this.#missing, ...missing])) {
       const detail = `No file in ${this.#directory} binds ${target} any more`;
       this.#engine.reportBinding(target, missing.has(target) ? detail : null);

@@ -1,13 +1,14 @@
-import { keyOf, type RecordOf } from '@idunn/authority';
 import type { Ground } from '../ground.ts';
-import { admittedDossier, type RecordReader } from '../verify/dossier.ts';
+import type { RecordReader } from '../records.ts';
+import { readRecord } from '../records.ts';
+import { admittedDossier } from '../verify/dossier.ts';
 
 /** Deletes the signers that nothing names any more. A target at which something is at work is left for later. */
 export async function retireSigners({ keyring, store, fleet }: Ground): Promise<void> {
   for (const target of fleet.last.targets) {
     if (keyring.anchors(target).length < 2) continue;
-    const record = (await store.get(keyOf('target', target)))?.value as RecordOf<'target'> | undefined;
-    if (record === undefined) continue;
+    const record = await readRecord(store, 'target', target);
+    if (record === null) continue;
     const { queue, draining, restart, takenBy, stranded } = record;
     const isQuiet =
       queue.length === 0 && draining.length === 0 && [restart, takenBy, stranded].every((one) => one === null);

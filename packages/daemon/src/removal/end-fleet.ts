@@ -2,7 +2,7 @@ import type { EngineApi, Requester } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import type { Drivers } from '../drivers.ts';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
-import { listRecords, readRecord } from './records.ts';
+import { listRecords, readRecord } from '../records.ts';
 
 /** How long the observer may take to stop. */
 const OBSERVER_LIMIT_MS = 60_000;

@@ -6,9 +6,9 @@ import type { EndingParts } from '../api/ending-parts.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
 import type { ObserverKeeper } from '../observer/keeper.ts';
+import { readRecord } from '../records.ts';
 import { checkAllDown, stopHelpers, stopObserver } from './end-fleet.ts';
 import { previewRemoval } from './preview.ts';
-import { readRecord } from './records.ts';
 
 export interface EndingMeans {
   readonly ground: Ground;

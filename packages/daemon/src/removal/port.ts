@@ -7,7 +7,8 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { removeBuilds } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { DAEMON_KINDS, type Ground } from '../ground.ts';
-import { listRecords, recordedState } from './records.ts';
+import { listRecords } from '../records.ts';
+import { recordedState } from './records.ts';
 import { whyNotDeletable } from './state.ts';
 
 /** Deletes what this machine keeps of a target. What throws is shown to the operator, and is tried again. */

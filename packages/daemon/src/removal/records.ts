@@ -1,23 +1,6 @@
-import { type KindName, keyOf, lastServed, type RecordOf, recordsOf } from '@idunn/authority';
+import { lastServed } from '@idunn/authority';
 import type { StateContract } from '@idunn/release';
-import type { RecordReader } from '../verify/dossier.ts';
-
-export async function readRecord<K extends KindName>(
-  store: RecordReader,
-  kind: K,
-  id: string,
-): Promise<RecordOf<K> | null> {
-  return ((await store.get(keyOf(kind, id)))?.value ?? null) as RecordOf<K> | null;
-}
-
-/** The records of one target, or with `null` of all targets. */
-export async function listRecords<K extends KindName>(
-  store: RecordReader,
-  kind: K,
-  target: string | null,
-): Promise<readonly RecordOf<K>[]> {
-  return (await recordsOf(store, keyOf(kind, ''), target)).map(({ value }) => value as unknown as RecordOf<K>);
-}
+import { listRecords, type RecordReader, readRecord } from '../records.ts';
 
 /** Of a removed target only the receipts of its commands are left. One whose files are going counts too. */
 export async function isRemoved(store: RecordReader, target: string): Promise<boolean> {

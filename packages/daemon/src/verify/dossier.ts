@@ -1,6 +1,6 @@
 import { keyOf, type RecordOf, type TargetRecord } from '@idunn/authority';
-import type { RecordStore } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
+import { type RecordReader, readRecord } from '../records.ts';
 
 type Admitted = NonNullable<TargetRecord['admitted']>;
 export type StoredIncarnation = RecordOf<'incarnation'>;
@@ -15,25 +15,23 @@ export interface Dossier {
   readonly ready: RecordOf<'ready-proof'> | null;
 }
 
-export type RecordReader = Pick<RecordStore, 'get' | 'list'>;
-
 const PAGE = 500;
 
 /** The dossier of an incarnation by its key; `null` when no record of it is kept. */
 export async function dossierOf(store: RecordReader, incarnation: string): Promise<Dossier | null> {
-  const record = await read<'incarnation'>(store, 'incarnation', incarnation);
+  const record = await readRecord(store, 'incarnation', incarnation);
   if (record === null) return null;
-  const plan = await read<'plan'>(store, 'plan', record.plan);
+  const plan = await readRecord(store, 'plan', record.plan);
   if (plan === null) return null;
   const admitted = await admittedOf(store, record.target);
   const body = admitted?.incarnation === incarnation ? admitted : null;
-  const ready = body === null ? null : await read<'ready-proof'>(store, 'ready-proof', body.document.activation);
+  const ready = body === null ? null : await readRecord(store, 'ready-proof', body.document.activation);
   return { record, plan: plan.plan, body, ready };
 }
 
 /** What is admitted for a target, by its record alone; `null` when nothing is. */
 export const admittedOf = async (store: RecordReader, target: string): Promise<Admitted | null> =>
-  (await read<'target'>(store, 'target', target))?.admitted ?? null;
+  (await readRecord(store, 'target', target))?.admitted ?? null;
 
 /** The dossier of what is admitted for a target; `null` when nothing is. */
 export async function admittedDossier(store: RecordReader, target: string): Promise<Dossier | null> {
@@ -62,13 +60,4 @@ export async function newestIncarnation(
     after = page.at(-1)?.key.id;
     if (after === undefined || page.length < PAGE) return newest;
   }
-}
-
-async function read<K extends 'incarnation' | 'plan' | 'target' | 'ready-proof'>(
-  store: RecordReader,
-  kind: K,
-  id: string,
-): Promise<RecordOf<K> | null> {
-  const stored = await store.get(keyOf(kind, id));
-  return stored === null ? null : (stored.value as unknown as RecordOf<K>);
 }

@@ -5,9 +5,10 @@ import type { Verify } from '@idunn/client';
 import { type KeyRecord, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { type AuditCheck, auditInThread, releaseDirectory } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
+import type { RecordReader } from '../records.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
 import { companionChecks } from './companions.ts';
-import { admittedDossier, type Dossier, type RecordReader } from './dossier.ts';
+import { admittedDossier, type Dossier } from './dossier.ts';
 import { type FilePlace, runtimeChecks } from './runtime.ts';
 import { sourceChecks } from './source.ts';
 

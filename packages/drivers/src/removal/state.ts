@@ -4,9 +4,8 @@ import { removeTree } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { isErrno } from '../errors.ts';
 import { namesIn } from '../files.ts';
+import { SIDE_FILES } from '../no-follow.ts';
 import { OWN_FILES } from '../sqlite-lease/lease-carriers.ts';
-
-const SIDE_FILES = ['-wal', '-shm', '-journal'];
 
 /** The paths of a state's stores, relative to its root. */
 export const stateEntries = ({ stores }: StateContract): readonly string[] =>

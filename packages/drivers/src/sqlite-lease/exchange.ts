@@ -6,7 +6,7 @@ import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
 import { outermost } from '../copy/stores.ts';
 import { messageOf } from '../errors.ts';
-import { pinDirectory } from '../no-follow.ts';
+import { pinDirectory, SIDE_FILES } from '../no-follow.ts';
 import { syncDirectory, writeOwnerClaim } from './claim-file.ts';
 import { LEASE_FILE, OWN_FILES } from './lease-carriers.ts';
 
@@ -20,9 +20,8 @@ import { LEASE_FILE, OWN_FILES } from './lease-carriers.ts';
  *   5. `id` becomes RESTORED, and RESTORING becomes INCOMING again, which the caller removes. The new state is whole.
  */
 export const INCOMING = `${OWN_FILES}incoming`;
-export const RESTORING = `${OWN_FILES}restoring`;
+const RESTORING = `${OWN_FILES}restoring`;
 const RESTORED = `${OWN_FILES}restored`;
-const SIDE_FILES = ['', '-wal', '-shm', '-journal'];
 
 export interface ExchangeRequest {
   readonly id: string;
@@ -99,7 +98,7 @@ function finish(state: StateContract, request: FinishRequest, after?: AfterRenam
 /** Everything that moves, from the state root. */
 const pathsOf = ({ stores, lease }: StateContract): readonly string[] =>
   [...outermost(stores), ...(lease === 'file' ? [LEASE_FILE] : [])].flatMap(({ kind, path }) =>
-    kind === 'files' ? [path] : SIDE_FILES.map((side) => `${path}${side}`),
+    kind === 'files' ? [path] : ['', ...SIDE_FILES].map((side) => `${path}${side}`),
   );
 
 /** Moves one store, if it is there, through no symbolic link. */

@@ -2,10 +2,10 @@ import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { PathTrust, type Pinned, pin } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
+import { SIDE_FILES } from '../no-follow.ts';
 import { LEASE_FILE } from '../sqlite-lease/lease-carriers.ts';
 
 /** What SQLite keeps beside a database. */
-const SIDE_FILES = ['', '-wal', '-shm', '-journal'];
 
 /** `directory`: the state root, or one on the way to a store. `files`: a store of files. */
 export type StatePart = 'directory' | 'files' | 'database' | 'lease-file';
@@ -43,9 +43,9 @@ function partsOf({ stores, lease }: StateContract): ReadonlyMap<string, StatePar
   }
   for (const { kind, path } of stores) {
     if (kind === 'files') parts.set(path, 'files');
-    else for (const side of SIDE_FILES) parts.set(`${path}${side}`, 'database');
+    else for (const side of ['', ...SIDE_FILES]) parts.set(`${path}${side}`, 'database');
   }
-  if (lease === 'file') for (const side of SIDE_FILES) parts.set(`${LEASE_FILE.path}${side}`, 'lease-file');
+  if (lease === 'file') for (const side of ['', ...SIDE_FILES]) parts.set(`${LEASE_FILE.path}${side}`, 'lease-file');
   return parts;
 }
 

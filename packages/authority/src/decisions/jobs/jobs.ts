@@ -2,6 +2,7 @@ import type { HistoryDraft, Moment } from '@idunn/kernel';
 import { dueTime, nextTime, type PlannedJob } from '@idunn/release';
 import type { JobState, RunningRun, WaitingRun } from '../../records/jobs.ts';
 import { askedEntry, requesterIn } from '../../records/requester.ts';
+import { sinceMs } from '../steps/deadline.ts';
 import { afterEnd, isUnfinished, type RunEnd } from './run-end.ts';
 
 /** Timers follow the monotonic clock and schedules the wall clock, which may be set or sleep meanwhile. */
@@ -68,7 +69,7 @@ function busy(state: JobState, running: RunningRun, planned: PlannedJob | undefi
   const end = e.ends.get(state.job);
   if (end !== undefined) return conclude(state, running, end, planned, e);
   if (running.stopping !== null) return Number.POSITIVE_INFINITY;
-  const leftMs = running.timeoutMs - elapsedMs(running.since, e.now, 0);
+  const leftMs = running.timeoutMs - (sinceMs(running.since, e.now) ?? 0);
   const dueInMs = planned?.overlap === 'replace' ? untilDue(state, e.now) : Number.POSITIVE_INFINITY;
   if (leftMs > 0 && dueInMs > 0) return Math.min(leftMs, dueInMs);
   return { next: { ...state, running: { ...running, stopping: leftMs > 0 ? 'replaced' : 'timed-out' } } };
@@ -127,7 +128,4 @@ const untilDue = ({ schedule, handledUntilMs }: JobState, now: Moment): number =
   (nextTime(schedule, handledUntilMs) ?? Number.POSITIVE_INFINITY) - now.wallMs;
 
 const untilMadeUp = ({ attempt, since }: WaitingRun, now: Moment): number =>
-  attempt === 1 ? 0 : MAKE_UP_MS * 2 ** (attempt - 2) - elapsedMs(since, now, Number.POSITIVE_INFINITY);
-
-const elapsedMs = (since: Moment, now: Moment, overReboot: number): number =>
-  since.bootId === now.bootId ? now.monotonicMs - since.monotonicMs : overReboot;
+  attempt === 1 ? 0 : MAKE_UP_MS * 2 ** (attempt - 2) - (sinceMs(since, now) ?? Number.POSITIVE_INFINITY);

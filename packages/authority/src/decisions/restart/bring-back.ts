@@ -9,7 +9,7 @@ import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
 import { readRows } from '../checks/rows.ts';
 import { standsAlone } from '../checks/strategy.ts';
 import { stopNote } from '../operator/freeze.ts';
-import { nextLookMs } from '../steps/deadline.ts';
+import { nextLookMs, sinceMs } from '../steps/deadline.ts';
 import { act } from '../steps/decision.ts';
 import { answerTo } from '../steps/evidence.ts';
 import { ask, BEST_EFFORT_ATTEMPTS, decideBy, retryAfter, retryAtMs } from '../steps/steps.ts';
@@ -58,10 +58,6 @@ function* restart(
 
 export const restartDelayMs = (streak: number): number =>
   streak === 0 ? 0 : Math.min(RESTART_BASE_MS * 2 ** Math.min(streak - 1, 16), RESTART_CAP_MS);
-
-/** `null` across a reboot, because the monotonic times of two boots cannot be compared. */
-const sinceMs = (from: Moment, now: Moment): number | null =>
-  from.bootId === now.bootId ? now.monotonicMs - from.monotonicMs : null;
 
 /** Six charged attempts within an hour open an incident. The restarts go on. */
 export function tooOften({ record, now, target }: ContinuityEvidence): {

@@ -1,3 +1,4 @@
+import type { Moment } from '@idunn/kernel';
 import type { PhaseDeadlines, Plan } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
@@ -47,3 +48,7 @@ export function firstWordUntilMs(
 /** Both times belong to one boot, because `decide` restarts the phase's clock after a reboot. */
 export const isPast = (e: DeployEvidence, untilMs: number | null): boolean =>
   untilMs !== null && e.now.monotonicMs >= untilMs;
+
+/** `null` across a reboot, because the monotonic times of two boots cannot be compared. */
+export const sinceMs = (from: Moment, now: Moment): number | null =>
+  from.bootId === now.bootId ? now.monotonicMs - from.monotonicMs : null;

@@ -1,0 +1,22 @@
+import { type KindName, keyOf, type RecordOf, recordsOf } from '@idunn/authority';
+import type { RecordStore } from '@idunn/kernel';
+
+export type RecordReader = Pick<RecordStore, 'get' | 'list'>;
+
+/** A record of the engine's. The store has checked it against the schema of its kind. */
+export async function readRecord<K extends KindName>(
+  store: RecordReader,
+  kind: K,
+  id: string,
+): Promise<RecordOf<K> | null> {
+  return ((await store.get(keyOf(kind, id)))?.value ?? null) as RecordOf<K> | null;
+}
+
+/** The records of one target, or with `null` of all targets. */
+export async function listRecords<K extends KindName>(
+  store: RecordReader,
+  kind: K,
+  target: string | null,
+): Promise<readonly RecordOf<K>[]> {
+  return (await recordsOf(store, keyOf(kind, ''), target)).map(({ value }) => value as unknown as RecordOf<K>);
+}
