@@ -96,6 +96,20 @@ test('I6: the time limit holds through a death around any write or effect, and o
   }
 });
 
+test('I10: a run that ended while the engine was away is unknown, also once its time limit has passed', async () => {
+  const simulation = new Simulation(deployed({ cron: '0 0 29 2 *', takesMs: 4, timeoutMs: 20 }));
+  await simulation.run();
+  await simulation.ask((engine) => engine.runJob({ target: 'app', job: 'sweep', actor: 'ada', tenant: 'local' }));
+  while (simulation.world.jobRuns.length === 0) await simulation.pass(1);
+  simulation.crash('running');
+  await simulation.pass(5_000);
+  const recent = (await simulation.ask((engine) => engine.target('app')))?.jobs?.[0]?.recent;
+  assert.deepEqual(
+    recent?.map(({ outcome }) => outcome),
+    ['succeeded', 'unknown'],
+  );
+});
+
 test('a failing job is one incident, which its next success closes, and so does down', async () => {
   const failing = { cron: '3,7,11 0 * * * *', exits: [1, 1] };
   const mended = await run(deployed(failing));

@@ -54,7 +54,7 @@ export class JobProcesses {
   }
 
   /** Awaits what runs and stops what is to stop. Answers the ends that are known and not recorded yet. */
-  follow(states: readonly JobState[]): ReadonlyMap<string, RunEnd> {
+  async follow(states: readonly JobState[]): Promise<ReadonlyMap<string, RunEnd>> {
     const ends = new Map<string, RunEnd>();
     for (const job of this.#attempts.keys()) {
       if (!states.some((state) => state.job === job && state.running !== null)) this.#attempts.delete(job);
@@ -62,7 +62,7 @@ export class JobProcesses {
     for (const { job, running } of states) {
       if (running === null) continue;
       const { activation } = running;
-      const attempt = this.#attempts.get(job) ?? this.#await(job, activation, Promise.resolve(null));
+      const attempt = this.#attempts.get(job) ?? (await this.#adopt(job, activation));
       if (attempt.end !== null) ends.set(job, attempt.end);
       else if (running.stopping !== null && !attempt.isStopping) {
         attempt.isStopping = true;
@@ -74,6 +74,14 @@ export class JobProcesses {
 
   stop(): void {
     for (const cancel of this.#pauses) cancel();
+  }
+
+  /** I10: a run that ended unseen is known as ended before its time limit or its next time is held against it. */
+  async #adopt(job: string, activation: string): Promise<Attempt> {
+    const runs = await this.#port().runs({ activation, job });
+    const attempt = this.#await(job, activation, Promise.resolve(null));
+    if (!runs) attempt.end = { exit: null, isCutOff: false, at: moment(this.#core.ports.clock) };
+    return attempt;
   }
 
   #await(job: string, activation: string, begun: Attempt['begun']): Attempt {

@@ -73,9 +73,9 @@ export class JobRunner {
     const { target } = this.#actor;
     while (!this.#core.stopped) {
       const states = await this.#states();
+      const ends = await this.#processes.follow(states);
       const admitted = this.#actor.standing;
       const plan = admitted === null ? null : await library.plan(admitted.plan);
-      const ends = this.#processes.follow(states);
       const host = admitted === null || plan === null ? null : hostOf(admitted, plan);
       const now = moment(ports.clock);
       const decision = decideJobs({ target, now, freshRun: ports.ids.fresh('run'), states, host, ends });

@@ -21,6 +21,8 @@ export interface JobEnd {
 export interface JobPort {
   /** Refused as `join-closed` unless the activation lives and holds its lease. Starts nothing while the job runs. */
   start(request: JobRequest): Promise<Outcome<'started'>>;
+  /** Throws if that cannot be judged (I10). */
+  runs(process: JobProcess): Promise<boolean>;
   /** Answers once no process of the job is left. Throws if that cannot be judged (I10). */
   ended(process: JobProcess): Promise<JobEnd>;
   /** Asks the job to end, and kills it after `graceMs`. Throws if it may live on. */

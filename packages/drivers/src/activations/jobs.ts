@@ -18,6 +18,7 @@ export function createJobs(workload: Workload): JobPort {
       started.set(keyOf({ activation: request.activation.activation, job }), joined.value);
       return ok('started');
     },
+    runs: async (asked) => (await find(asked)) !== undefined,
     async ended(asked): Promise<JobEnd> {
       const process = await find(asked);
       const exit = (await process?.ended) ?? null;

@@ -51,6 +51,7 @@ export function fakeJobs(
 
   const jobs: JobPort = {
     start: (request) => life.effect('start-job', () => start(request)),
+    runs: ({ activation }) => life.read(() => (world.processes.get(activation)?.job ?? null) !== null),
     async ended({ activation }) {
       const known = own.get(activation);
       const end = await (known ?? (await life.read(() => world.processes.get(activation)?.job)))?.ended;
