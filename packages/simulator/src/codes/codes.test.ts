@@ -31,7 +31,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'binding-missing': 'the daemon reports it; the simulated world has no binding files',
   'engine-fault': 'a defect of Idunn’s own; the checker of faults allows none',
   'exchange-faults-repeated': 'the simulated proxy has no faults of its own',
-  'gate-opened-otherwise': 'a gate opens once, and whoever is granted another epoch was launched anew',
+  'gate-opened-otherwise': 'no simulated gated incumbent outlives a handover; granted.test.ts reaches it',
   'gate-unsupported': 'the simulated driver can gate; capabilities.test.ts takes that away',
   'interpreter-changed': 'simulated releases run without an interpreter of the host',
   'job-busy': 'the answer to a run of a job; jobs.test.ts reaches it',

@@ -20,6 +20,8 @@ import {
 import { decide } from '../decide.ts';
 import { type Effect, effectKey } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
+import { decideHandover } from './handover.ts';
+import { handoverContext } from './progress.ts';
 
 const record = transaction(HANDOVER);
 const open: Effect = { kind: 'open-channel', handle: CANDIDATE.handle };
@@ -66,6 +68,14 @@ test('F8, I9: a grant that found no connection has one opened anew, and is then 
     [effectKey(open)]: { effect: open, outcome: { ok: true, value: 'open' }, atMs: NOW.monotonicMs + 30, attempts: 2 },
   } as const;
   assert.equal(step(opened), 'grant');
+});
+
+test('I9: a living incumbent whose gate was opened under its earlier epoch is ended on the way back', () => {
+  const refused = { ...answered([open, 'open']), ...no(grant, 'gate-opened-otherwise', 5) };
+  const e = evidence({ rows: seen(rows(5, 'act-new')), slots, answers: refused, now: later });
+  const h = handoverContext(record, e, HANDOVER, { ...HANDOVER.passage, direction: 'back' });
+  const decision = decideHandover({ ...h, kind: 'return', persistent: true });
+  assert.equal(decision.kind === 'act' && decision.effect.kind, 'end-process');
 });
 
 test('a grant that was not confirmed is repeated over the same connection', () => {

@@ -26,12 +26,15 @@ const waitFor = ({ untilMs }: HandoverContext, what: string): Wait =>
   wait(what, REMEDY, { untilMs, wakeAtMs: untilMs });
 
 /** Idunn pushes the grant to the one process whose key the lease connection proved (I5). */
-export function* grant(h: HandoverContext, epoch: number | null): Steps {
+export function* grant(h: HandoverContext, epoch: number | null): Fallible {
   const { e, plan } = h;
   const { id, handle } = currentLaunch(h);
   if (epoch === null || plan.state === null) return;
   const open = { kind: 'open-channel', handle } as const;
   const push = { kind: 'grant', grant: { activation: id, stateId: plan.state.stateId, epoch } } as const;
+  const pushed = answerTo(e, push)?.outcome;
+  // A gate opens once. An incumbent that outlived a handover which was given up must be launched anew (I9).
+  if (pushed?.ok === false && pushed.refusal.code === 'gate-opened-otherwise') yield fail(pushed.refusal);
   const connecting = waitingFor(h, 'the lease connection');
   yield* retryForever(e, open, connecting);
   if (foundNoConnection(e, open, push)) yield repeat(e, open, connecting);
