@@ -1,5 +1,5 @@
 import { refusal } from '@idunn/kernel';
-import { planDigest } from '@idunn/release';
+import { type Plan, planDigest } from '@idunn/release';
 import type { RestoreIntent } from '../../records/restore.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
@@ -7,7 +7,7 @@ import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
-import type { EffectOf } from '../steps/effects.ts';
+import type { EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, attempt, type Fallible, fail, failOn, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { takeToStop } from './stop-everything.ts';
@@ -18,25 +18,41 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   if (digest === undefined) return yield* choosePlan(tx, e);
   const plan = planOf(e, digest);
   if (plan.state === null) yield fail(refusal('backup-not-accepted', `${tx.target} keeps no state.`));
-  const claim = judgeClaim(tx, e, plan);
-  if (claim.kind === 'refused') return yield fail(claim.why);
-  if (claim.kind === 'unknown')
-    return yield fail(refusal('claim-unreadable', `Nothing is restored: ${claim.because}.`));
+  const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
   const backup = yield* attempt(e, { kind: 'verify-backup', restore: tx.id, plan: digest, file }, verifying);
   const taking = yield* takeToStop(tx, e);
-  // The rows may be unreadable: a damaged state is what backups are for.
-  const inRows = e.rows.kind === 'seen' ? Object.values(e.rows.value).map((row) => row.epoch) : [];
-  const epoch = Math.max(e.target.highestEpoch, claim.highestEpoch, backup.epoch, ...inRows) + 1;
-  const over = e.claim.kind === 'seen' && !isOwnClaim(plan, e.claim.value) ? e.claim.value : null;
-  const restore: RestoreIntent = { digest: backup.digest, stateSchema: backup.stateSchema, epoch, over };
+  const restore = intentOf(e, plan, backup, claimedEpoch);
   return {
     ...taking,
     state: { phase: 'stopping', plan: digest, gone: false, restore },
     entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}` }],
-    target: { ...taking.target, highestEpoch: epoch },
+    target: { ...taking.target, highestEpoch: restore.epoch },
   };
+}
+
+/** Only a state that this target may own is replaced (I1). Returns the highest epoch that its claim knows. */
+function* checkClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<number> {
+  const claim = judgeClaim(tx, e, plan);
+  if (claim.kind === 'refused') return yield fail(claim.why);
+  if (claim.kind === 'unknown')
+    return yield fail(refusal('claim-unreadable', `Nothing is restored: ${claim.because}.`));
+  return claim.highestEpoch;
+}
+
+/** The restored rows get an epoch above every one that is known, so that none is granted twice (I5). */
+function intentOf(
+  e: DeployEvidence,
+  plan: Plan,
+  backup: EffectResult<'verify-backup'>,
+  claimedEpoch: number,
+): RestoreIntent {
+  // The rows may be unreadable: a damaged state is what backups are for.
+  const inRows = e.rows.kind === 'seen' ? Object.values(e.rows.value).map((row) => row.epoch) : [];
+  const epoch = Math.max(e.target.highestEpoch, claimedEpoch, backup.epoch, ...inRows) + 1;
+  const over = e.claim.kind === 'seen' && !isOwnClaim(plan, e.claim.value) ? e.claim.value : null;
+  return { digest: backup.digest, stateSchema: backup.stateSchema, epoch, over };
 }
 
 /** The release that served last opens the state next. In a fresh fleet, that is what `idunn up` would deploy. */
