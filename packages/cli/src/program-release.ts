@@ -7,7 +7,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
   withTransactionOptions(
     idunn
       .command('rollback')
-      .description('hand over to a retained release, under its own settings and without a build')
+      .description('go back to an earlier release and its settings, without a build')
       .argument('<target>', 'a target', targetName)
       .option(
         '--to <build>',

@@ -98,6 +98,7 @@ export function program(environment: Environment, finish: Finish): Command {
       const { plan } = await import('./commands/plan.ts');
       finish(await plan(environment, target, command.optsWithGlobals()));
     });
+  releaseCommands(idunn, environment, finish);
   idunn
     .command('status')
     .description('show the state of the fleet or of one target')
@@ -213,7 +214,6 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await doctor(environment, command.optsWithGlobals()));
     });
   backupCommands(idunn, environment, finish);
-  releaseCommands(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
   jobCommands(idunn, environment, finish);
   keyCommands(idunn, environment, finish);

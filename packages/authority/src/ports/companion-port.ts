@@ -34,7 +34,7 @@ export interface CompanionPort {
    * from `sealed` is killed. Nothing starts in an activation that has ended or does not hold the lease (I1).
    */
   startCompanion(request: CompanionRequest): Promise<Outcome<CompanionRun>>;
-  /** Asks these companions and jobs to end, kills them after `graceMs`, and leaves the rest of the activation running. */
+  /** Asks these companions and jobs to end, kills them after `graceMs`, and leaves all else running. */
   stopCompanions(activation: string, names: readonly string[], graceMs: number): Promise<Outcome<'stopped'>>;
   /** Those of `names` that were ever started in the activation, by this daemon or an earlier one. */
   companions(target: string, activation: string, names: readonly string[]): Promise<Evidence<readonly CompanionRun[]>>;
