@@ -1,7 +1,7 @@
 import { stat, unlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { askedEntry, lastServed, type Requester } from '@idunn/authority';
-import { type BackupFile, type BackupListing, type BackupManifest, fileNameOf, listBackups } from '@idunn/drivers';
+import { type BackupFile, type BackupListing, fileNameOf, listBackups } from '@idunn/drivers';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
@@ -78,14 +78,18 @@ export class BackupKeeper {
     );
   }
 
-  /** This fleet's scheduled backups of a target, newest first. Several fleets may share a directory. */
+  /**
+   * This fleet's scheduled backups of a target, newest first. Several fleets may share a directory, and a
+   * file that somebody has renamed or copied is theirs.
+   */
   async scheduled(target: string, settings: BackupSettings): Promise<readonly BackupFile[]> {
-    const isOurs = (manifest: BackupManifest): boolean =>
+    const isOurs = ({ file, manifest }: BackupFile): boolean =>
+      basename(file) === fileNameOf(manifest) &&
       manifest.kind === 'scheduled' &&
       manifest.fleet === this.#ground.fleet.last.fleet.id &&
       manifest.target === target;
     const listed = await this.list(target, settings);
-    return listed.ok ? listed.value.backups.filter(({ manifest }) => isOurs(manifest)) : [];
+    return listed.ok ? listed.value.backups.filter(isOurs) : [];
   }
 
   /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim. */

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { test } from 'node:test';
+import { type BackupFile, type BackupManifest, fileNameOf } from '@idunn/drivers';
+import { ok } from '@idunn/kernel';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import { BackupKeeper } from './keeper.ts';
+
+test('F13: retention deletes only scheduled backups of this fleet that have the name it gave them', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'idunn-k-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const backup = (day: number, more: Partial<BackupManifest> = {}, name?: string): BackupFile => {
+    const about = { fleet: 'here', target: 'app', kind: 'scheduled', takenAt: `2026-01-0${day}T00:00:00.000Z` };
+    const manifest = { ...about, ...more } as BackupManifest;
+    const file = join(directory, name ?? fileNameOf(manifest));
+    writeFileSync(file, '');
+    return { file, bytes: 0, manifest };
+  };
+  const newest = backup(9);
+  const others = [backup(5, { kind: 'manual' }), backup(4, { fleet: 'there' }), backup(3, {}, 'app_keep-me.tar.gz')];
+  const kept = [newest, backup(8), ...others];
+  const ground = {
+    fleet: { last: { fleet: { id: 'here' } } },
+    store: { commit: async () => {} },
+    machine: { clock: { wallMs: () => 0 } },
+  };
+  const keeper = new BackupKeeper(ground as unknown as Ground, {} as Drivers);
+  t.mock.method(keeper, 'list', async () => ok({ backups: [...kept, backup(2), backup(1)], unreadable: [] }));
+  await keeper.prune('app', { directory, isOwn: false, schedule: null, keep: 2 }, newest.file);
+  assert.deepEqual(readdirSync(directory).toSorted(), kept.map(({ file }) => basename(file)).toSorted());
+});
