@@ -16,6 +16,8 @@ export interface CopyOrders {
    * `root`, for a state that no user can read; the copier then reads nothing but what it has pinned.
    */
   readonly as?: RunsAs | 'root';
+  /** As root: the users of the program. Only their files may have several links. */
+  readonly owners?: readonly number[];
 }
 
 export type CopyAnswer =

@@ -7,6 +7,7 @@ import { copyDatabase } from './copy-database.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { copyTree, ownLike, sizeOfTree } from './copy-tree.ts';
 import { damageOf } from './damage.ts';
+import { sourceAt } from './source-file.ts';
 import { outermost } from './stores.ts';
 
 /** So much of a disk is left free whatever is copied. */
@@ -67,7 +68,7 @@ async function copyStore(
   using database = pinFile(name);
   if (database === null) return;
   try {
-    await copyDatabase({ name, isForeign: orders.as === 'root' }, target);
+    await copyDatabase(sourceAt(name, orders), target);
   } catch (error) {
     // SQLite's own messages name no file.
     if (error instanceof Error && resultCodeOf(error) !== null) error.message = `${path}: ${error.message}`;

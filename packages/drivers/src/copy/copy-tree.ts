@@ -19,7 +19,7 @@ import { isDatabase, stampOf } from './catch-bytes.ts';
 import { copyDatabase } from './copy-database.ts';
 import type { CopyOrders } from './copy-orders.ts';
 import { damageOf } from './damage.ts';
-import { beside, pinSource, type SourceFile } from './source-file.ts';
+import { beside, pinSource, type SourceFile, sourceAt } from './source-file.ts';
 import { walk } from './walk.ts';
 
 /** A file that changes while it is copied is copied so often at most. */
@@ -44,9 +44,10 @@ export function sizeOfTree(top: SyncPinned, limitBytes: number): number {
 export async function copyTree(
   top: SyncPinned,
   to: string,
-  { limitBytes, as, isKept = false }: CopyOrders,
+  orders: CopyOrders,
   onFlaw: (path: string, flaw: string) => void,
 ): Promise<void> {
+  const { limitBytes, isKept = false } = orders;
   const modes: (readonly [path: string, mode: number])[] = [];
   let left = limitBytes;
   for (const { name, path, status } of walk(top, (odd) => onFlaw(odd, 'is left out: its name is not UTF-8'))) {
@@ -61,7 +62,7 @@ export async function copyTree(
         const aim = readlinkSync(name);
         if (isKept || staysInside(aim, path)) symlinkSync(aim, target);
       } else if (status.isFile()) {
-        const flaw = await copyFile({ name, isForeign: as === 'root' }, target, status.mode, isKept);
+        const flaw = await copyFile(sourceAt(name, orders), target, status.mode, isKept);
         if (flaw !== null) onFlaw(path, flaw);
       }
       ownLike(status, target);

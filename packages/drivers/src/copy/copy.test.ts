@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
+  chownSync,
   existsSync,
   linkSync,
   mkdirSync,
@@ -200,7 +201,7 @@ test('no store, and nothing beside a database, is read through a link', async (t
   }
 });
 
-test('the copier reads with its user’s rights, and as root no hard link', {
+test('the copier reads with its user’s rights, and as root no hard link to another’s file', {
   skip: process.getuid?.() !== 0,
 }, async (t) => {
   const place = new Place(t);
@@ -210,7 +211,10 @@ test('the copier reads with its user’s rights, and as root no hard link', {
   writeFileSync(join(place.from, 'secret'), 'secret', { mode: 0o600 });
   linkSync(join(place.from, 'secret'), join(place.from, 'data/linked'));
   assert.equal((await place.copy(stores, 1e9, { as })).answer.kind, 'denied');
-  assert.match(JSON.stringify((await place.copy(stores, 1e9, { as: 'root' })).answer), /linked has 2 links/);
+  const asRoot = { as: 'root', owners: [as.uid] } as const;
+  assert.match(JSON.stringify((await place.copy(stores, 1e9, asRoot)).answer), /linked has 2 links/);
+  chownSync(join(place.from, 'secret'), as.uid, as.gid);
+  assert.equal((await place.copy(stores, 1e9, asRoot)).answer.kind, 'copied');
 });
 
 test('a copy that is to be kept has every link, and names what it lacks', async (t) => {

@@ -38,5 +38,6 @@ export async function makeCopy(
     if (answer.kind !== 'denied') return answer;
     await removeTree(to);
   }
-  return runCopier({ ...orders, as: 'root' }, site);
+  const owners = launch.identity?.users.map((user) => user.uid) ?? [];
+  return runCopier({ ...orders, as: 'root', owners }, site);
 }
