@@ -37,6 +37,11 @@ export const reasonText = (text: string): string => {
   if (line === '' || line.length > 500) throw new InvalidArgumentError('Expected a reason of 1 to 500 characters.');
   return line;
 };
+/** The daemon opens it. An empty word is usually a variable that was not set. */
+export const backupPath = matching(
+  /^(?!-?$)/,
+  'Expected a path: a backup does not pass through standard input or output.',
+);
 export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Expected a path that begins with a slash.');
 export const commitName = matching(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'Expected a full Git commit id.');
 /** A retained release, by the first digits of one of its ids. */

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { targetName } from './arguments.ts';
+import { backupPath, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { type Finish, reason, withTransactionOptions } from './program-options.ts';
 
@@ -9,7 +9,11 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
     .command('backup')
     .description('write a verified copy of a target’s state, while it runs or is down')
     .argument('<target>', 'a target', targetName)
-    .option('--to <file>', 'a new .tar.gz file, or a directory for it (default: the target’s backup directory)')
+    .option(
+      '--to <file>',
+      'a new .tar.gz file, or a directory for it (default: the target’s backup directory)',
+      backupPath,
+    )
     .addOption(new Option('--list', 'list the backups in the target’s backup directory').conflicts(['to', 'reason']))
     .addOption(
       new Option('--verify <file>', 'check a backup as a restore would, and change nothing').conflicts([
@@ -28,7 +32,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       .command('restore')
       .description('stop a target, replace its state by a backup, and start it again; the old state is kept')
       .argument('<target>', 'a target', targetName)
-      .requiredOption('--from <file>', 'a file that idunn backup wrote, in this fleet or another'),
+      .requiredOption('--from <file>', 'a file that idunn backup wrote, in this fleet or another', backupPath),
   ).action(async (target: string, _options, command: Command) => {
     const { restore } = await import('./commands/restore.ts');
     finish(await restore(environment, target, command.optsWithGlobals()));

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { targetName } from './arguments.ts';
+import { backupPath, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { type Finish, plain, reason, withTransactionOptions } from './program-options.ts';
 
@@ -23,7 +23,11 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
       .option('--delete-state', 'also delete the stores of its state')
       .option('--backup', 'take it down and back up its state first')
       .option('--no-backup', 'do not offer a backup')
-      .addOption(new Option('--backup-to <file>', 'like --backup, to this file or directory').conflicts('backup')),
+      .addOption(
+        new Option('--backup-to <file>', 'like --backup, to this file or directory')
+          .argParser(backupPath)
+          .conflicts('backup'),
+      ),
   ).action(async (target: string, _options, command: Command) => {
     const { remove } = await import('./commands/remove.ts');
     finish(await remove(environment, target, command.optsWithGlobals()));

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
   existsSync,
@@ -140,4 +141,10 @@ test('a backup of the first format is restored for ever', async (t) => {
   const golden = fileURLToPath(new URL('../../golden/backup-v1.tar.gz', import.meta.url));
   assert.ok((await unpack(golden, join(work, 'out'), STATE)).ok);
   assert.equal(readFileSync(join(work, 'out/uploads/link'), 'utf8'), 'kept for ever\n');
+});
+
+test('F28: a disk that fills in the middle of a large file is named as the cause', async (t) => {
+  const { copy } = await packed(t);
+  writeFileSync(join(copy, 'app.db'), randomBytes(8_000_000));
+  await assert.rejects(writeArchive(copy, '/dev/full', FACTS), /ENOSPC/);
 });

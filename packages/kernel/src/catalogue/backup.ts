@@ -39,7 +39,7 @@ export const backupErrors = entries({
   },
   'backup-damaged': {
     reason: 'The file is not a backup, or its content is not what was backed up.',
-    remedy: 'Copy the file again, or use another one from idunn backup --list.',
+    remedy: 'Use the file as idunn backup wrote it, not unpacked or packed again. idunn backup --list shows others.',
     blame: 'user',
     retry: 'final',
   },
