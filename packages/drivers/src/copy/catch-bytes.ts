@@ -69,9 +69,8 @@ export async function catchRolledBack(from: SourceFile, to: string): Promise<voi
     }
     await pause(CATCH_PAUSE_MS);
   }
-  throw new Error(
-    `${realpathSync(from.name)} is written without a pause long enough for a copy; PRAGMA journal_mode=WAL lets it be copied at any time`,
-  );
+  const remedy = 'PRAGMA journal_mode=WAL lets it be copied at any time';
+  throw new Error(`${realpathSync(from.name)} is written without a pause long enough for a copy; ${remedy}`);
 }
 
 /**
