@@ -24,3 +24,13 @@ test('only what Idunn made is deleted from its directories, and the rest is name
   assert.deepEqual((await readdir(top)).toSorted(), ['elsewhere', 'log', 'state']);
   assert.deepEqual(await readdir(at('elsewhere')), ['kept']);
 });
+
+test('a release directory in which another fleet has sealed a release is left as it is', async (t) => {
+  const top = await mkdtemp(join(tmpdir(), 'idunn fleet '));
+  t.after(() => rm(top, { recursive: true }));
+  const [release, plans, none] = [join(top, 'a'.repeat(64)), join(top, 'plans'), join(top, 'never made')];
+  for (const directory of [release, plans]) await mkdir(directory);
+  await writeFile(join(release, 'release.json'), '{}');
+  const left = await removeFleetFiles({ releases: top, state: none, logs: none, runtime: none, cache: none });
+  assert.deepEqual(left, [release, plans]);
+});

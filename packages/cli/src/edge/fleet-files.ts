@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readdir, readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { FleetDirectories } from '@idunn/client';
@@ -23,6 +24,8 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
 export async function removeFleetFiles(directories: FleetDirectories): Promise<readonly string[]> {
   for (const [name, own] of OWN) {
     const entries = (await namesIn(directories[name])).filter((entry) => own.test(entry));
+    // The daemon has deleted every release that it sealed, so one that is left belongs to another fleet.
+    if (name === 'releases' && entries.some((entry) => isSealed(join(directories.releases, entry)))) continue;
     for (const entry of entries) await removeTree(join(directories[name], entry));
   }
   const left: string[] = [];
@@ -36,6 +39,8 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
   }
   return left.toSorted();
 }
+
+const isSealed = (release: string): boolean => existsSync(join(release, 'release.json'));
 
 const namesIn = (directory: string): Promise<readonly string[]> =>
   readdir(directory).catch((error: NodeJS.ErrnoException) => {

@@ -17,7 +17,7 @@ const WORDS: Readonly<Record<Leftover['what'], string>> = {
   history: 'its entries in the history, with the receipts of its commands',
   'fleet-logs': 'lines about it in the logs of the daemon and its helpers',
   'fleet-files': 'fleet.toml and the bindings',
-  other: 'not made by Idunn, or not deletable',
+  other: 'not made by this fleet, or not deletable',
 };
 
 export const renderLeftovers = (head: string, leaves: readonly Leftover[]): string[] => [

@@ -4,10 +4,11 @@ import { removeFleetGroups } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { EndingParts } from '../api/ending-parts.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
+import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import type { ObserverKeeper } from '../observer/keeper.ts';
 import { readRecord } from '../records.ts';
 import { checkAllDown, stopHelpers, stopObserver } from './end-fleet.ts';
+import { removeBuildsOf } from './port.ts';
 import { previewRemoval } from './preview.ts';
 
 export interface EndingMeans {
@@ -29,6 +30,7 @@ export function endingParts({ ground, drivers, engine, keeper, exit }: EndingMea
     keeper.stop();
     const observer = await stopObserver(ground, engine, by);
     if (!observer.ok) return observer;
+    if (remove) await removeBuildsOf(ground, drivers, OBSERVER_TARGET);
     const helpers = await stopHelpers(drivers);
     if (!helpers.ok) return helpers;
     const { id } = ground.fleet.last.fleet;

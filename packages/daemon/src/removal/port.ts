@@ -46,7 +46,7 @@ export function createRemoval(ground: Ground, drivers: Drivers): RemovalPort {
   };
 }
 
-async function removeBuildsOf(ground: Ground, { runner }: Drivers, target: string): Promise<void> {
+export async function removeBuildsOf(ground: Ground, { runner }: Drivers, target: string): Promise<void> {
   const { store, directories, authority, machine } = ground;
   const plans = await listRecords(store, 'plan', null);
   const inputsOf = (isOwn: boolean) =>
