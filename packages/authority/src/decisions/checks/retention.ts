@@ -8,6 +8,12 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 export const admissionsOf = ({ admissions, admitted }: TargetRecord): readonly Admission[] =>
   admissions ?? (admitted === null ? [] : [admissionFor(admitted, null)]);
 
+/** Like `admissionsOf`, with the state's schema. An older record gets the list before it loses what is admitted. */
+export function admissionsToStore(e: DeployEvidence): readonly Admission[] {
+  const { admissions, admitted } = e.target;
+  return admissions ?? (admitted === null ? [] : [admissionFor(admitted, planOf(e, admitted.plan).state)]);
+}
+
 function admissionFor(admitted: Admitted, state: Plan['state']): Admission {
   const { transaction, admittedAt } = admitted;
   const written = state === null ? {} : { stateSchema: state.schema };
@@ -28,11 +34,10 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
   const { target } = e;
   // A restart keeps its admission.
   if (target.admitted?.transaction === admitted.transaction) return {};
-  const whole = (one: Admitted): Admission => admissionFor(one, planOf(e, one.plan).state);
-  const before = target.admissions ?? (target.admitted === null ? [] : [whole(target.admitted)]);
+  const before = admissionsToStore(e);
   const others = before.filter(({ release }) => release !== admitted.release);
   const limit = others.length < before.length ? before.length : limitOf(planOf(e, admitted.plan));
-  const admissions = [whole(admitted), ...others].slice(0, limit);
+  const admissions = [admissionFor(admitted, planOf(e, admitted.plan).state), ...others].slice(0, limit);
   const served = new Set([admitted, ...before].map(({ release }) => release));
   return {
     admissions,

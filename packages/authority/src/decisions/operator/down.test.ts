@@ -27,7 +27,13 @@ test('I1: a row that names a stranger, or cannot be read, is left alone', () => 
 test('one commit takes the replica off duty and records who asked, and why', () => {
   const { target, result } = written(gone, revoked);
   const down = { last: OLD.subject, actor: gone.actor, tenant: gone.tenant, reason: 'moving racks', at: NOW };
-  assert.deepEqual([result?.outcome, target], ['done', { admitted: null, stranded: null, down }]);
+  const { admissions: _admissions, ...duty } = target ?? {};
+  assert.deepEqual([result?.outcome, duty], ['done', { admitted: null, stranded: null, down }]);
+});
+
+test('F4: a record without admissions keeps the release that served, so that a rollback can start it', () => {
+  const kept = written(gone, revoked).target?.admissions?.map(({ release }) => release);
+  assert.deepEqual([TARGET.admissions, kept], [undefined, [OLD.subject.release]]);
 });
 
 test('a second down keeps the record of the first', () => {

@@ -3,6 +3,7 @@ import { requesterIn } from '../../records/requester.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { admissionsToStore } from '../checks/retention.ts';
 import { swapOf } from '../handover/fence.ts';
 import { conclude, type Decision, enter, persist, resultAbout } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -54,7 +55,8 @@ function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stop
   const wasDown = onDuty(e.target) === null && e.target.down !== undefined;
   const down = { last: last === null ? null : deployableOf(last), ...requesterIn(tx), at: e.now };
   const extra = [{ kind: 'continuity', id: tx.target, value: null }] as const;
-  const changes = wasDown ? {} : { target: { admitted: null, stranded: null, down }, extra };
+  const target = { admitted: null, stranded: null, down, admissions: [...admissionsToStore(e)] };
+  const changes = wasDown ? {} : { target, extra };
   if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
   return conclude(state, wasDown ? 'unchanged' : 'done', resultAbout(last, null), changes);
 }
