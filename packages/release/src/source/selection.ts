@@ -20,8 +20,12 @@ export function selectSource(
   if (wanted === undefined || wanted === source.ref || wanted === short || wanted === only) {
     return ok({ ...sourceRequest(binding, source.selection, only), authorization: authorized?.frozen ?? null });
   }
-  const isCommit = /^[0-9a-f]+$/.test(wanted) && wanted.length === source.minimum_revision.length;
-  if (isCommit && only === null) return ok(sourceRequest(binding, 'pinned-object', wanted));
+  if (only === null && /^[0-9a-f]{7,}$/.test(wanted)) {
+    if (wanted.length === source.minimum_revision.length) return ok(sourceRequest(binding, 'pinned-object', wanted));
+    const digits = wanted.slice(0, 200);
+    const remedy = `Give the full id, which git rev-parse ${digits} prints.`;
+    return refused(refusal('ref-not-admitted', `${digits} is not the full id of a commit.`, { remedy }));
+  }
   const admitted = only === null ? `the ref ${source.ref} and the commits that it contains` : `the commit ${only}`;
   const by = authorized === null ? `The binding of ${target}` : `The authorization ${authorized.frozen.digest}`;
   return refused(refusal('ref-not-admitted', `${by} admits ${admitted}, not ${wanted.slice(0, 200)}.`));

@@ -78,3 +78,8 @@ test('a pinned binding admits its commit and nothing else', () => {
   assert.equal(valueOf(selectSource(pinned, 'main', null)).commit, commit);
   assert.equal(refusalOf(selectSource(pinned, 'b'.repeat(40), null)).code, 'ref-not-admitted');
 });
+
+test('an abbreviated commit is refused with the way to its full id', () => {
+  const { remedy } = refusalOf(selectSource(binding(docsExample('binding')).binding, '3f9c2a1d77e0', null));
+  assert.match(remedy, /git rev-parse 3f9c2a1d77e0/);
+});
