@@ -128,6 +128,19 @@ test('a rollback that a freeze holds can be cancelled, and does not run when the
   assert.deepEqual([violations, results[2]?.outcome], [[], 'cancelled']);
 });
 
+test('a command that is cancelled in the queue names the release that still serves', async () => {
+  const { simulation, submit, up } = operator();
+  await up('good/1');
+  await submit({ kind: 'up', ref: 'good/2' });
+  const queued = await submit({ kind: 'down' });
+  assert.ok(queued.ok);
+  const { transaction } = queued.value;
+  const cancel = { kind: 'cancel', transaction, operationId: 'op-9999', actor: 'ada', tenant: 'local' } as const;
+  await simulation.ask((engine) => engine.submit(cancel));
+  const { outcome, revision } = await simulation.resultOf(transaction);
+  assert.deepEqual([outcome, revision], ['cancelled', commitOf('app', 'good/1')]);
+});
+
 test('the second of two rollbacks at once does not bring the bad release back', async () => {
   const { submit, up, rollBack } = operator();
   await up('good/1');

@@ -1,6 +1,6 @@
 import { type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { whyNotWithdrawn } from '../decisions/operator/withdrawing.ts';
-import { conclude } from '../decisions/steps/decision.ts';
+import { conclude, resultAbout } from '../decisions/steps/decision.ts';
 import type { OperationRecord } from '../records/operation.ts';
 import { isPastKeeping, noReceipts, withReceipt } from '../records/receipts.ts';
 import { askedEntry, requesterIn } from '../records/requester.ts';
@@ -88,10 +88,6 @@ function waiting(
   const { operation, actor, at } = asked;
   const refusalOf = refusal('cancelled-by-operator', `${actor} cancelled it in the queue.`);
   const withdrawn = { ...tx, withdrawal: { kind: 'cancel' as const, operation, ...requesterIn(asked), at } };
-  const decision = conclude({ phase: 'complete' }, 'cancelled', {
-    incarnation: null,
-    revision: null,
-    refusal: refusalOf,
-  });
+  const decision = conclude({ phase: 'complete' }, 'cancelled', resultAbout(record.value.admitted, refusalOf));
   return applyPersist(withdrawn, record.value, decision, now);
 }
