@@ -41,6 +41,6 @@ test('I10: the lease row’s schema is read first, and waited for while it canno
   assert.equal(rejection({ ...unread, answers, now: laterBy(PLAN_DEADLINE_MS) }), 'lease-row-unreadable');
 });
 
-test('a rollback cannot be cancelled', () => {
-  assert.equal(whyNotWithdrawn(tx, 'cancel')?.code, 'too-late-to-cancel');
+test('a rollback can be cancelled before its handover', () => {
+  assert.equal(whyNotWithdrawn(tx, 'cancel'), null);
 });
