@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RecordOf } from '@idunn/authority';
+import { BACKUPS } from './ports/restore.ts';
 import { CALM, GATED, type Scenario, scenarioOf } from './scenario.ts';
 import { type Report, Simulation } from './simulation.ts';
 import type { SimulatedRun } from './world/process.ts';
@@ -24,10 +25,10 @@ const againAt = (atMs: number): Partial<Scenario> => ({
 const run = (scenario: Scenario): Promise<Report> => new Simulation(scenario).run();
 
 /** A record of a target as it was durable when a run started. */
-function durable<K extends 'jobs' | 'target'>(
+function durable<K extends 'jobs' | 'target' | 'continuity'>(
   world: World,
   kind: K,
-  { target, ledgerAt }: SimulatedRun,
+  { target, ledgerAt }: Pick<SimulatedRun, 'target' | 'ledgerAt'>,
 ): RecordOf<K> | null {
   const written = world.ledger.entries
     .slice(0, ledgerAt)
@@ -149,4 +150,13 @@ test('jobs keep their rules in drawn scenarios, and break none of the others', a
     runs += report.world.jobRuns.length;
   }
   assert.ok(runs > 20, `${runs} runs`);
+});
+
+test('a restore costs a job that is due meanwhile no attempt, and its service no failure', async () => {
+  const orders = [{ target: 'app', atMs: 1_995, kind: 'restore', file: BACKUPS.good }] as const;
+  const report = await run(deployed({}, { orders }, GATED));
+  const last = { target: 'app', ledgerAt: Number.POSITIVE_INFINITY };
+  assert.deepEqual([faultsOf(report), courseOf(report)], [[], '0']);
+  const recent = durable(report.world, 'jobs', last)?.jobs[0]?.recent;
+  assert.deepEqual([recent?.length, durable(report.world, 'continuity', last)?.streak], [1, 0]);
 });

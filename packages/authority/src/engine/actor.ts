@@ -6,7 +6,7 @@ import { capabilitiesFor } from '../ports/capabilities.ts';
 import { machineFor } from '../ports/engine-ports.ts';
 import { startedInBoot } from '../ports/handle.ts';
 import { keyOf } from '../records/kinds.ts';
-import type { TargetRecord } from '../records/target.ts';
+import { isStoppedByRestore, type TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import { applyPersist } from './apply.ts';
 import { causesOf } from './causes.ts';
@@ -62,6 +62,7 @@ export class TargetActor {
   get standing(): TargetRecord['admitted'] {
     const { admitted = null, stranded = null, takenBy = null, restart = null } = this.record?.value ?? {};
     if (stranded !== null || takenBy !== null || restart !== null || this.restarts.isGone) return null;
+    if (this.record !== null && isStoppedByRestore(this.record.value)) return null;
     const { ports } = this.#core;
     if (admitted === null || startedInBoot(admitted.handle, ports.clock.bootId)) return admitted;
     return capabilitiesFor(ports, this.target).survivesReboot ? admitted : null;

@@ -30,7 +30,7 @@ export const continuitySchema = z.strictObject({
   /** When it was first found dead with the target free; the wait counts from here. */
   anchor: momentSchema.nullable(),
   charged: z.array(momentSchema).max(CHARGED_LIMIT).readonly(),
-  /** The admission that was brought back after a reboot without charge. */
+  /** The admission that was brought back after a reboot without charge, or the restore after which it was. */
   broughtBack: nameSchema.nullable(),
   /** Why the observer refused to demote what is projected; until it does nothing is launched. */
   deferral: refusalSchema.nullable(),

@@ -85,3 +85,9 @@ export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => 
 
 /** The release on duty, or the one that was on duty when the target was taken down. */
 export const lastServed = (target: TargetRecord): Deployable | null => onDuty(target) ?? target.down?.last ?? null;
+
+/** The admitted process is the one that a restore of this boot has stopped. */
+export const isStoppedByRestore = ({ admitted, restoredAt }: TargetRecord): boolean =>
+  admitted !== null &&
+  admitted.runningSince.bootId === restoredAt?.bootId &&
+  admitted.runningSince.monotonicMs < restoredAt.monotonicMs;

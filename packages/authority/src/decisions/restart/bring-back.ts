@@ -3,6 +3,7 @@ import type { Activation } from '@idunn/readiness';
 import { CHARGED_LIMIT, type ContinuityRecord, ISSUED_LIMIT } from '../../records/continuity.ts';
 import type { Handover } from '../../records/handover.ts';
 import { bareReplica, deployableOf, type Launch, launchOf, type Replica } from '../../records/replica.ts';
+import { isStoppedByRestore } from '../../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../../records/transaction.ts';
 import { issuedBy } from '../candidate/launch.ts';
 import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
@@ -47,9 +48,10 @@ function* restart(
 ): RestartSteps<ContinuityDecision> {
   const record = assess(e, replica);
   const lost = `${replica.document.activation} of ${replica.incarnation} ${how}`;
-  const free = cause === 'rebooted' && record.broughtBack !== admissionOf(e, replica);
+  const excuse = excuseOf(e, replica, cause);
+  const free = record.broughtBack === excuse ? null : excuse;
   yield* passHold(e, record, lost);
-  if (!free) yield* awaitBackOff(e, record, lost);
+  if (free === null) yield* awaitBackOff(e, record, lost);
   if (cause === 'failed') yield* stopFailed(e, replica);
   yield* awaitLaunchedSpare(e, lost);
   yield* demoteProjected(e, replica, record, lost);
@@ -88,6 +90,12 @@ function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
   const ranMs = since === null ? null : sinceMs(since, e.now);
   const long = ranMs !== null && ranMs >= LONG_RUN_MS;
   return { ...record, assessed: activation, anchor: null, ...(long ? { streak: 0, charged: [] } : {}) };
+}
+
+/** Names what ended a replica through no fault of its own: a restore or a reboot. Each excuses one attempt. */
+function excuseOf(e: ContinuityEvidence, replica: Replica, cause: Cause): string | null {
+  if (cause === 'rebooted') return admissionOf(e, replica);
+  return isStoppedByRestore(e.target) ? `restore at ${e.target.restoredAt?.wallMs}` : null;
 }
 
 const admissionOf = (e: ContinuityEvidence, replica: Replica): string =>
@@ -208,7 +216,7 @@ function begin(
   replica: Replica,
   record: ContinuityRecord,
   cause: Cause,
-  free: boolean,
+  free: string | null,
 ): ContinuityDecision {
   const { now } = e;
   const subject = deployableOf(replica);
@@ -223,8 +231,8 @@ function begin(
     spare: spareBeside(e, launch.id),
     // The replaced activation counts too, because it stays current if the observer was away (I9).
     issued: [...new Set([...record.issued, replica.document.activation, launch.id])].slice(-ISSUED_LIMIT),
-    ...(free
-      ? { broughtBack: admissionOf(e, replica) }
+    ...(free !== null
+      ? { broughtBack: free }
       : { streak: record.streak + 1, charged: [...record.charged, now].slice(-CHARGED_LIMIT) }),
   };
   return {
