@@ -20,7 +20,7 @@ import { copyDatabase } from './copy-database.ts';
 import type { CopyOrders } from './copy-orders.ts';
 import { damageOf } from './damage.ts';
 import { beside, pinSource, type SourceFile, sourceAt } from './source-file.ts';
-import { walk } from './walk.ts';
+import { about, walk } from './walk.ts';
 
 /** A file that changes while it is copied is copied so often at most. */
 const ATTEMPTS = 3;
@@ -67,7 +67,7 @@ export async function copyTree(
       }
       ownLike(status, target);
     } catch (error) {
-      if (!isErrno(error, 'ENOENT')) throw error;
+      if (!isErrno(error, 'ENOENT')) throw about(join(readlinkSync(top.path), path), error);
     }
   }
   for (const [path, mode] of modes.toReversed()) chmodSync(path, mode);

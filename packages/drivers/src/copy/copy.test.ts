@@ -210,11 +210,13 @@ test('the copier reads with its user’s rights, and as root no hard link to ano
   assert.equal(statSync((await place.copy(stores, 1e9, { as })).to).uid, as.uid);
   writeFileSync(join(place.from, 'secret'), 'secret', { mode: 0o600 });
   linkSync(join(place.from, 'secret'), join(place.from, 'data/linked'));
-  assert.equal((await place.copy(stores, 1e9, { as })).answer.kind, 'denied');
+  assert.match(JSON.stringify((await place.copy(stores, 1e9, { as })).answer), /"denied".*state\/data\/linked/);
   const asRoot = { as: 'root', owners: [as.uid] } as const;
   assert.match(JSON.stringify((await place.copy(stores, 1e9, asRoot)).answer), /linked has 2 links/);
   chownSync(join(place.from, 'secret'), as.uid, as.gid);
   assert.equal((await place.copy(stores, 1e9, asRoot)).answer.kind, 'copied');
+  mkdirSync(join(place.from, 'data/closed'), { mode: 0o700 });
+  assert.match(JSON.stringify((await place.copy(stores, 1e9, { as })).answer), /"denied".*state\/data\/closed/);
 });
 
 test('a copy that is to be kept has every link, and names what it lacks', async (t) => {

@@ -21,7 +21,7 @@ export interface WalkedEntry {
 export function* walk(top: SyncPinned, onOddName?: (path: string) => void): Generator<WalkedEntry> {
   let entries = 0;
   function* below(directory: SyncPinned, above: string): Generator<WalkedEntry> {
-    for (const own of readdirSync(directory.path, 'buffer').toSorted((a, b) => a.compare(b))) {
+    for (const own of namesOf(directory)) {
       entries += 1;
       if (entries > ENTRIES_LIMIT) throw new Error(`${readlinkSync(top.path)} has more than ${ENTRIES_LIMIT} entries`);
       const [name, path] = [`${directory.path}/${own.toString()}`, join(above, own.toString())];
@@ -37,4 +37,18 @@ export function* walk(top: SyncPinned, onOddName?: (path: string) => void): Gene
   }
   yield { name: top.path, path: '.', status: top.status };
   yield* below(top, '.');
+}
+
+function namesOf({ path }: SyncPinned): readonly Buffer[] {
+  try {
+    return readdirSync(path, 'buffer').toSorted((a, b) => a.compare(b));
+  } catch (error) {
+    throw about(readlinkSync(path), error);
+  }
+}
+
+/** The same error, with the real path in the place of the descriptor that it was reached through. */
+export function about(path: string, error: unknown): unknown {
+  if (error instanceof Error) error.message = error.message.replace(/'\/proc\/self\/fd\/[^']*'/, () => `'${path}'`);
+  return error;
 }
