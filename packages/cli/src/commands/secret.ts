@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { bareLine, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { readUpTo } from '../edge/secret-input.ts';
+import { type HiddenPrompt, readUpTo } from '../edge/secret-input.ts';
 import { parseEnvFile } from '../env-file.ts';
 import { nextSteps, renderChanges, renderSecrets } from '../render/secrets.ts';
 import { plural } from '../render/words.ts';
@@ -17,6 +17,11 @@ import { run } from './up.ts';
 const ENV_FILE_LIMIT_BYTES = 1_048_576;
 const GENERATED_BYTES = 32;
 const FAULTS_SHOWN = 10;
+/** A line that came after the prompt had ended would go to the shell, and into its history (F30). */
+const ENV_FILE_PROMPT: HiddenPrompt = {
+  text: 'Paste or type the env file (hidden), then press Enter and Ctrl-D: ',
+  endsWith: 'ctrl-d',
+};
 
 interface ChangeOptions extends CommonOptions {
   readonly reason?: string;
@@ -45,7 +50,8 @@ const tooLarge = (name: string): Outcome<never> =>
 
 async function valueOf(environment: Environment, name: string, options: ValueOptions): Promise<Outcome<Buffer>> {
   if (options.generate === true) return ok(Buffer.from(randomBytes(GENERATED_BYTES).toString('hex')));
-  const input = await environment.secretInput?.(`Value of ${name} (hidden): `, SECRET_LIMIT_BYTES + 2);
+  const prompt: HiddenPrompt = { text: `Value of ${name} (hidden): `, endsWith: 'line' };
+  const input = await environment.secretInput?.(prompt, SECRET_LIMIT_BYTES + 2);
   const value = options.raw === true || !input ? input : bareLine(input);
   // The command before the pipe may have failed: an empty value must not replace a good one.
   if (!value || value.length === 0) return invalid(`No value was given for ${name}.`);
@@ -126,7 +132,7 @@ async function readEnvFile(
   const named = file === '-' ? 'Standard input' : file;
   const bytes =
     file === '-'
-      ? await environment.secretInput?.('Paste the env file (hidden): ', ENV_FILE_LIMIT_BYTES)
+      ? await environment.secretInput?.(ENV_FILE_PROMPT, ENV_FILE_LIMIT_BYTES)
       : await readUpTo(createReadStream(resolve(environment.directory, file)), ENV_FILE_LIMIT_BYTES);
   if (bytes && bytes.length > ENV_FILE_LIMIT_BYTES)
     return invalid(`${named} has more than ${ENV_FILE_LIMIT_BYTES} bytes.`);

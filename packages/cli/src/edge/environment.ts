@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { homedir } from 'node:os';
 import { createInterface } from 'node:readline/promises';
 import { ownUser } from '@idunn/kernel';
+import type { HiddenPrompt } from './secret-input.ts';
 
 /** Where text goes, and what that place can show. */
 export interface TextOutput {
@@ -37,7 +38,7 @@ export interface Environment {
   /** Asks a person; `null` when there is nobody to ask. */
   ask(question: string): Promise<string | null>;
   /** Standard input, up to just past the limit; a terminal is asked without echo. `null`: the person gave up. */
-  secretInput?(prompt: string, limitBytes: number): Promise<Buffer | null>;
+  secretInput?(prompt: HiddenPrompt, limitBytes: number): Promise<Buffer | null>;
 }
 
 const sinkOf = (stream: NodeJS.WriteStream): TextOutput => ({
@@ -85,7 +86,8 @@ export function processEnvironment(): Environment {
     },
     endInterrupted: () => process.exit(130),
     freshId: (prefix) => `${prefix}-${Date.now().toString(16).padStart(12, '0')}-${randomBytes(16).toString('hex')}`,
-    secretInput: async (prompt, limitBytes) => (await import('./secret-input.ts')).readSecretInput(prompt, limitBytes),
+    secretInput: async (prompt, limitBytes) =>
+      (await import('./secret-input.ts')).readSecretInput(process.stdin, prompt, limitBytes),
     ask: async (question) => {
       if (!process.stdin.isTTY) return null;
       const reader = createInterface({ input: process.stdin, output: process.stderr });
