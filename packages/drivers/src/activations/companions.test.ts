@@ -54,6 +54,13 @@ test('I2: what is not the sealed program is killed', GROUPS, async (t) => {
   assert.deepEqual(await bench.driver.companions?.('game', request.activation.activation, ['w']), seen([run]));
 });
 
+test('I2: every ask proves it anew, so a script that ends in exec does not pass by being quick', GROUPS, async (t) => {
+  const { bench, request } = await serving(t);
+  assert.equal((await start(bench.driver, request)).state, 'running');
+  const run = await start(bench.driver, { ...request, sealed: { executable: digestBytes('other'), entry: null } });
+  assert.ok(run.state === 'ended' && run.how.includes('becomes'));
+});
+
 test('a stop ends only those named, and their end says that it was asked for', GROUPS, async (t) => {
   const { bench, request } = await serving(t);
   const { activation } = request.activation;

@@ -50,12 +50,13 @@ export class Companions implements CompanionPort {
         process = joined.value;
       }
       this.#follow(target, activation, process);
-      if (before?.pid === process.pid && before.proven) return ok(livingRun(process, before));
-      const record = { ...recordOf(process, before), proven: false };
-      await writeRun(file, record);
+      const record = recordOf(process, before);
+      if (record !== before) await writeRun(file, record);
+      // Also when it was proven: the first look may have come before a script's `exec`.
       const observed = await process.observe();
       if (observed.kind !== 'seen') return ok(livingRun(process, record));
       const how = mismatch(observed.value, sealed);
+      if (how === null && record.proven) return ok(livingRun(process, record));
       if (how !== null) await process.stop(0);
       const judged = how === null ? { ...record, proven: true } : { ...record, how };
       await writeRun(file, judged);
@@ -150,7 +151,7 @@ type Observed = Extract<Awaited<ReturnType<JoinedProcess['observe']>>, { kind: '
 /** I2. */
 function mismatch(observed: Observed, { executable, entry }: CompanionRequest['sealed']): string | null {
   if (executable !== null && observed.executable !== executable) {
-    return `was killed, because it ran ${observed.executable} and ${executable} was sealed`;
+    return 'was killed, because it ran another program than the sealed one (name what a script runs with exec in becomes)';
   }
   if ((observed.entry?.digest ?? null) !== entry) return 'was killed, because its file is not the one that was sealed';
   return observed.argv === observed.launchedArgv ? null : 'was killed, because it ran with other arguments';
