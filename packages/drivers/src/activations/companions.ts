@@ -151,7 +151,7 @@ type Observed = Extract<Awaited<ReturnType<JoinedProcess['observe']>>, { kind: '
 /** I2. */
 function mismatch(observed: Observed, { executable, entry }: CompanionRequest['sealed']): string | null {
   if (executable !== null && observed.executable !== executable) {
-    return 'was killed, because it ran another program than the sealed one (name what a script runs with exec in becomes)';
+    return 'was killed, because it ran a program that is not sealed (name what a script runs with exec in becomes)';
   }
   if ((observed.entry?.digest ?? null) !== entry) return 'was killed, because its file is not the one that was sealed';
   return observed.argv === observed.launchedArgv ? null : 'was killed, because it ran with other arguments';
