@@ -85,6 +85,8 @@ test('a flood of a program’s last moments does not outlive it', async (t) => {
   const log = bench.driver.logPath('game', handle.activation);
   bench.driver.watch(handle);
   await bench.death(handle.activation);
+  // Its last threads may outlast the news of its death.
+  assert.equal((await bench.driver.stop(handle, 0)).kind, 'gone');
   writeFileSync(log, `${'x'.repeat(1_000)}\n`.repeat(1_000));
   await bench.driver.retire('game', handle.activation);
   const bytes = [log, `${log}.1`].map((file) => statSync(file).size).reduce((sum, size) => sum + size);

@@ -41,7 +41,7 @@ test('I2: a launcher waits as itself; after its grant the same process is the pr
   assert.equal(before.value.gate, 'waiting');
   assert.equal(before.value.executable, NODE);
   assert.notEqual(before.value.argv, handle.argv);
-  const launcher = new URL('./launcher.ts', import.meta.url).pathname;
+  const launcher = new URL(import.meta.resolve('./launcher.ts'));
   assert.equal(before.value.entry?.digest, digestBytes(readFileSync(launcher)));
 
   await bench.grant(handle, 1);
