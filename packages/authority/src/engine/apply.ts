@@ -131,8 +131,10 @@ function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Per
     body,
   });
   const about = { transaction: tx.id, target: tx.target };
+  const subject = 'subject' in next.state ? next.state.subject : null;
+  const tried = subject === null ? {} : { revision: subject.revision };
   const lines = decision.entered.map(({ phase, note }) =>
-    draft('transaction.phase', { ...about, phase, note: note ?? null }),
+    draft('transaction.phase', { ...about, phase, note: note ?? null, ...tried }),
   );
   if (decision.freeze !== undefined) {
     const { phase, record, admittedAt } = decision.freeze;

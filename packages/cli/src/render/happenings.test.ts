@@ -37,7 +37,7 @@ test('a transaction is one line with who, why and its outcome, whatever happens 
       up,
       ['command.accepted', { transaction: 'b', request: { kind: 'restart' } }, 'user:ci'],
       ['command.accepted', { transaction: 'c', request: { kind: 'up', ref: 'next' } }],
-      ['transaction.phase', { transaction: 'a', phase: 'sealed' }],
+      ['transaction.phase', { transaction: 'a', phase: 'sealed', revision: 'c'.repeat(40) }],
       [
         'command.accepted',
         { transaction: 'a', request: { kind: 'cancel', transaction: 'a' }, reason: 'no' },
@@ -50,7 +50,7 @@ test('a transaction is one line with who, why and its outcome, whatever happens 
       ['transaction.phase', { transaction: 'b', phase: 'warming' }],
     ),
     [
-      'deploy ffffffffffff|login:ada|cancelled: x|hotfix',
+      'deploy cccccccccccc|login:ada|cancelled: x|hotfix',
       'restart|user:ci|in warming|',
       'deploy next|login:ada|queued|',
       'cancel|login:bo|accepted|no',

@@ -115,6 +115,9 @@ const CAUSES: Body = {
 /** Requests that are about a commit. Beside a restore, one would be read as that of the backup. */
 const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
 
+/** Outcomes that name the commit which goes on serving, not the one that was tried. */
+const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
+
 function transactionOf(entries: Entries): Told {
   const { request, cause, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
@@ -122,7 +125,9 @@ function transactionOf(entries: Entries): Told {
   if (isWithdrawal(request)) return { what: kind, outcome: 'accepted', transaction };
   const end = bodyOf(entries.findLast((entry) => entry.kind === 'transaction.outcome'));
   const phase = text(bodyOf(entries.findLast((entry) => entry.kind === 'transaction.phase'))['phase']);
-  const commit = text(end['revision']).slice(0, 12) || text(objectIn(request)['ref']).slice(0, 40);
+  const naming = entries.map(bodyOf).filter(({ outcome }) => !UNDONE.has(text(outcome)));
+  const revision = naming.findLast((body) => text(body['revision']) !== '')?.['revision'];
+  const commit = text(revision).slice(0, 12) || text(objectIn(request)['ref']).slice(0, 40);
   return {
     what: words(kind === 'up' ? 'deploy' : kind, STARTING.has(kind) ? commit : ''),
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
