@@ -15,8 +15,11 @@ export async function writeOnce(path: string, text: string): Promise<void> {
 }
 
 /** A directory that only its owner enters; one that is there stays as it is. */
-export const makeOwnDirectory = async (path: string): Promise<void> =>
-  void (await mkdir(path, { recursive: true, mode: 0o700 }));
+export async function makeOwnDirectory(path: string): Promise<void> {
+  // A workload with a user of its own must be able to pass through the directories above its state.
+  await mkdir(dirname(path), { recursive: true, mode: 0o711 });
+  await mkdir(path, { recursive: true, mode: 0o700 });
+}
 
 /** Whether the loopback port can be bound now. */
 export const isFreePort = (port: number): Promise<boolean> =>

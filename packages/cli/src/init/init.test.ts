@@ -174,3 +174,10 @@ test('without any fleet, the refusal says how one is made', async (t) => {
   const said = await idunn(source, ['init'], { home: source });
   assert.match(said.err, /fleet-not-found[^]*idunn init --fleet DIRECTORY: a fleet is made there/);
 });
+
+test('the state root is private, and a user of its own can pass through the directory above it', async (t) => {
+  const { fleet, init } = await yard(t, NODE);
+  assert.equal((await init('--state', 'sqlite:notes.db')).code, 0);
+  const modeOf = async (path: string): Promise<number> => (await stat(join(fleet, path))).mode & 0o777;
+  assert.deepEqual([await modeOf('data'), await modeOf('data/notes')], [0o711, 0o700]);
+});

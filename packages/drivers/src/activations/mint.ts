@@ -1,5 +1,4 @@
 import { lstat } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import type { MintRequest } from '@idunn/authority';
 import {
   canonicalJson,
@@ -18,12 +17,13 @@ import {
 } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { z } from 'zod';
-import { makeDirectory, placePrivate, readIfThere, readOwnIfThere } from '../files.ts';
+import { placePrivate, readIfThere, readOwnIfThere } from '../files.ts';
 import { gatherSecrets } from '../secrets/gather.ts';
 import type { SecretValue } from '../secrets/records.ts';
 import type { Supervisor } from '../supervisor/port.ts';
 import { chooseUser } from '../user/choose.ts';
-import { checkPassable, giveTo, letPass, takeBack } from '../user/give.ts';
+import { giveTo, takeBack } from '../user/give.ts';
+import { openWay } from '../user/way.ts';
 import type { RunsAs } from '../user/words.ts';
 import {
   type ActivationFiles,
@@ -96,16 +96,18 @@ export class Mint {
     };
     const { launch, state, health } = request;
     const runs = chooseUser(launch, state, launch.identity === undefined ? [] : await this.#usersInTurn());
-    const passable = runs === null ? ok('passable') : await this.#checkPassable(request, files, runs);
-    if (!passable.ok) return passable;
-    const probe = probeWords(health, {
+    const site = {
       launch,
       state,
       activation,
       activationDirectory: files.directory,
-      artifactFile: (artifact, path) => this.#options.artifactFile(request.expected.release, artifact, path),
+      artifactFile: (artifact: string, path: string) =>
+        this.#options.artifactFile(request.expected.release, artifact, path),
       runs,
-    });
+    };
+    const passable = await openWay(site, runs);
+    if (!passable.ok) return passable;
+    const probe = probeWords(health, site);
     if (!probe.ok) return probe;
     const kept = await rememberSecrets(this.#options, activation.target, request.activation, keys.value.secrets);
     if (!kept.ok) return kept;
@@ -203,25 +205,6 @@ export class Mint {
       if (this.#supervisor.recall(said.activation)?.status !== 'ended') kept.set(said.activation, said.endpoint.port);
     }
     return kept;
-  }
-
-  /** Everything that the program itself has to reach. */
-  async #checkPassable({ launch, expected, state }: MintRequest, files: ActivationFiles, runs: RunsAs) {
-    const { program } = launch;
-    const packaged = program.kind === 'artifact' ? program : program.entry;
-    await makeDirectory(dirname(files.directory));
-    await letPass(dirname(files.directory));
-    const paths = [
-      files.directory,
-      this.#options.artifactFile(expected.release, packaged.artifact, packaged.path),
-      ...(program.kind === 'interpreter' && program.origin === 'host' ? [program.path] : []),
-      ...(state === null ? [] : [state.root]),
-    ];
-    for (const path of paths) {
-      const passable = await checkPassable(path, runs);
-      if (!passable.ok) return passable;
-    }
-    return ok('passable');
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -173,3 +173,22 @@ async function appears(directory: string, name: string): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
+
+test('the first rehearsal of a fleet lets its user reach its secrets, or names the closed directory', {
+  skip: process.getuid?.() !== 0 || findBubblewrap() === null,
+}, async (t) => {
+  const bench = new RehearsalBench(t);
+  mkdirSync(bench.options.roots.runtime, { mode: 0o711 });
+  const identity = { users: [{ name: 'one', uid: 64_901 }], group: { name: 'one', gid: 64_800 } } as const;
+  const secrets = [{ name: 'token', file: join(bench.root, 'token') }];
+  const program = { kind: 'artifact', artifact: 'app', path: 'reading.sh' } as const;
+  writeFileSync(bench.file(program.path), '#!/bin/sh\ncat "$IDUNN_ACTIVATION_DIRECTORY/secrets/token"\n', {
+    mode: 0o755,
+  });
+  const reading = await bench.program('failing', { program, identity, secrets });
+  chmodSync(bench.root, 0o755);
+  assert.deepEqual(shown(await bench.rehearse(reading, http('/'))).lastLines, ['[secret token]']);
+  chmodSync(bench.root, 0o700);
+  assert.equal(codeOf(await bench.rehearse(reading, http('/'))), 'workload-path-closed');
+  assert.deepEqual(await bench.leftovers(), []);
+});

@@ -10,6 +10,7 @@ import { makeFifo, placePrivate } from '../../files.ts';
 import type { SecretValue } from '../../secrets/records.ts';
 import { chooseUser } from '../../user/choose.ts';
 import { giveTo } from '../../user/give.ts';
+import { openWay } from '../../user/way.ts';
 import { type RunsAs, userWords } from '../../user/words.ts';
 import { openFilesWords } from '../limits.ts';
 import { companionWords } from './companion-words.ts';
@@ -53,6 +54,8 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const { artifactFile } = staging;
   const runs = chooseUser(launch, request.state, []);
   const site = { launch, state, activation, activationDirectory: place.files.directory, artifactFile, runs };
+  const passable = await openWay(site, runs);
+  if (!passable.ok) return passable;
   const probe = probeWords(health, site);
   if (!probe.ok) return probe;
   if (probe.value === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
