@@ -148,3 +148,10 @@ test('F28: a disk that fills in the middle of a large file is named as the cause
   writeFileSync(join(copy, 'app.db'), randomBytes(8_000_000));
   await assert.rejects(writeArchive(copy, '/dev/full', FACTS), /ENOSPC/);
 });
+
+test('a time after 2038 comes back', async (t) => {
+  const time = new Date('2040-06-01T00:00:00Z');
+  const { work, whyNot } = await packed(t, (copy) => utimesSync(join(copy, 'uploads/a.jpg'), time, time));
+  assert.equal(await whyNot(), 'unpacked');
+  assert.deepEqual(statSync(join(work, 'out-1/uploads/a.jpg')).mtime, time);
+});

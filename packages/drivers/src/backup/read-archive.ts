@@ -60,7 +60,7 @@ export async function readArchive(file: string, sink: ArchiveSink): Promise<Back
       if (content.contentBytes > manifest.contentBytes || content.entries > manifest.entries) {
         throw new Error('it holds more than its manifest says');
       }
-      await sink.entry(entry, stream.header.mtime, digested(chunks, content));
+      await sink.entry(entry, timeOf(stream.header), digested(chunks, content));
     }
     await reading;
   } finally {
@@ -85,6 +85,12 @@ function entryOf({ name, type, mode, size, linkname }: Header): ArchiveEntry {
   if (type !== 'file' && type !== 'directory' && type !== 'symlink') throw new Error(`${name} is a ${type}`);
   const aim = type === 'symlink' ? (linkname ?? '') : null;
   return { path, type, mode: mode & 0o777, size: type === 'file' ? size : 0, linkname: aim };
+}
+
+/** The tar library does not apply the time of an extended header. */
+function timeOf({ mtime, pax }: Header): Date {
+  const extended = new Date(Number((pax as { readonly mtime?: string } | null | undefined)?.mtime) * 1_000);
+  return Number.isNaN(extended.getTime()) ? mtime : extended;
 }
 
 async function* digested(chunks: AsyncIterable<Uint8Array>, content: ContentDigest): AsyncGenerator<Uint8Array> {

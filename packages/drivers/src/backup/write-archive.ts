@@ -52,7 +52,7 @@ async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<
   tar.entry(about, `${JSON.stringify(manifest, null, 2)}\n`);
   for (const { entry, mtime, file } of sourcesIn(copy)) {
     const { path, linkname, ...rest } = entry;
-    const header = { ...rest, name: `${STATE}/${path}`, mtime, ...(linkname === null ? {} : { linkname }) };
+    const header = { ...rest, name: `${STATE}/${path}`, ...timeOf(mtime), ...(linkname === null ? {} : { linkname }) };
     await new Promise<void>((resolve, reject) => {
       const done = (error?: Error | null): void => (error ? reject(error) : resolve());
       if (file === null) tar.entry(header, done);
@@ -61,6 +61,12 @@ async function feed(tar: Pack, copy: string, manifest: BackupManifest): Promise<
     });
   }
   tar.finalize();
+}
+
+/** The tar library writes a time in 31 bits. Any other goes into an extended header, which every tar reads. */
+function timeOf(mtime: Date): { readonly mtime: Date; readonly pax?: { readonly mtime: string } } {
+  const seconds = Math.floor(mtime.getTime() / 1_000);
+  return seconds >= 0 && seconds < 2 ** 31 ? { mtime } : { mtime: new Date(0), pax: { mtime: String(seconds) } };
 }
 
 async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
