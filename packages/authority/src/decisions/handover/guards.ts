@@ -66,7 +66,11 @@ function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
   if (handoverStandsAlone(h.e, h.handover) && h.handover.successor.launch.step === 'current' && !speaks) {
     return refusal('candidate-never-warming', 'The replacement process never sent a presence.');
   }
-  if (where.at !== 'granted') return refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.');
+  if (where.at !== 'granted') {
+    const remedy =
+      'Run the command again. If it is late again, run idunn doctor, and look for what locks its database.';
+    return refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.', { remedy });
+  }
   const { reached } = h.e.marks;
   if (reached['ready-observed'] === undefined) {
     if (h.plan.state !== null) {
