@@ -25,6 +25,7 @@ import { selfConnection, withConnection } from './observer/self-connection.ts';
 import { apiParts } from './parts.ts';
 import { endingParts } from './removal/parts.ts';
 import { createRemoval } from './removal/port.ts';
+import { releaseIfDown } from './removal/release-state.ts';
 import { listenForRole } from './sockets.ts';
 import { admittedOf } from './verify/dossier.ts';
 
@@ -80,7 +81,12 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   const backups = composeBackups(ground, drivers, engine);
   const bindings: BindingWatch = new BindingWatch(ground, engine);
   const ending = endingParts({ ground, drivers, engine, keeper, exit });
+  const release = (target: string): void =>
+    void releaseIfDown(ground.store, drivers.lease, target).catch((err: unknown) =>
+      ground.log.warn({ err, target }, 'the state could not be closed'),
+    );
   engine.subscribe((event) => {
+    if (event.event === 'outcome') release(event.target);
     if (event.event === 'outcome') drivers.backup.discard(event.transaction);
     bindings.hear(event);
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
@@ -101,6 +107,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       const tookMs = ground.machine.clock.monotonicMs() - begunMs;
       ground.log.info({ part: 'engine', tookMs }, 'took up what runs');
       attending.begin();
+      for (const target of ground.fleet.last.targets) release(target);
       await parts.execs.recover();
       notifiers.start();
       bindings.start();

@@ -17,7 +17,10 @@ export interface SqliteLease extends LeasePort {
   /** The steps of `exchange.ts`, in the disk's thread: no reading opens a store between two renames. */
   exchange(state: StateContract, request: ExchangeRequest): Promise<Outcome<boolean>>;
   finishExchange(state: StateContract, request: FinishRequest): Promise<Outcome<boolean>>;
-  /** Closes the connections to one state, so that the daemon holds none of its files open. */
+  /**
+   * Closes the connections to one state, so that the daemon holds none of its files open.
+   * Until the next `prepare` or `swap`, a reading closes them again.
+   */
   release(state: StateContract): Promise<void>;
   /** Closes the connections and ends the threads. */
   close(): Promise<void>;

@@ -54,6 +54,8 @@ export class LeaseStores implements LeasePort {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #timers: Timers;
   readonly #warm = new WarmConnections();
+  /** State roots that were released, and not prepared or swapped since. */
+  readonly #released = new Set<string>();
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, timers: Timers) {
     this.#clock = clock;
@@ -61,6 +63,7 @@ export class LeaseStores implements LeasePort {
   }
 
   async prepare(state: StateContract): Promise<Outcome<LeaseRows>> {
+    this.#released.delete(state.root);
     const owner = inspectRoot(state.root);
     if (!owner.ok) return owner;
     const above = claimedAbove(state.root);
@@ -89,6 +92,8 @@ export class LeaseStores implements LeasePort {
       return await this.#rows(state);
     } catch (error) {
       return unknown(String(error));
+    } finally {
+      if (this.#released.has(state.root)) this.#warm.closeIn(state.root);
     }
   }
 
@@ -104,6 +109,7 @@ export class LeaseStores implements LeasePort {
 
   async swap(state: StateContract, request: SwapRequest): Promise<SwapAnswer> {
     if (request.to.epoch <= request.from.epoch) throw new RangeError('an epoch only rises');
+    this.#released.delete(state.root);
     const deadlineMs = this.#clock.monotonicMs() + request.deadlineMs;
     const stores = leaseCarriers(state);
     try {
@@ -150,6 +156,7 @@ export class LeaseStores implements LeasePort {
   }
 
   async release({ root }: StateContract): Promise<void> {
+    this.#released.add(root);
     this.#warm.closeIn(root);
   }
 
