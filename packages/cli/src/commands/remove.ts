@@ -1,10 +1,12 @@
 import type { Removal } from '@idunn/client';
+import { refusal } from '@idunn/kernel';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderLeftovers, renderRemoval } from '../render/removal.ts';
 import { takeBackup } from './backup.ts';
+import { whyNoPlace } from './backup-place.ts';
 import { confirmName } from './confirm.ts';
 import type { OperationOptions } from './restart.ts';
 import { run } from './up.ts';
@@ -37,7 +39,7 @@ export async function remove(environment: Environment, target: string, options: 
   if (unconfirmed !== null) return unconfirmed;
   const backup = await wantsBackup(context, before.value, options);
   if (backup === null) return undecided(context, target);
-  const backedUp = backup ? await backUpLast(context, target, options) : EXIT.done;
+  const backedUp = backup ? await backUpLast(context, before.value, options) : EXIT.done;
   if (backedUp !== EXIT.done) return backedUp;
   const removal = backup ? await client.removal(target, { deleteState }) : before;
   if (!removal.ok) return refuse(environment, json, removal.refusal);
@@ -73,12 +75,21 @@ function undecided({ environment, json }: Context, target: string): number {
 }
 
 /** The target goes down first, so that the backup holds its last write. */
-async function backUpLast(context: Context, target: string, options: RemoveOptions): Promise<number> {
+async function backUpLast(context: Context, removal: Removal, options: RemoveOptions): Promise<number> {
+  const { target } = removal;
   const { environment } = context;
   const { backupTo, reason } = options;
   // What would refuse the backup is found before the target is touched.
   const listed = backupTo === undefined ? await context.client.backups(target) : null;
   if (listed?.ok === false) return refuse(environment, context.json, listed.refusal);
+  const why = backupTo === undefined ? null : await whyNoPlace(environment.directory, backupTo, removal);
+  if (why !== null) {
+    const remedy = 'Give --backup-to a writable directory outside the state root, or a new file in one.';
+    const unwritable = refusal('backup-unwritable', `${backupTo} cannot be written: ${why}. Nothing changed.`, {
+      remedy,
+    });
+    return refuse(environment, context.json, unwritable);
+  }
   const request = { kind: 'down', operationId: environment.freshId('op'), target } as const;
   const down = await run(context, request, { ...options, detach: false });
   if (down !== EXIT.done) return down;

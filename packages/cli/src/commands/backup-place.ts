@@ -1,0 +1,20 @@
+import { access, constants, realpath, stat } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import type { Removal } from '@idunn/client';
+
+/** Why no backup can be written to a file or into a directory; `null` if nothing is seen against it. */
+export async function whyNoPlace(directory: string, to: string, { leaves }: Removal): Promise<string | null> {
+  const path = resolve(directory, to);
+  const found = await stat(path).catch(() => null);
+  if (found !== null && !found.isDirectory()) return 'it exists, and a backup replaces nothing';
+  const place = await realpath(found !== null || to.endsWith('/') ? path : dirname(path)).catch(() => null);
+  if (place === null || !(await stat(place)).isDirectory()) return 'its directory does not exist';
+  for (const { path: root } of leaves.filter(({ what }) => what === 'state' || what === 'state-root')) {
+    const real = await realpath(root).catch(() => root);
+    if (join(place, '/').startsWith(join(real, '/'))) return 'it would lie inside the state root';
+  }
+  return access(place, constants.W_OK | constants.X_OK).then(
+    () => null,
+    () => 'its directory is not writable',
+  );
+}

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { run } from '../run.ts';
+import { stage } from '../testing/stage.ts';
+
+test('a place that cannot take the backup is refused before the target is stopped', async (t) => {
+  const answers: Record<string, unknown> = {};
+  const { fleet, environment, asked, err } = await stage(t, answers);
+  answers['GET /v1/targets/ghostlight/removal?deleteState=false'] = {
+    schema: 'idunn.removal/v1',
+    target: 'ghostlight',
+    deleteState: false,
+    stores: [join(fleet, 'bindings/app.db')],
+    leaves: [{ what: 'state', path: join(fleet, 'bindings') }],
+  };
+  const remove = (to: string): Promise<number> =>
+    run(environment(['remove', 'ghostlight', '--confirm', 'ghostlight', '--backup-to', to]));
+  const isStopped = (): boolean => asked.some(({ what }) => what.startsWith('POST'));
+  for (const [to, why] of [
+    ['missing/', /does not exist/],
+    ['missing/last.tar.gz', /does not exist/],
+    ['fleet.toml/last.tar.gz', /does not exist/],
+    ['fleet.toml', /replaces nothing/],
+    ['bindings', /inside the state root/],
+  ] as const) {
+    assert.notEqual(await remove(to), 0);
+    assert.match(err.splice(0).join(''), why);
+    assert.equal(isStopped(), false);
+  }
+  await remove('last.tar.gz');
+  assert.equal(isStopped(), true);
+});
