@@ -1,15 +1,17 @@
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
 import type { Begin } from '../decisions/restart/restart-steps.ts';
 import type { ContinuityRecord } from '../records/continuity.ts';
+import { isStoppedByRestore, type TargetRecord } from '../records/target.ts';
 
 /** What a change of continuity's record leaves in the history; a spare leaves nothing. */
 export function continuityHistory(
-  target: string,
+  about: TargetRecord,
   before: ContinuityRecord | null,
   record: ContinuityRecord,
   begin: Begin | null,
   now: Moment,
 ): readonly HistoryDraft[] {
+  const { target } = about;
   const draft = (kind: string, body: { readonly [name: string]: Json }): HistoryDraft => ({
     kind,
     subject: target,
@@ -22,7 +24,9 @@ export function continuityHistory(
     const { id, request, log } = begin.transaction;
     const cause = request.kind === 'continuity' ? request.cause : null;
     const phases = log.map(({ phase, note }) => draft('transaction.phase', { transaction: id, phase, note }));
-    return [draft('continuity.restart', { transaction: id, cause }), ...phases];
+    const isAfterRestore = cause === 'died' && about.stranded === null && isStoppedByRestore(about);
+    const restore = isAfterRestore ? { afterRestore: true } : {};
+    return [draft('continuity.restart', { transaction: id, cause, ...restore }), ...phases];
   }
   const ended = record.companions === before?.companions ? undefined : record.companions?.ends.at(-1);
   if (ended !== undefined)

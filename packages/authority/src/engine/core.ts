@@ -29,6 +29,8 @@ export interface EngineCore {
   concluded(target: string): void;
   /** The target's actor has had a turn. */
   turned?(target: string): void;
+  /** The target's files are about to be deleted, as `actor` asked. */
+  removing?(target: string, actor: string): void;
 }
 
 /** What reading evidence needs. */

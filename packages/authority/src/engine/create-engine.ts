@@ -74,6 +74,7 @@ export function createEngine(
     },
     decide,
     decideContinuity,
+    removing: (target, actor) => stops.removing(target, actor),
     fresh: () => ({
       activation: ports.ids.fresh('act'),
       nonce: ports.ids.fresh('nonce'),

@@ -68,6 +68,7 @@ export class EffectRunner {
     const attempts = (this.answers[key]?.attempts ?? 0) + 1;
     const machine = machineFor(ports, target);
     const context = { ports, machine, library, target, signal: abort.signal, progress, takenPorts };
+    if (effect.kind === 'erase' && effect.part === 'files') core.removing?.(context.target, effect.by.actor);
     const outcome = await core.building(effect.kind, () => perform(context, effect));
     if (core.stopped || this.#running.get(key) !== begun) return;
     this.#running.delete(key);

@@ -276,7 +276,7 @@ export class RestartController {
     }
     const result = await this.#core.journal.commit(
       mutations,
-      continuityHistory(target, this.#record?.value ?? null, record, begin, e.now),
+      continuityHistory(held.value, this.#record?.value ?? null, record, begin, e.now),
     );
     if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
     if (result.kind === 'conflict') {

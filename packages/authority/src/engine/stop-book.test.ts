@@ -65,7 +65,7 @@ async function bench(t: TestContext) {
     assert.deepEqual(faults, []);
   });
 
-  const daemon = (): { stop(): Promise<void> } => {
+  const daemon = (): Pick<StopBook, 'stop' | 'removing'> => {
     let over = false;
     const uidOf = async (login: string) => (login === 'grace' ? seen(STEWARD) : absent);
     const places = { state, uid: UID, uidOf, owner: 'ada' };
@@ -93,6 +93,7 @@ async function bench(t: TestContext) {
     });
     book.start();
     const running = {
+      removing: (target: string, actor: string) => book.removing(target, actor),
       stop: () => {
         over = true;
         return book.stop();
@@ -206,4 +207,18 @@ test('F27: a stop whose record was written unheard is told to whoever waits all 
     ['hold.engaged', 'hold.cleared'],
   );
   assert.equal(faults.splice(0).length, 1);
+});
+
+test('a stop that a removal deletes is entered under who asked for that, and no later one', async (t) => {
+  const { state, daemon, entries, until, write, changed } = await bench(t);
+  const book = daemon();
+  for (const [round, actor] of ['login:bo', 'unknown'].entries()) {
+    await write('hold', 'app', 'clear');
+    await until(() => changed.length === 2 * round + 1);
+    if (round === 0) book.removing('app', actor);
+    await rm(stopFile(state, 'hold', 'app'));
+    await until(() => changed.length === 2 * round + 2);
+    const last = (await entries(2 * round + 2)).at(-1);
+    assert.deepEqual([last?.kind, last?.actor], ['hold.removed', actor]);
+  }
 });

@@ -29,6 +29,8 @@ export class StopBook {
   readonly #changed: (target: string) => void;
   /** As they are recorded; `null`: to be read anew. */
   #seen: Map<string, Versioned<StopSeen>> | null = null;
+  /** Who asked for the removal that deletes a stop's file, until its change is recorded. */
+  readonly #removers = new Map<string, string>();
   #reported: ReadonlySet<string> = new Set();
   #cancelTimer: (() => void) | null = null;
   #unwatch: (() => void) | null = null;
@@ -51,6 +53,13 @@ export class StopBook {
     this.#unwatch?.();
     this.#cancelTimer?.();
     await this.#looking;
+  }
+
+  /** A removal is about to delete the fleet's own stops on this target. */
+  removing(target: string, actor: string): void {
+    for (const [id, { value }] of this.#seen ?? []) {
+      if (value.target === target && value.steward === null) this.#removers.set(id, actor);
+    }
   }
 
   #lookIn(delayMs: number): void {
@@ -88,11 +97,12 @@ export class StopBook {
   async #record(seen: Map<string, Versioned<StopSeen>>, stop: StandingStop): Promise<void> {
     const id = idOf(stop);
     const held = seen.get(id);
-    const change = stopChange(held?.value ?? null, stop, moment(this.#core.ports.clock));
+    const change = stopChange(held?.value ?? null, stop, moment(this.#core.ports.clock), this.#removers.get(id));
     if (change === null) return;
     const mutation = put('stop', id, change.seen, held?.generation ?? 'absent');
     const result = await this.#core.journal.commit([mutation], [change.entry]);
     if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `the stop ${id}: ${result.kind}`);
+    this.#removers.delete(id);
     if (change.seen === null) seen.delete(id);
     else seen.set(id, { value: change.seen, generation: result.generations[0] ?? 0 });
     this.#changed(stop.target);

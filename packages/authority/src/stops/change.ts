@@ -13,7 +13,12 @@ export interface StopTransition {
  * which the file's owner proves; the record's own `by` is told beside it and decides nothing. Verbs that nobody saw
  * while no daemon ran are counted.
  */
-export function stopChange(before: StopSeen | null, found: StandingStop, now: Moment): StopTransition | null {
+export function stopChange(
+  before: StopSeen | null,
+  found: StandingStop,
+  now: Moment,
+  remover = 'unknown',
+): StopTransition | null {
   const { kind, target, steward, holder, stop } = found;
   const entry = (verb: string, actor: string, body: HistoryDraft['body']): HistoryDraft => ({
     kind: `${kind}.${verb}`,
@@ -36,8 +41,8 @@ export function stopChange(before: StopSeen | null, found: StandingStop, now: Mo
   switch (stop.kind) {
     case 'absent':
       if (before === null) return null;
-      // A missing file admits; who removed it, nothing proves.
-      return { seen: null, entry: entry('removed', 'unknown', { steward }) };
+      // A missing file admits; who removed it is known only if Idunn did it for them.
+      return { seen: null, entry: entry('removed', remover, { steward }) };
     case 'unknown': {
       if (before?.state === 'unreadable') return null;
       const because = stop.because;

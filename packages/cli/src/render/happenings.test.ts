@@ -77,7 +77,7 @@ test('restarts, commands, incidents, freezes and kinds that are new have a line 
       'incident crash-loop|idunn|closed|',
       'exec --with-lease echo "a b"|login:ada|exit 3|a look',
       'exec (shell)|login:ada|running|',
-      'freeze|ada|engaged|release day',
+      'freeze|user:ada|engaged|release day',
       'comet halley|login:ada|sighted|',
     ],
   );
@@ -127,5 +127,12 @@ test('scheduled runs that differ only in their duration are one line', () => {
       ended('c', 'succeeded', 'exit 0', 40),
     ),
     ['job sweep|schedule|failed after 30 ms (exit 3)|', 'job sweep|schedule|succeeded after 40 ms (2 times)|'],
+  );
+});
+
+test('the start after a restore does not read like a crash', () => {
+  assert.deepEqual(
+    lines(['continuity.restart', { transaction: 'a', cause: 'died', afterRestore: true }, 'continuity']),
+    ['restart|continuity|queued|the start after the restore'],
   );
 });

@@ -32,13 +32,16 @@ const withCode = (outcome: string, code: string): string => (code === '' ? outco
 const STEPS = /^(?:transaction\.|target\.admitted$|continuity\.waiting$)/;
 /** Entries that end what an earlier one began. */
 const ENDS = /^(?:exec\.ended|incident\.closed)$/;
+/** Entries whose actor is the bare name of a file's owner. */
+const OWNED = /^(?:freeze|hold)\.(?:engaged|cleared)$/;
 
 /** What happened, oldest first, out of entries that come newest first. What began before the entries is left out. */
 export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly Happening[] {
   const groups = Map.groupBy(entries.toReversed(), keyOf);
   const all = [...groups.values()].flatMap(([first, ...rest]) => {
     if (first === undefined || STEPS.test(first.kind) || ENDS.test(first.kind)) return [];
-    const { at, subject, actor: who } = first;
+    const { at, subject } = first;
+    const who = OWNED.test(first.kind) ? `user:${first.actor}` : first.actor;
     return [{ at, subject, who, why: text(bodyOf(first)['reason']), transaction: null, ...tell([first, ...rest]) }];
   });
   return folded(all);
@@ -119,7 +122,7 @@ const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
 const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
 
 function transactionOf(entries: Entries): Told {
-  const { request, cause, transaction: id } = bodyOf(entries[0]);
+  const { request, cause, afterRestore, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
   const kind = text(objectIn(request)['kind']) || 'restart';
   if (isWithdrawal(request)) return { what: kind, outcome: 'accepted', transaction };
@@ -133,6 +136,7 @@ function transactionOf(entries: Entries): Told {
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
     transaction,
     ...(cause === undefined ? {} : { why: text(CAUSES[text(cause)] ?? cause) }),
+    ...(afterRestore === true ? { why: 'the start after the restore' } : {}),
   };
 }
 
