@@ -416,7 +416,7 @@ export const authorityErrors = entries({
   },
   'cancelled-by-operator': {
     reason: 'An operator cancelled the transaction before its fence.',
-    remedy: 'No action is needed; idunn up starts a new deployment.',
+    remedy: 'No action is needed. To try again, repeat the command that was cancelled.',
     blame: 'user',
     retry: 'final',
   },

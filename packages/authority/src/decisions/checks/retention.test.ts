@@ -27,6 +27,11 @@ test('a new release displaces the oldest; a rollback only changes the order, wha
   assert.deepEqual(order(admitting(longer)), ['tx-1', 'tx-0', 'tx-a', 'tx-b']);
 });
 
+test('a rollback leaves a failed candidate the place that is left over', () => {
+  const retained = [buildOf('x').subject.release];
+  assert.deepEqual(admitting({ ...servedBefore(admissionOf('new')), retained }).retained, retained);
+});
+
 test('a restart changes nothing, so the candidate of a deployment beside it stays one', () => {
   const target = { ...servedBefore(admissionOf('a'), admissionOf('b')), retained: [NEW.subject.release] };
   assert.deepEqual(admitting(target, { ...ADMITTED, ...OLD.subject, transaction: 'tx-0' }), target);

@@ -36,8 +36,9 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
   if (target.admitted?.transaction === admitted.transaction) return {};
   const before = admissionsToStore(e);
   const others = before.filter(({ release }) => release !== admitted.release);
-  const limit = others.length < before.length ? before.length : limitOf(planOf(e, admitted.plan));
-  const admissions = [admissionFor(admitted, planOf(e, admitted.plan).state), ...others].slice(0, limit);
+  const plan = planOf(e, admitted.plan);
+  const limit = Math.max(limitOf(plan), others.length < before.length ? before.length : 0);
+  const admissions = [admissionFor(admitted, plan.state), ...others].slice(0, limit);
   const served = new Set([admitted, ...before].map(({ release }) => release));
   return {
     admissions,
