@@ -4,6 +4,7 @@ import { startDetached } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
 import { isRunning, removeFleetFiles } from '../edge/fleet-files.ts';
 import { EXIT } from '../exit.ts';
+import { OBSERVER } from '../observer-target.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { type Leftover, renderLeftovers } from '../render/removal.ts';
 import { confirmName } from './confirm.ts';
@@ -14,7 +15,6 @@ export interface EndFleetOptions extends CommonOptions, Pick<FollowOptions, 'pla
   readonly confirm?: string;
 }
 
-const OBSERVER = 'observer';
 /** The router lets open requests end before it exits. */
 const EXIT_LIMIT_MS = 60_000;
 const LOOK_MS = 25;

@@ -17,6 +17,7 @@ import { boundTargets } from '../bound.ts';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { OBSERVER } from '../observer-target.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderStop, type StopDocument } from '../render/stop.ts';
 import { styleOf } from '../render/style.ts';
@@ -28,9 +29,6 @@ export interface StopOptions extends CommonOptions {
   readonly targetId?: string;
   readonly ownerUser?: string;
 }
-
-/** It has no binding. */
-const OBSERVER = 'observer';
 
 export type Verb = 'engage' | 'clear' | 'status';
 

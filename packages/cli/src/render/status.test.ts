@@ -197,3 +197,11 @@ test('I4: on a narrow terminal the three truths stand below each other, and none
   );
   assert.match(lines.join('\n'), /cccccccccccc  candidate[^]*Ready +\? not seen\n.*✖ endpoint-mismatch/);
 });
+
+test('nothing is said of users while no service is admitted', () => {
+  const targets = [
+    { ...ghostlight, admitted: null },
+    { ...ghostlight, target: 'observer' },
+  ];
+  assert.equal(renderStatus({ ...fleet, targets }, 'here', NOW, style)[1], 'daemon 0.1.0, pid 7, since 5 s ago');
+});

@@ -1,4 +1,5 @@
 import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
+import { OBSERVER } from '../observer-target.ts';
 import { jobLine } from './jobs.ts';
 import { waitText } from './phases.ts';
 import { printable } from './print.ts';
@@ -14,7 +15,7 @@ export function renderStatus(status: Status, foundBy: string, nowMs: number, sty
   return [
     `${style.bold(fleet)} on ${machine}  ${style.dim(`${directory} (${foundBy})`)}`,
     style.dim(
-      `daemon ${daemon.version}, pid ${daemon.pid}, since ${ago(daemon.startedAt, nowMs)}; ${separationOf(status)}`,
+      `daemon ${daemon.version}, pid ${daemon.pid}, since ${ago(daemon.startedAt, nowMs)}${separationOf(status)}`,
     ),
     ...faultLines(status, style),
     ...fleetIncidentLines(status, nowMs, style),
@@ -52,7 +53,11 @@ const SEPARATIONS = {
   'user-per-workload': 'each workload runs as its own user',
 } as const satisfies Record<Status['separation'], string>;
 
-const separationOf = ({ separation }: Status): string => SEPARATIONS[separation];
+/** While no service is admitted, the daemon reports the weakest separation, which describes no program. */
+const separationOf = ({ separation, targets }: Status): string =>
+  targets.some(({ target, admitted }) => target !== OBSERVER && admitted !== null)
+    ? `; ${SEPARATIONS[separation]}`
+    : '';
 
 export function renderTarget(target: TargetStatus, nowMs: number, style: Style): string[] {
   const signs = signsOf(style);
