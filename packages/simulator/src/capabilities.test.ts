@@ -45,3 +45,16 @@ test('canGate: without it a gated plan is refused before anything starts, and ot
   assert.equal(world.processes.size, 0);
   assert.equal((await deploy(EMBEDDED)).results[1]?.outcome, 'admitted');
 });
+
+test('without their ports, companions and jobs are refused before anything starts, and others deploy', async () => {
+  const deploy = (shape: TargetShape) =>
+    run(twoDeploys('good', shape), {
+      ports: ({ jobs: _jobs, workload: { startCompanion: _start, ...workload }, ...ports }) => ({ ...ports, workload }),
+    });
+  const job = { cron: '* * * * *', overlap: 'skip', timeoutMs: 1_000, takesMs: 1 } as const;
+  for (const further of [{ worker: 'restart-process' }, { job }] as const) {
+    const { results, world } = await deploy({ ...EMBEDDED, ...further });
+    assert.deepEqual([results[0]?.refusal?.code, world.processes.size], ['join-unsupported', 0]);
+  }
+  assert.equal((await deploy(EMBEDDED)).results[1]?.outcome, 'admitted');
+});

@@ -2,7 +2,13 @@ import { type FleetPorts, machineFor } from './engine-ports.ts';
 import { ROUTE_DEFAULTS, type RouteCapabilities } from './route-port.ts';
 import type { WorkloadCapabilities } from './workload-port.ts';
 
-export type DriverCapabilities = WorkloadCapabilities & RouteCapabilities;
+/** Read off the ports that a machine has; no driver declares these. */
+interface JoinCapabilities {
+  readonly runsCompanions: boolean;
+  readonly runsJobs: boolean;
+}
+
+export type DriverCapabilities = WorkloadCapabilities & RouteCapabilities & JoinCapabilities;
 
 /** For ports written before drivers declared anything. A supervisor has to declare its own. */
 export const DEFAULT_CAPABILITIES: DriverCapabilities = {
@@ -10,10 +16,17 @@ export const DEFAULT_CAPABILITIES: DriverCapabilities = {
   provesAllProcessesGone: true,
   canGate: true,
   survivesReboot: false,
+  runsCompanions: true,
+  runsJobs: true,
 };
 
-export const capabilitiesFor = (ports: FleetPorts, target: string): DriverCapabilities => ({
-  ...DEFAULT_CAPABILITIES,
-  ...machineFor(ports, target).workload.capabilities,
-  ...ports.route.capabilities,
-});
+export function capabilitiesFor(ports: FleetPorts, target: string): DriverCapabilities {
+  const { workload, jobs } = machineFor(ports, target);
+  return {
+    ...DEFAULT_CAPABILITIES,
+    ...workload.capabilities,
+    ...ports.route.capabilities,
+    runsCompanions: workload.startCompanion !== undefined,
+    runsJobs: jobs !== undefined,
+  };
+}

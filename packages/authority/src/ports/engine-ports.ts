@@ -24,7 +24,7 @@ export interface MachinePorts {
   readonly restore?: RestorePort;
   /** Left out where the drivers keep nothing of a target once its activations are retired. */
   readonly removal?: RemovalPort;
-  /** Needed for plans that have jobs. */
+  /** Without it, a plan that has jobs is refused. */
   readonly jobs?: JobPort;
 }
 

@@ -1,8 +1,14 @@
 export { eventsOf, LIMIT, must, mustSee } from './answers.ts';
 export { type ChannelHarness, channelPortContract } from './channel-port-contract.ts';
+export { companionPortContract } from './companion-port-contract.ts';
 export { type FreezeHarness, freezePortContract } from './freeze-port-contract.ts';
+export { jobPortContract } from './job-port-contract.ts';
+export type { JoinHarness } from './join-harness.ts';
 export { type LeaseHarness, leasePortContract } from './lease-port-contract.ts';
 export { type ObserverHarness, observerPortContract } from './observer-port-contract.ts';
 export { type ReleaseHarness, releasePortContract } from './release-port-contract.ts';
+export { type RemovalHarness, removalPortContract } from './removal-port-contract.ts';
+export { type RestoreHarness, restorePortContract } from './restore-port-contract.ts';
 export { type RouteHarness, routePortContract } from './route-port-contract.ts';
+export { NEW as SAMPLE_BUILD, TARGET as SAMPLE_TARGET } from './samples.ts';
 export { minted, type WorkloadHarness, workloadPortContract } from './workload-port-contract.ts';

@@ -11,8 +11,13 @@ import { listRecords } from '../records.ts';
 import { recordedState } from './records.ts';
 import { whyNotDeletable } from './state.ts';
 
+interface RemovalDrivers extends Pick<Drivers, 'lease'> {
+  readonly workload: Pick<Drivers['workload'], 'retire'>;
+  readonly runner: Pick<Drivers['runner'], 'endAll'>;
+}
+
 /** Deletes what this machine keeps of a target. What throws is shown to the operator, and is tried again. */
-export function createRemoval(ground: Ground, drivers: Drivers): RemovalPort {
+export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalPort {
   const { store, directories, keyring } = ground;
   return {
     async removeState(target) {
@@ -46,7 +51,7 @@ export function createRemoval(ground: Ground, drivers: Drivers): RemovalPort {
   };
 }
 
-export async function removeBuildsOf(ground: Ground, { runner }: Drivers, target: string): Promise<void> {
+export async function removeBuildsOf(ground: Ground, { runner }: RemovalDrivers, target: string): Promise<void> {
   const { store, directories, authority, machine } = ground;
   const plans = await listRecords(store, 'plan', null);
   const inputsOf = (isOwn: boolean) =>

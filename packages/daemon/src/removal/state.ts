@@ -11,7 +11,7 @@ import type { Ground } from '../ground.ts';
  */
 export async function whyNotDeletable(
   { fleet }: Ground,
-  { lease }: Drivers,
+  { lease }: Pick<Drivers, 'lease'>,
   target: string,
   state: StateContract,
 ): Promise<Refusal | null> {

@@ -16,32 +16,15 @@ async function serving(t: TestContext) {
 }
 
 const start = async (driver: ProcessDriver, request: CompanionRequest): Promise<CompanionRun> =>
-  must((await driver.startCompanion?.(request)) ?? assert.fail());
-
-test('I6: a run starts once, also when it is asked for again after its end', GROUPS, async (t) => {
-  const { bench, request } = await serving(t);
-  const first = await start(bench.driver, request);
-  assert.ok(first.state === 'running');
-  const told = bench.death(request.activation.activation);
-  process.kill(first.pid, 'SIGKILL');
-  assert.equal((await told).kind, 'companion-ended');
-  assert.deepEqual(await start(bench.driver, request), {
-    name: 'w',
-    run: 1,
-    state: 'ended',
-    how: 'was ended by SIGKILL',
-  });
-  const second = await start(bench.driver, { ...request, run: 2 });
-  assert.deepEqual([second.state, second.run], ['running', 2]);
-});
+  must(await driver.startCompanion(request));
 
 test('I2, I6: a process that a dead daemon spawned and never recorded is proven, not doubled', GROUPS, async (t) => {
   const { bench, request } = await serving(t);
   const { pid } = must(await bench.driver.join(request));
   const next = createProcessDriver(bench.options);
   t.after(() => next.close());
-  const found = await next.companions?.('game', request.activation.activation, ['w']);
-  assert.deepEqual(found?.kind === 'seen' && found.value.map(({ state, run }) => [state, run]), [['starting', 1]]);
+  const found = await next.companions('game', request.activation.activation, ['w']);
+  assert.deepEqual(found.kind === 'seen' && found.value.map(({ state, run }) => [state, run]), [['starting', 1]]);
   const proven = await start(next, request);
   assert.ok(proven.state === 'running' && proven.pid === pid);
 });
@@ -51,7 +34,7 @@ test('I2: what is not the sealed program is killed', GROUPS, async (t) => {
   const run = await start(bench.driver, { ...request, sealed: { executable: digestBytes('other'), entry: null } });
   assert.ok(run.state === 'ended' && run.how.startsWith('was killed, because it ran'));
   assert.deepEqual(await bench.driver.joined(request.activation.activation), []);
-  assert.deepEqual(await bench.driver.companions?.('game', request.activation.activation, ['w']), seen([run]));
+  assert.deepEqual(await bench.driver.companions('game', request.activation.activation, ['w']), seen([run]));
 });
 
 test('I2: every ask proves it anew, so a script that ends in exec does not pass by being quick', GROUPS, async (t) => {
@@ -59,20 +42,4 @@ test('I2: every ask proves it anew, so a script that ends in exec does not pass 
   assert.equal((await start(bench.driver, request)).state, 'running');
   const run = await start(bench.driver, { ...request, sealed: { executable: digestBytes('other'), entry: null } });
   assert.ok(run.state === 'ended' && run.how.includes('becomes'));
-});
-
-test('a stop ends only those named, and their end says that it was asked for', GROUPS, async (t) => {
-  const { bench, request } = await serving(t);
-  const { activation } = request.activation;
-  await start(bench.driver, request);
-  const job = must(await bench.driver.join({ ...request, name: 'job' }));
-  must(await bench.driver.join({ ...request, name: 'other' }));
-  must((await bench.driver.stopCompanions?.(activation, ['w', 'job'], 10_000)) ?? assert.fail());
-  assert.equal(job.wasCutOff(), true);
-  const run = await start(bench.driver, request);
-  assert.ok(run.state === 'ended' && run.asked);
-  assert.deepEqual(
-    (await bench.driver.joined(activation)).map(({ name }) => name),
-    ['other'],
-  );
 });

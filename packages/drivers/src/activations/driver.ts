@@ -1,5 +1,12 @@
 import { dirname } from 'node:path';
-import type { DriverHandle, LaunchRequest, WorkloadCapabilities, WorkloadEvent, WorkloadPort } from '@idunn/authority';
+import type {
+  CompanionPort,
+  DriverHandle,
+  LaunchRequest,
+  WorkloadCapabilities,
+  WorkloadEvent,
+  WorkloadPort,
+} from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { isDirectory, makeDirectory, readOwnIfThere } from '../files.ts';
@@ -61,6 +68,11 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       if (!isClosed) for (const listener of listeners) listener(event);
     },
   });
+  const companionPort: CompanionPort = {
+    startCompanion: (request) => companions.startCompanion(request),
+    stopCompanions: (activation, names, graceMs) => companions.stopCompanions(activation, names, graceMs),
+    companions: (target, activation, names) => companions.companions(target, activation, names),
+  };
   let isClosed = false;
   const filesOf = (activation: string) => activationFiles(options.roots.runtime, activation);
   const redactors = new Redactors(options.roots.runtime, options.secretStore?.given);
@@ -161,9 +173,8 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       listeners.push(listener);
       supervisor.subscribe(listener);
     },
-    startCompanion: (request) => companions.startCompanion(request),
-    stopCompanions: (activation, names, graceMs) => companions.stopCompanions(activation, names, graceMs),
-    companions: (target, activation, names) => companions.companions(target, activation, names),
+    // The engine refuses a plan with companions where these are missing.
+    ...(supervisor.startJoined === undefined ? {} : companionPort),
     watch,
     onWatch: (listener) => void watchers.push(listener),
     retire,

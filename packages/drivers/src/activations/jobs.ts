@@ -9,8 +9,10 @@ export function createJobs(workload: Workload): JobPort {
   /** Until somebody has asked for its end: a quick job is gone before that, and its exit with it. */
   const started = new Map<string, JoinedProcess>();
   const keyOf = ({ activation, job }: JobProcess): string => `${activation}/${job}`;
+  const running = async ({ activation, job }: JobProcess): Promise<JoinedProcess | undefined> =>
+    (await workload.joined(activation)).find(({ name }) => name === job);
   const find = async (asked: JobProcess): Promise<JoinedProcess | undefined> =>
-    started.get(keyOf(asked)) ?? (await workload.joined(asked.activation)).find(({ name }) => name === asked.job);
+    started.get(keyOf(asked)) ?? (await running(asked));
   return {
     async start({ job, ...request }) {
       const joined = await workload.join({ ...request, name: job, environment: { IDUNN_JOB: job } });
@@ -18,7 +20,7 @@ export function createJobs(workload: Workload): JobPort {
       started.set(keyOf({ activation: request.activation.activation, job }), joined.value);
       return ok('started');
     },
-    runs: async (asked) => (await find(asked)) !== undefined,
+    runs: async (asked) => (await running(asked)) !== undefined,
     async ended(asked): Promise<JobEnd> {
       const process = await find(asked);
       const exit = (await process?.ended) ?? null;

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Exit, ProcessHandle, RunningLaunch } from '@idunn/authority';
+import type { CompanionPort, Exit, ProcessHandle, RunningLaunch } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import { createWorkloadDriver, type WorkloadDriver } from '../activations/driver.ts';
 import type { Ports } from '../activations/ports.ts';
@@ -37,7 +37,8 @@ const EXIT_TOLD_MS = 100;
 
 /** The workload driver for plain Linux processes that outlive the daemon. */
 export interface ProcessDriver
-  extends WorkloadDriver<ProcessHandle>,
+  extends Omit<WorkloadDriver<ProcessHandle>, keyof CompanionPort>,
+    CompanionPort,
     GatedStarts<ProcessHandle>,
     SeparateUsers,
     LocalProcesses<ProcessHandle>,
@@ -50,7 +51,9 @@ export interface ProcessDriver
 export function createProcessDriver(options: ProcessDriverOptions): ProcessDriver {
   const supervisor = createProcessSupervisor(options, (): Ports => driver.ports);
   const driver = createWorkloadDriver(options, supervisor);
-  return { ...supervisor, ...driver, endsProvable: driver.capabilities.provesAllProcessesGone };
+  // This supervisor has `startJoined`, so the driver runs companions.
+  const joining = driver as typeof driver & CompanionPort;
+  return { ...supervisor, ...joining, endsProvable: driver.capabilities.provesAllProcessesGone };
 }
 
 /** Tries the control groups at once, by moving this process in and out of one. Rehearsals borrow from `ports`. */

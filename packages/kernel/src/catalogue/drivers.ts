@@ -44,6 +44,12 @@ export const driversErrors = entries({
     blame: 'system',
     retry: 'final',
   },
+  'join-unsupported': {
+    reason: 'The recipe has companions or jobs, and its workload driver runs one process for each target.',
+    remedy: 'Use a workload driver that can run further processes, or take them out of the recipe.',
+    blame: 'user',
+    retry: 'final',
+  },
   'gate-unsupported': {
     reason: 'An unmodified program with state needs a gated start, and its workload driver offers none.',
     remedy: 'Use a workload driver that can gate, or embed Idunn in the program.',

@@ -1,15 +1,20 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { MintRequest, WorkloadHandle } from '@idunn/authority';
+import type { CompanionPort, MintRequest, WorkloadHandle } from '@idunn/authority';
 import {
   channelPortContract,
+  companionPortContract,
   freezePortContract,
+  type JoinHarness,
+  jobPortContract,
   minted,
   must,
   mustSee,
   observerPortContract,
   releasePortContract,
+  removalPortContract,
+  restorePortContract,
   routePortContract,
   workloadPortContract,
 } from '@idunn/authority/testing';
@@ -21,10 +26,13 @@ import { OUR_FLEET, planFor, refOf, sealedFor } from '../world/sources.ts';
 import { World } from '../world/world.ts';
 import { fakeChannel } from './channel.ts';
 import { fakeFreeze } from './freeze.ts';
+import { fakeJobs } from './jobs.ts';
 import { fakeLease } from './lease.ts';
 import { Life } from './life.ts';
 import { fakeObserver } from './observer.ts';
 import { fakeRelease } from './release.ts';
+import { fakeRemoval } from './removal.ts';
+import { BACKUPS, fakeRestore } from './restore.ts';
 import { fakeRoute } from './route.ts';
 import { fakeWorkload } from './workload.ts';
 
@@ -159,4 +167,49 @@ observerPortContract(NAME, async (t) => {
       world.listeners.link('down');
     },
   };
+});
+
+async function joinable(t: TestContext): Promise<JoinHarness> {
+  const { world, life, planOf, processOf, daemon, start } = simulated(t, 1);
+  const plan = planOf('game');
+  const state = plan.state ?? assert.fail();
+  const lease = fakeLease(world, life);
+  must(await lease.prepare(state));
+  const handle = await start();
+  const to = { epoch: 1, activation: handle.activation, release: null, stateSchema: 'v1' };
+  await lease.swap(state, { from: { epoch: 0, activation: null }, to, deadlineMs: 1_000 });
+  const main = processOf(handle);
+  const job = { cron: '* * * * *', overlap: 'skip', timeoutMs: 1_000, takesMs: Number.MAX_SAFE_INTEGER } as const;
+  const shapes = { game: { stores: 1, routed: true, job } };
+  const program = { release: sealedFor(plan).release, launch: plan.launch, sealed: { executable: null, entry: null } };
+  return {
+    handle,
+    request: { target: 'game', activation: main.activation, state, name: 'worker', run: 1, ...program },
+    daemon: () => ({
+      workload: daemon() as ReturnType<typeof daemon> & CompanionPort,
+      ...fakeJobs(world, life, shapes, lease),
+    }),
+    async kill(name) {
+      if (name !== 'worker') return main.job?.finish({ exit: { code: null, signal: 'SIGKILL' }, isCutOff: false });
+      world.empty(main);
+      world.listeners.companionEnded('game', main.id);
+    },
+  };
+}
+
+companionPortContract(NAME, joinable);
+jobPortContract(NAME, joinable);
+
+restorePortContract(NAME, async (t) => {
+  const { world, life, planOf } = simulated(t, 2);
+  const [plan, lease] = [planOf('game'), fakeLease(world, life)];
+  must(await lease.prepare(plan.state ?? assert.fail()));
+  return { daemon: () => fakeRestore(world, life), lease, plan, files: BACKUPS };
+});
+
+removalPortContract(NAME, async (t) => {
+  const { world, life, planOf, daemon, request } = simulated(t, 1);
+  const { activation } = must(await daemon().mint(request()));
+  const ports = { removal: fakeRemoval(world, life), lease: fakeLease(world, life) };
+  return { ...ports, plan: planOf('game'), hasFiles: () => !world.spent.has(activation) };
 });

@@ -18,7 +18,7 @@ export function fakeJobs(
   const own = new Map<string, SimulatedRun>();
   const fenced = new Set<string | null>();
 
-  function start({ target, activation: { activation }, state }: JobRequest): Outcome<'started'> {
+  function start({ target, activation: { activation }, state, job }: JobRequest): Outcome<'started'> {
     const process = world.processes.get(activation);
     const holds = state === null || world.namedIn(target, state.lease)?.activation === activation;
     if (process?.alive !== true || !holds || fenced.has(activation)) {
@@ -29,6 +29,7 @@ export function fakeJobs(
     const code = exits[world.jobRuns.filter((one) => one.target === target).length] ?? 0;
     const { promise: ended, resolve } = Promise.withResolvers<JobEnd>();
     const run: SimulatedRun = {
+      job,
       target,
       activation,
       startedMs: world.time.nowMs,
@@ -51,12 +52,13 @@ export function fakeJobs(
 
   const jobs: JobPort = {
     start: (request) => life.effect('start-job', () => start(request)),
-    runs: ({ activation }) => life.read(() => (world.processes.get(activation)?.job ?? null) !== null),
+    runs: ({ activation, job }) => life.read(() => world.processes.get(activation)?.job?.job === job),
     async ended({ activation }) {
       const known = own.get(activation);
-      const end = await (known ?? (await life.read(() => world.processes.get(activation)?.job)))?.ended;
+      const found = world.processes.get(activation)?.job;
+      const end = await (known ?? (await life.read(() => found)))?.ended;
       own.delete(activation);
-      return life.read(() => (known === undefined || end === undefined ? UNSEEN : end));
+      return life.read(() => (end === undefined ? UNSEEN : { ...end, ...(known === undefined && { exit: null }) }));
     },
     stop: ({ activation }) =>
       life.effect('stop-job', () => {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { LeasePort, LeaseRow, LeaseRows, OwnerClaim, SwapAnswer } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, type Refusal, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import type { Process } from '../world/process.ts';
 import { ELSEWHERE } from '../world/sources.ts';
@@ -17,6 +17,12 @@ export const storesOf = (state: StateContract): readonly string[] =>
   state.lease === 'file' ? [FILE] : state.stores.map(({ id }) => id);
 
 const isOwn = (one: OwnerClaim, other: OwnerClaim): boolean => one.fleet === other.fleet && one.target === other.target;
+
+/** Why `claim` may not take the place of the one that is there; `null` if it may. */
+export function foreignClaim(there: OwnerClaim | null, claim: OwnerClaim, over: OwnerClaim | null): Refusal | null {
+  if (there === null || isOwn(there, claim) || isDeepStrictEqual(there, over)) return null;
+  return refusal('foreign-claim', `The state was claimed by ${there.fleet}/${there.target} meanwhile.`);
+}
 
 /** The rows of simulated stores. With several, a crash may come between any two of them. */
 export function fakeLease(world: World, life: Life): LeasePort {
@@ -158,11 +164,8 @@ export function fakeLease(world: World, life: Life): LeasePort {
       life.effect(
         'write-claim',
         (): Outcome<'written'> => {
-          const there = rootOf(state).claim;
-          if (there !== null && !isOwn(there, claim) && !isDeepStrictEqual(there, over)) {
-            const owner = `${there.fleet}/${there.target}`;
-            return refused(refusal('foreign-claim', `The state was claimed by ${owner} meanwhile.`));
-          }
+          const foreign = foreignClaim(rootOf(state).claim, claim, over);
+          if (foreign !== null) return refused(foreign);
           rootOf(state).claim = claim;
           world.ledger.note({ kind: 'claimed', root: targetOf(state), fleet: claim.fleet });
           return ok('written');

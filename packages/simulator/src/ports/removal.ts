@@ -1,10 +1,11 @@
 import type { RemovalPort } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
+import { OUR_FLEET } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { denied } from './lies.ts';
 import type { Life } from './life.ts';
 
-/** Of a target's files the simulated world has only activation directories. Its stores are never deleted. */
+/** Of a target's files the simulated world has only activation directories. */
 export function fakeRemoval(world: World, life: Life): RemovalPort {
   const removeFiles = (target: string): Outcome<'erased'> => {
     for (const { activation } of [...world.activations.values()].filter((one) => one.target === target)) {
@@ -14,8 +15,13 @@ export function fakeRemoval(world: World, life: Life): RemovalPort {
     }
     return ok('erased');
   };
+  const removeState = (target: string): Outcome<'erased'> => {
+    const { claim } = world.stateOf(target);
+    if (claim === null || (claim.fleet === OUR_FLEET && claim.target === target)) world.states.delete(target);
+    return ok('erased');
+  };
   return {
     removeFiles: (target) => life.effect('remove-files', () => removeFiles(target), { lies: { denied } }),
-    removeState: () => Promise.reject(new Error('no scenario deletes a state')),
+    removeState: (target) => life.effect('remove-state', () => removeState(target), { lies: { denied } }),
   };
 }

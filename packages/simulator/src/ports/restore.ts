@@ -1,7 +1,7 @@
 import type { RestorePort } from '@idunn/authority';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { World } from '../world/world.ts';
-import { storesOf } from './lease.ts';
+import { foreignClaim, storesOf } from './lease.ts';
 import type { Life } from './life.ts';
 
 /** Simulated backup files. `damaged` fails its check; `vanishing` passes it, and is gone when it is needed. */
@@ -18,17 +18,23 @@ export function fakeRestore(world: World, life: Life): RestorePort {
           ? refused(refusal('backup-damaged', `${file} has another digest.`))
           : ok({ digest: file, takenAt: 'yesterday', stateSchema: plan.state?.schema ?? '', epoch: BACKUP_EPOCH }),
       ),
-    async replace({ id, file, plan: { fleet, target, state }, epoch, stateSchema }) {
+    async replace({ id, file, plan: { fleet, target, state }, digest, epoch, stateSchema, over }) {
       if (state === null) throw new TypeError(`${target} keeps no state`);
       if (file === BACKUPS.vanishing) return refused(refusal('backup-unreadable', `${file} does not exist.`));
       const root = world.stateOf(target);
       const { stateId } = state;
+      const claim = { schema: 'idunn.owner-claim/v1', fleet, target, stateId, highestEpoch: epoch } as const;
+      if (root.restore?.id !== id) {
+        if (digest !== file) return refused(refusal('restore-failed', `${file} has changed since it was verified.`));
+        const foreign = foreignClaim(root.claim, claim, over);
+        if (foreign !== null) return refused(foreign);
+      }
       const step = (name: string, work: () => void): Promise<void> =>
         life.effect(name, () => {
           if (root.restore?.id !== id || !root.restore.isWhole) work();
         });
       await step('begin-exchange', () => {
-        root.claim = { schema: 'idunn.owner-claim/v1', fleet, target, stateId, highestEpoch: epoch };
+        root.claim = claim;
         root.restore = { id, isWhole: false };
         root[state.lease].clear();
         world.ledger.note({ kind: 'claimed', root: target, fleet });

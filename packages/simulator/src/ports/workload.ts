@@ -79,12 +79,12 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
         far: true,
       }),
     startCompanion: (request) => life.effect('start-companion', () => startWorker(world, request), { far: true }),
-    stopCompanions: (activation) => life.effect('stop-companions', () => stopWorker(world, activation)),
-    companions: (_target, activation) =>
+    stopCompanions: (activation, names) => life.effect('stop-companions', () => stopWorker(world, activation, names)),
+    companions: (_target, activation, names) =>
       life.read(() => {
         const process = world.processes.get(activation);
         const run = process === undefined ? null : workerOf(world, process);
-        return seen(run === null ? [] : [run]);
+        return seen(run !== null && names.includes(run.name) ? [run] : []);
       }),
     rehearse: async ({ release }) => {
       await world.time.sleep(world.dice.between(5, 40));

@@ -36,10 +36,10 @@ export function startWorker(world: World, { target, activation, state, run }: Co
   return ok({ name: WORKER, run: worker.run, state: 'running', pid: process.handle.identity.pid, runningMs: 0 });
 }
 
-export function stopWorker(world: World, activation: string): Outcome<'stopped'> {
+export function stopWorker(world: World, activation: string, names: readonly string[]): Outcome<'stopped'> {
   const process = world.processes.get(activation);
-  process?.cutJob();
-  if (process?.child === true && process.worker !== null) {
+  if (names.some((name) => name === process?.job?.job)) process?.cutJob();
+  if (names.includes(WORKER) && process?.child === true && process.worker !== null) {
     process.worker = { ...process.worker, asked: true };
     world.empty(process);
     world.listeners.companionEnded(process.activation.target, activation);

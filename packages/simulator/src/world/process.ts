@@ -5,6 +5,7 @@ import { digestOf } from './sources.ts';
 
 /** One process of a job. */
 export interface SimulatedRun {
+  readonly job: string;
   readonly target: string;
   readonly activation: string;
   readonly startedMs: number;

@@ -55,6 +55,12 @@ export function* checkedPlan(
   if (isGated(plan) && !can(e).canGate) {
     yield fail(refusal('gate-unsupported', `The workload driver cannot hold ${tx.target} back until its grant.`));
   }
+  if (plan.launch.companions !== undefined && !can(e).runsCompanions) {
+    yield fail(refusal('join-unsupported', `The workload driver cannot run the companions of ${tx.target}.`));
+  }
+  if (plan.launch.jobs !== undefined && !can(e).runsJobs) {
+    yield fail(refusal('join-unsupported', `The workload driver cannot run the jobs of ${tx.target}.`));
+  }
   const isAdmitted = admitted !== null && isSamePlan(plan, planOf(e, admitted.plan));
   if (isAdmitted && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
   const claim = judgeClaim(tx, e, plan);

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { after } from 'node:test';
+import { keyOf } from '@idunn/authority';
+import { must, removalPortContract, SAMPLE_BUILD, SAMPLE_TARGET } from '@idunn/authority/testing';
+import { createSqliteLease } from '@idunn/drivers';
+import { digestJson, type RecordValue, randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { pino } from 'pino';
+import { openGround } from '../ground.ts';
+import { createRemoval } from './port.ts';
+
+const lease = createSqliteLease();
+after(() => lease.close());
+
+removalPortContract('the daemon’s directories and a SQLite store', async (t) => {
+  const top = await mkdtemp(join(tmpdir(), 'idunn-r-'));
+  const state = { ...SAMPLE_BUILD.plan.state, root: join(top, 'data') } as StateContract;
+  const plan = { ...SAMPLE_BUILD.plan, state };
+  const directories = ['state', 'cache', 'runtime', 'logs', 'releases'].map((name) => `${name} = "${top}/${name}"\n`);
+  const head = `schema = "idunn.fleet/v1"\nid = "${plan.fleet}"\n[directories]\n`;
+  await writeFile(join(top, 'fleet.toml'), head + directories.join(''));
+  const { uid, username: name } = userInfo();
+  const edges = { clock: systemClock(), timers: systemTimers, ids: randomIds };
+  const host = {
+    name: 'local',
+    account: { root: uid === 0, uid, home: top, environment: {} },
+    user: { name, uid },
+    ...edges,
+  };
+  const ground = must(await openGround(top, host, () => pino({ enabled: false })));
+  t.after(async () => {
+    await ground.store.close();
+    await rm(top, { recursive: true });
+  });
+
+  const digest = digestJson(plan);
+  const records = [
+    [keyOf('target', plan.target), { ...SAMPLE_TARGET, admitted: { ...SAMPLE_TARGET.admitted, plan: digest } }],
+    [keyOf('plan', digest), { schema: 'idunn.plan-record/v1', digest, target: plan.target, plan }],
+  ] as const;
+  await ground.store.commit({
+    mutations: records.map(([key, next]) => ({ key, expect: 'absent', next: next as unknown as RecordValue })),
+  });
+  const logs = join(ground.directories.logs, plan.target);
+  for (const directory of [state.root, logs]) await mkdir(directory);
+  await writeFile(join(logs, 'act-old.log'), 'its last words');
+  const workload = { retire: () => assert.fail('no activation waits to be retired') };
+  const runner = { endAll: () => assert.fail('no build was left') };
+  return { removal: createRemoval(ground, { lease, workload, runner }), lease, plan, hasFiles: () => existsSync(logs) };
+});
