@@ -58,7 +58,8 @@ export function requireEveryTest(suites) {
 function groupsOf(tests) {
   const files = filesOf(tests);
   if (files.length === 0) throw new Error(`There are no tests in ${tests.folder}.`);
-  const keyOf = { file: (file) => file, directory: dirname, 'one-process': () => '' }[tests.job];
+  const partOf = (file) => files.indexOf(file) % (tests.parts ?? 1);
+  const keyOf = { file: (file) => file, directory: dirname, 'one-process': partOf }[tests.job];
   return [...new Set(files.map(keyOf))].map((key) => files.filter((file) => keyOf(file) === key));
 }
 
@@ -98,7 +99,7 @@ const NOBODY = 65_534;
 const filesOf = ({ folder, only, except = [] }) =>
   testFiles(folder)
     .filter((file) => only === undefined || only.some((name) => file === `${folder}/${name}.test.ts`))
-    .filter((file) => !except.some((name) => file.startsWith(`${name}/`)));
+    .filter((file) => !except.some((path) => file === path || file.startsWith(`${path}/`)));
 
 async function runTests(tally, { job, built }, files, manner) {
   const options = [
@@ -107,7 +108,8 @@ async function runTests(tally, { job, built }, files, manner) {
     `--test-timeout=${TEST_TIMEOUT_MS}`,
     `--test-reporter=${REPORTER}`,
   ];
-  options.push('--conditions=source', '--import=./scripts/lib/untracked-promises.mjs');
+  // In one process `--import` would come too late: the runner has enabled its hook by then.
+  options.push('--conditions=source', '--require=./scripts/lib/untracked-promises.mjs');
   if (built === true) options.push('--import=./scripts/lib/built-modules.mjs');
   // A larger young generation saves the long processes a tenth of their time.
   if (job === 'one-process') options.push('--test-isolation=none', '--max-semi-space-size=128');

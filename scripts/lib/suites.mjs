@@ -19,6 +19,7 @@
  * @property {string} folder
  * @property {'file' | 'directory' | 'one-process'} job What one job runs. `one-process`: all, without a process for
  *   each file; for tests that share nothing and change nothing of their process.
+ * @property {number} [parts] Cuts a `one-process` job into so many.
  * @property {readonly string[]} [only]
  * @property {readonly string[]} [except]
  * @property {boolean} [built] Modules are imported as they are built, and so are the programs that they start.
@@ -29,9 +30,12 @@ const ONE_PROCESS = ['authority', 'client', 'daemon', 'kernel', 'readiness', 're
   (name) => `packages/${name}`,
 );
 /** Packages whose tests start many of their programs. */
-const BUILT = ['drivers', 'attendant', 'observer'].map((name) => `packages/${name}`);
+const BUILT = ['drivers', 'cli', 'attendant', 'observer'].map((name) => `packages/${name}`);
 const SIMULATOR = 'packages/simulator';
 const END_TO_END = { folder: 'tests/e2e', job: 'file' };
+/** These start and stop most. Root runs them with separate users and as an ordinary user, not a third time. */
+const AS_OTHERS = ['deploy', 'crash', 'gated', 'stop-then-start'];
+const RUN_ELSEWHERE = process.getuid?.() === 0 ? AS_OTHERS.map((name) => `tests/e2e/${name}.test.ts`) : [];
 
 /** @type {readonly Suite[]} */
 export const SUITES = [
@@ -62,28 +66,27 @@ export const SUITES = [
   { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', job: 'one-process' }] },
   // Packs and installs Idunn as its users do, and runs the quickstart as on other machines.
   { name: 'package', budgetS: 360, tests: [{ folder: 'tests/package', job: 'file', only: ['everywhere', 'install'] }] },
-  // In one process the engine is compiled and optimised once.
-  { name: 'simulator', budgetS: 600, tests: [{ folder: SIMULATOR, job: 'one-process' }] },
   {
     name: 'chaos',
     budgetS: 240,
     programs: [['node', '--conditions=source', 'proofs/chaos.ts', '--minutes', '2', '--seed', '1']],
   },
-  // Eight minutes in all: the last one that starts takes up to a minute.
-  { name: 'proofs', budgetS: 600, proofs: { startWithinS: 420 } },
+  // Eight minutes in all: chaos takes three of them, and the last proof that starts takes up to one.
+  { name: 'proofs', budgetS: 360, proofs: { startWithinS: 240 } },
   {
     name: 'end-to-end-own-users',
     budgetS: 240,
     as: 'own-users',
-    tests: [{ ...END_TO_END, only: ['deploy', 'crash', 'gated', 'stop-then-start'] }],
+    tests: [{ ...END_TO_END, only: AS_OTHERS }],
   },
-  { name: 'end-to-end', budgetS: 1_200, tests: [END_TO_END] },
-  // The part of the folder that starts and stops most.
+  { name: 'end-to-end', budgetS: 1_200, tests: [{ ...END_TO_END, except: RUN_ELSEWHERE }] },
+  // A process compiles and optimises the engine once; a single one would end after all else.
+  { name: 'simulator', budgetS: 600, tests: [{ folder: SIMULATOR, job: 'one-process', parts: 4 }] },
   {
     name: 'end-to-end-unprivileged',
     budgetS: 240,
     as: 'nobody',
-    tests: [{ ...END_TO_END, only: ['deploy', 'crash', 'failures', 'gated', 'stop-then-start'] }],
+    tests: [{ ...END_TO_END, only: [...AS_OTHERS, 'failures'] }],
   },
   // Release operations over a real Kubernetes control plane, from packages that are pinned by digest.
   { name: 'cluster', budgetS: 120, tests: [{ folder: 'tests/cluster', job: 'file' }] },
