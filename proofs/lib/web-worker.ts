@@ -63,7 +63,7 @@ export function judgeWork(database: string, acked: readonly { readonly id: strin
     const rows = opened.prepare('SELECT id, count(*) AS times FROM done GROUP BY id').all();
     const times = new Map(rows.map((row) => [String(row['id']), Number(row['times'])]));
     const beats = opened.prepare('SELECT version, pid FROM beats ORDER BY n').all();
-    const writers = beats.map((beat) => `${beat['version']} ${beat['pid']}`);
+    const writers = beats.map((beat) => [beat['version'], beat['pid']].map(String).join(' '));
     const turns = writers.filter((writer, index) => writer !== writers[index - 1]);
     return {
       undone: acked.filter(({ id }) => !times.has(id)).length,
