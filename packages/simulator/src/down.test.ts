@@ -131,3 +131,11 @@ test('a target is taken down or removed amid whatever else befalls it, and no in
     assert.deepEqual([seed, violations], [seed, []]);
   }
 });
+
+test('down ends a holder that older records do not know, and revokes a lease that changed its place', async () => {
+  for (const seed of [12_002_875, 12_004_068, 12_006_344, 12_007_933]) {
+    const scenario = scenarioOf(seed);
+    assert.ok(scenario.orders.some(({ kind }) => kind === 'down'));
+    assert.deepEqual((await run(scenario)).violations, [], `seed ${seed}`);
+  }
+});

@@ -1,5 +1,6 @@
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
+import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
 
 /** What happened between the copy and its putting back: whatever Idunn knew of it went with the records. */
@@ -60,6 +61,13 @@ export function restored(world: World): readonly Violation[] {
       case 'restored':
         isBack = true;
         return [];
+      case 'durable': {
+        // An operator who takes a target down asks for the end of all that runs, recorded or not.
+        const stopped = isBack ? stopIntent(entry)?.target : undefined;
+        if (stopped === undefined) return [];
+        for (const id of alive) if (world.activations.get(id)?.target === stopped) unknown.delete(id);
+        return [];
+      }
       case 'started':
         alive.add(entry.activation);
         return [];

@@ -202,6 +202,11 @@ export class World {
   /** Whom the target's lease names, in whichever place it moved last. */
   named(target: string): { activation: string; epoch: number } | null {
     const [rows, file] = [this.namedIn(target, 'rows'), this.namedIn(target, 'file')];
+    const state = this.stateOf(target);
+    const all = [...state.rows.values(), ...state.file.values()];
+    // A revocation names nobody, whatever an older row in the other place still says.
+    const latest = Math.max(rows?.epoch ?? 0, file?.epoch ?? 0);
+    if (all.some(({ activation, epoch }) => activation === null && epoch > latest)) return null;
     return (file?.epoch ?? 0) > (rows?.epoch ?? 0) ? file : rows;
   }
 }
