@@ -1,12 +1,13 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { faultsRefusal } from '../configuration/fault.ts';
-import { type Plan, programsOf } from '../model/plan.ts';
+import type { Plan } from '../model/plan.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
 import type { Planned, PlanOrder } from '../ports/release-port.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
 import { sourceRequest } from '../source/selection.ts';
+import { changedInterpreter } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /** Whether a retained release can run again under its own plan: on this machine, and with today's binding. */
@@ -53,15 +54,10 @@ export async function checkRetained(
 const isProven = (facts: Plan['source'], { origin, ref, minimum_revision: minimum }: Binding['source']): boolean =>
   facts.origin === origin && facts.ref === ref && [facts.minimumRevision, facts.commit].includes(minimum);
 
-/** The seal covers the host's interpreter, which is not kept with the release (I2). */
 function otherInterpreter({ launch }: Plan, host: HostFacts): Refusal | null {
-  for (const program of programsOf(launch)) {
-    if (program.kind !== 'interpreter' || program.origin !== 'host') continue;
-    const found = host.interpreters[program.path];
-    if (found?.kind === 'seen' && found.value === program.digest) continue;
-    return refusal('interpreter-changed', `${program.path} is not the interpreter that the release was sealed with.`);
-  }
-  return null;
+  const path = changedInterpreter(launch, host.interpreters);
+  if (path === undefined) return null;
+  return refusal('interpreter-changed', `${path} is not the interpreter that the release was sealed with.`);
 }
 
 function otherSigner({ target, signer }: Plan, host: HostFacts): Refusal | null {

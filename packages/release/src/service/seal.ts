@@ -1,6 +1,6 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { checkAuthorizedBuild, verifyAuthorization } from '../authorization/frozen.ts';
-import { type Plan, programsOf } from '../model/plan.ts';
+import type { Plan } from '../model/plan.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { planDigest } from '../plan/compile.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
@@ -8,6 +8,7 @@ import type { StageId } from '../ports/source-port.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import type { Collector } from './collect.ts';
+import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { aborted } from './work.ts';
 
@@ -160,17 +161,10 @@ async function sealArtifacts(
 
 /** I2: the interpreter that is sealed is the one that was planned. */
 async function sameInterpreter(ports: ReleaseServicePorts, { target, launch }: Plan): Promise<Outcome<'same'>> {
-  const planned = programsOf(launch).filter((program) => program.kind === 'interpreter' && program.origin === 'host');
-  if (planned.length === 0) return ok('same');
-  const interpreters = planned.map(({ path }) => path);
+  const interpreters = hostInterpreters(launch).map(({ path }) => path);
+  if (interpreters.length === 0) return ok('same');
   const questions = { target, interpreters, programs: [], secrets: [], directories: [], mounts: [], users: [] };
-  const found = (await ports.host.look(questions)).interpreters;
-  const changed = planned.find(({ path, digest }) => {
-    const evidence = found[path];
-    return evidence?.kind !== 'seen' || evidence.value !== digest;
-  });
+  const changed = changedInterpreter(launch, (await ports.host.look(questions)).interpreters);
   if (changed === undefined) return ok('same');
-  return refused(
-    refusal('interpreter-changed', `The interpreter ${changed.path} changed since ${target} was planned.`),
-  );
+  return refused(refusal('interpreter-changed', `The interpreter ${changed} changed since ${target} was planned.`));
 }

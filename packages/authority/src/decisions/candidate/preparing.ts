@@ -12,7 +12,7 @@ import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
-import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
@@ -31,12 +31,17 @@ function planDigest(plan: Plan): Digest {
   return digest;
 }
 
+/** The plan's digest, and the write that stores the plan under it. */
+export function planRecord(tx: TransactionRecord, plan: Plan): { digest: Digest; extra: readonly ExtraWrite[] } {
+  const digest = planDigest(plan);
+  const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
+  return { digest, extra: [{ kind: 'plan', id: digest, value }] };
+}
+
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref });
-  const digest = planDigest(plan);
-  const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
-  const extra = [{ kind: 'plan', id: digest, value }] as const;
+  const { digest, extra } = planRecord(tx, plan);
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), foreignMs: fetchMs, extra });
 }
 

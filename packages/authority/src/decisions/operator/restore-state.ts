@@ -1,8 +1,9 @@
 import { refusal } from '@idunn/kernel';
-import { type Plan, planDigest } from '@idunn/release';
+import type { Plan } from '@idunn/release';
 import type { RestoreIntent } from '../../records/restore.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { planRecord } from '../candidate/preparing.ts';
 import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
@@ -63,9 +64,8 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
   if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'No plan could be made in time.'));
   const what = 'the source and its plan';
   const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });
-  const digest = planDigest(plan);
-  const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
-  return persist({ phase: 'planned', plan: digest }, { extra: [{ kind: 'plan', id: digest, value }] });
+  const { digest, extra } = planRecord(tx, plan);
+  return persist({ phase: 'planned', plan: digest }, { extra });
 }
 
 /**

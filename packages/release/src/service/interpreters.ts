@@ -1,0 +1,16 @@
+import type { Digest } from '@idunn/kernel';
+import { type LaunchContract, programsOf } from '../model/plan.ts';
+import type { HostFacts } from '../plan/host-facts.ts';
+
+type HostInterpreter = { readonly path: string; readonly digest: Digest };
+
+/** The interpreters of a launch that are the host's own. The seal covers them, but the release does not keep them. */
+export const hostInterpreters = (launch: LaunchContract): readonly HostInterpreter[] =>
+  programsOf(launch).filter((program) => program.kind === 'interpreter' && program.origin === 'host');
+
+/** The path of the first one that is not seen with its planned digest (I2); `undefined` if all are. */
+export const changedInterpreter = (launch: LaunchContract, found: HostFacts['interpreters']): string | undefined =>
+  hostInterpreters(launch).find(({ path, digest }) => {
+    const evidence = found[path];
+    return evidence?.kind !== 'seen' || evidence.value !== digest;
+  })?.path;
