@@ -111,8 +111,7 @@ async function runTests(tally, { job, built }, files, manner) {
   // In one process `--import` would come too late: the runner has enabled its hook by then.
   options.push('--conditions=source', '--require=./scripts/lib/untracked-promises.mjs');
   if (built === true) options.push('--import=./scripts/lib/built-modules.mjs');
-  // A larger young generation saves the long processes a tenth of their time.
-  if (job === 'one-process') options.push('--test-isolation=none', '--max-semi-space-size=128');
+  if (job === 'one-process') options.push('--test-isolation=none');
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
   const result = await runProgram([...manner, 'env', `NODE_COMPILE_CACHE=${COMPILED}`, 'node', ...options, ...files]);
