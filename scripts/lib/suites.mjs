@@ -134,5 +134,6 @@ export const DEBIAN_PACKAGES = [
   { package: 'postgresql', program: 'pg_lsclusters', because: 'databases are carried down the ladder' },
   { package: 'python3', program: 'python3', because: 'almanac, an example that knows nothing of Idunn, is tried' },
   { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
+  { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];
