@@ -23,3 +23,4 @@ export { targetHealthOf } from './health.ts';
 export type * from './schemas/index.ts';
 export { EventStreamParser, type StreamMessage } from './transport/event-stream.ts';
 export { type Followed, type FollowRequest, follow } from './transport/follow.ts';
+export { upload } from './transport/upload.ts';

@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { type Answer, answered, declined } from '../answer.ts';
 import { API_HEADER, API_VERSION } from '../api.ts';
 import { whileAlive } from './while-alive.ts';
@@ -14,6 +14,8 @@ export interface ApiRequest {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly body?: unknown;
+  /** In place of `body`: see `upload`. */
+  readonly bytes?: AsyncIterable<Uint8Array>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
 }
@@ -33,6 +35,7 @@ export function open(ask: ApiRequest): Promise<Answer<IncomingMessage>> {
           ...(body === undefined
             ? {}
             : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
+          ...(ask.bytes === undefined ? {} : { 'content-type': 'application/octet-stream' }),
           ...ask.headers,
         },
         ...(ask.signal === undefined ? {} : { signal: ask.signal }),
@@ -51,8 +54,22 @@ export function open(ask: ApiRequest): Promise<Answer<IncomingMessage>> {
       },
     );
     outgoing.on('error', (error) => resolve(unreachable(ask.socket, error)));
-    outgoing.end(body);
+    if (ask.bytes === undefined) outgoing.end(body);
+    else pour(ask.bytes, outgoing);
   });
+}
+
+function pour(bytes: AsyncIterable<Uint8Array>, outgoing: ClientRequest): void {
+  const source = process.getBuiltinModule('node:stream').Readable.from(bytes, { objectMode: false });
+  source.on('error', (error) => outgoing.destroy(error));
+  outgoing.on('close', () => source.destroy());
+  outgoing.on('response', (response) => {
+    source.unpipe(outgoing);
+    // An early answer leaves the request unfinished, and its connection good for nothing else.
+    if (!outgoing.writableEnded) response.on('close', () => outgoing.destroy());
+  });
+  outgoing.flushHeaders();
+  source.pipe(outgoing);
 }
 
 /** One request, one JSON answer. */

@@ -212,6 +212,18 @@ export const daemonErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'upload-incomplete': {
+    reason: 'An upload broke off before its end; nothing of it is kept.',
+    remedy: 'Repeat the command.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'upload-too-large': {
+    reason: 'An upload is larger than its limit; nothing of it is kept.',
+    remedy: 'Send less, or put it where the daemon can fetch it and name that place in the binding.',
+    blame: 'user',
+    retry: 'final',
+  },
   'verify-busy': {
     reason: 'The limit of concurrent verifications is reached.',
     remedy: 'Run idunn verify again when one of them has ended.',

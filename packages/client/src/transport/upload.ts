@@ -1,0 +1,22 @@
+import { type Answer, declined } from '../answer.ts';
+import { askJson } from './request.ts';
+
+/**
+ * Sends a stream of bytes and answers the route's JSON. `bytes` is read only as fast as the daemon takes it, and no
+ * further once the daemon has answered. If it throws, the daemon sees an upload that broke off, never a shorter one.
+ */
+export async function upload<T>(socket: string, path: string, bytes: AsyncIterable<Uint8Array>): Promise<Answer<T>> {
+  const failures: unknown[] = [];
+  async function* watched(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* bytes;
+    } catch (error) {
+      failures.push(error);
+      throw error;
+    }
+  }
+  const answer = await askJson<T>({ socket, method: 'POST', path, bytes: watched() });
+  if (answer.ok || failures.length === 0) return answer;
+  const why = failures[0] instanceof Error ? failures[0].message : String(failures[0]);
+  return declined('upload-incomplete', `what was to be sent could not be read: ${why}`, 'Repeat the command.');
+}
