@@ -1,4 +1,5 @@
-import { constants, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { constants, copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { rolldown } from 'rolldown';
@@ -38,7 +39,18 @@ export async function bundleAll(directory) {
       bundle(file, dirname(placeOf(file)), { file: madePlace(directory, file), codeSplitting: false }),
     ),
   ]);
+  nameBuild(directory);
   return modules.flat().flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []);
+}
+
+/** Writes `version.json`, whose `build` is the digest of the bundles and of the version of their Node. */
+function nameBuild(directory) {
+  const hash = createHash('sha256').update(manifestOf(packageRoot(`node-linux-${process.arch}`, ROOT)).version);
+  for (const name of readdirSync(directory, { recursive: true }).toSorted()) {
+    if (/\.js(?:on)?$/.test(name)) hash.update(`${name}\0`).update(readFileSync(join(directory, name)));
+  }
+  const named = { version: manifestOf(ROOT).version, build: hash.digest('hex').slice(0, 12) };
+  writeFileSync(join(directory, 'version.json'), `${JSON.stringify(named)}\n`);
 }
 
 /** A module of ours that looks beside itself goes on looking where it would lie. `place`: where the bundle does. */

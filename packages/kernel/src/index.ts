@@ -87,6 +87,7 @@ export {
 } from './store/port.ts';
 export { resultCodeOf } from './store/sqlite/faults.ts';
 export { openRecordStore, type SqliteRecordStore } from './store/sqlite/open.ts';
+export { STORE_FORMAT } from './store/sqlite/schema.ts';
 export { systemClock } from './system/clock.ts';
 export { randomIds } from './system/ids.ts';
 export { keepSocket } from './system/kept-socket.ts';

@@ -3,6 +3,7 @@ import { startDetached, startForeground } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { printJson } from '../render/print.ts';
+import { daemonStarter } from '../upgrade/versions.ts';
 
 export interface DaemonOptions extends CommonOptions {
   readonly detach?: boolean;
@@ -24,7 +25,7 @@ export async function daemon(environment: Environment, options: DaemonOptions): 
     }
     return report(environment, json, running.value, 'runs already');
   }
-  if (options.detach !== true) return startForeground(located.directory);
+  if (options.detach !== true) return startForeground(located.directory, await daemonStarter(opened.value));
   const started = await startDetached(located.directory, directories.logs, (name) => environment.variable(name));
   if (!started.ok) return refuse(environment, json, started.refusal);
   const answer = await client.version();

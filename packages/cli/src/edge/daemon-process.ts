@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -22,11 +22,15 @@ const daemonArgs = (fleet: string): string[] => [
 ];
 
 /** Runs the daemon in this terminal; signals reach it through the process group. Answers its exit code. */
-export function startForeground(fleet: string): Promise<number> {
-  const child = spawn(process.execPath, daemonArgs(fleet), {
-    stdio: 'inherit',
-    env: { ...SMALL_HEAP, ...process.env },
-  });
+export function startForeground(fleet: string, command: string | null): Promise<number> {
+  const child = spawn(
+    command ?? process.execPath,
+    command === null ? daemonArgs(fleet) : ['--fleet', fleet, 'daemon'],
+    {
+      stdio: 'inherit',
+      env: { ...SMALL_HEAP, ...process.env },
+    },
+  );
   const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   process.on('SIGTERM', forward);
   // Ctrl-C reaches the daemon by itself; we only must not end before it.
@@ -77,6 +81,25 @@ export async function startDetached(
       'rest.',
   );
   return answer.ok ? answer : { ok: false, refusal: { ...answer.refusal, detail: { lastOutput: lines } } };
+}
+
+/** A daemon takes up what runs before it answers, which a slow disk may draw out. */
+const START_LIMIT_MS = 300_000;
+
+/** Has the command of another version start its daemon in the background. */
+export function startThrough(command: string, fleet: string): Promise<Answer<'started'>> {
+  const words = ['--fleet', fleet, 'daemon', '--detach', '--json'];
+  return new Promise((resolve) => {
+    execFile(command, words, { timeout: START_LIMIT_MS }, (error, out, err) => {
+      if (error === null) return resolve(answered('started'));
+      if (out.includes('"idunn.refusal/v1"'))
+        return resolve({ ok: false, refusal: (JSON.parse(out) as Problem).refusal });
+      const reason = `${command} did not start the daemon`;
+      const remedy = 'Run idunn upgrade, which makes the version of this command the fleet’s.';
+      const lastOutput = (err || error.message).trimEnd().split('\n').slice(-SHOWN_LINES);
+      resolve({ ok: false, refusal: { code: 'daemon-start-failed', reason, remedy, detail: { lastOutput } } });
+    });
+  });
 }
 
 /**

@@ -10,7 +10,7 @@ import { removeTree } from '@idunn/kernel/ownership';
  */
 const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['cache', /^(?:git|stages|builds|exports|inputs|installed)$/],
-  ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies)$/],
+  ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies|\.idunn)$/],
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],

@@ -14,6 +14,8 @@ const BUSY_TIMEOUT_MS = 2_000;
 export type StoreMigration = (database: DatabaseSync) => void;
 /** The first leads from format 1 to 2, and so on. The list only grows, and each format has a golden store. */
 const MIGRATIONS: readonly StoreMigration[] = [];
+/** The format that this version writes, and the newest that it opens. */
+export const STORE_FORMAT: number = MIGRATIONS.length + 1;
 
 /** Format 1. A new store runs the migrations too, so it cannot differ from a migrated one. */
 const TABLES = `

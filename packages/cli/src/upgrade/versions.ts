@@ -1,0 +1,130 @@
+import { constants, existsSync } from 'node:fs';
+import { chmod, copyFile, mkdir, open, readdir, readFile, rename, rm, stat, symlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type FleetDirectories, fleetIdIn } from '@idunn/client';
+import { STORE_FORMAT } from '@idunn/kernel';
+import { type Installation, ownInstallation } from '@idunn/kernel/helper';
+import { removeTree } from '@idunn/kernel/ownership';
+
+/** A version that a fleet can run. A package is copied, so its root is the copy; the others stay where they are. */
+export interface KeptVersion extends Installation {
+  /** The newest format of the record store that it opens. */
+  readonly storeFormat: number;
+}
+
+export type VersionLink = 'current' | 'previous';
+
+export interface FleetPlace {
+  readonly located: { readonly directory: string };
+  readonly directories: FleetDirectories;
+}
+
+/** Among the releases, because programs with users of their own start through Idunn's launcher. */
+export const versionsOf = async ({ located, directories }: FleetPlace): Promise<string> =>
+  join(directories.releases, '.idunn', (await fleetIdIn(located.directory)) ?? '');
+
+/** The command of the version that the fleet runs. The path stays the same over upgrades; it need not exist yet. */
+export const currentCommand = async (fleet: FleetPlace): Promise<string> =>
+  commandOf(await versionsOf(fleet), 'current');
+
+/** Makes this command's version the fleet's, unless the fleet has one. Answers `currentCommand`. */
+export async function ensureCurrent(fleet: FleetPlace): Promise<string> {
+  const versions = await versionsOf(fleet);
+  if ((await linked(versions, 'current')) === null) await point(versions, 'current', await keepOwn(versions));
+  return commandOf(versions, 'current');
+}
+
+/** The command that starts the fleet's daemon; `null` if this one does. A clone does until a version is chosen. */
+export async function daemonStarter(fleet: FleetPlace): Promise<string | null> {
+  const [versions, own] = [await versionsOf(fleet), ownInstallation()];
+  if (own.kind === 'package') await ensureCurrent(fleet);
+  const current = await linked(versions, 'current');
+  return current === null || current.root === own.root ? null : commandOf(versions, 'current');
+}
+
+export const commandOf = (versions: string, name: string): string => join(versions, name, 'bin/idunn');
+
+export async function linked(versions: string, name: string): Promise<KeptVersion | null> {
+  const file = join(versions, name, 'kept.json');
+  return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as KeptVersion) : null;
+}
+
+/** Moves a link in one durable step. */
+export async function point(versions: string, link: VersionLink, to: KeptVersion | null): Promise<void> {
+  const [path, draft] = [join(versions, link), join(versions, `.${link}-${process.pid}`)];
+  await rm(to === null ? path : draft, { force: true });
+  if (to !== null) await symlink(to.build, draft).then(() => rename(draft, path));
+  await sync(versions);
+}
+
+export const keepOwn = (versions: string): Promise<KeptVersion> =>
+  keep(versions, { ...ownInstallation(), storeFormat: STORE_FORMAT }, [process.execPath, ...process.execArgv]);
+
+/** Puts a version beside the others, whole or not at all. `node` runs one that brings none. */
+export async function keep(versions: string, version: KeptVersion, node: readonly string[]): Promise<KeptVersion> {
+  const known = await linked(versions, version.build);
+  if (known !== null) return known;
+  const [place, draft] = [join(versions, version.build), join(versions, `.draft-${process.pid}`)];
+  const kept = version.kind === 'package' ? { ...version, root: place } : version;
+  await makeVersions(versions);
+  await removeTree(draft);
+  try {
+    await makeOpen(draft);
+    if (version.kind === 'package') {
+      for (const name of ['bin', 'dist', 'package.json']) await copy(join(version.root, name), join(draft, name));
+    } else {
+      const entry = join(version.root, version.kind === 'clone' ? 'packages/cli/bin/idunn.mjs' : 'idunn.js');
+      await makeOpen(join(draft, 'bin'));
+      await write(commandOf(draft, '.'), `#!/bin/sh\nexec ${[...node, entry].map(quoted).join(' ')} "$@"\n`, 0o755);
+    }
+    await write(join(draft, 'kept.json'), `${JSON.stringify(kept)}\n`, 0o644);
+    await sync(draft);
+    // Another command may have kept the same build meanwhile.
+    await rename(draft, place).catch((error: unknown) => (existsSync(place) ? undefined : Promise.reject(error)));
+    await sync(versions);
+  } finally {
+    await removeTree(draft);
+  }
+  return kept;
+}
+
+/** Makes the directory of the versions, and those above it with the modes that the daemon would give them. */
+export async function makeVersions(versions: string): Promise<void> {
+  const releases = dirname(dirname(versions));
+  await mkdir(dirname(releases), { recursive: true, mode: 0o755 });
+  await mkdir(releases, { recursive: true, mode: 0o700 });
+  for (const directory of [dirname(versions), versions]) await makeOpen(directory);
+}
+
+/** Whatever the umask is, every user may read and only we may write. */
+async function makeOpen(directory: string): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await chmod(directory, 0o755);
+}
+
+async function copy(from: string, to: string): Promise<void> {
+  const status = await stat(from);
+  if (status.isDirectory()) {
+    await makeOpen(to);
+    await Promise.all((await readdir(from)).map((name) => copy(join(from, name), join(to, name))));
+  } else {
+    await copyFile(from, to, constants.COPYFILE_FICLONE);
+    await chmod(to, status.mode & 0o100 ? 0o755 : 0o644);
+  }
+  await sync(to);
+}
+
+async function write(file: string, text: string, mode: number): Promise<void> {
+  await using handle = await open(file, 'wx', 0o600);
+  await handle.writeFile(text);
+  await handle.chmod(mode);
+  await handle.sync();
+  await sync(dirname(file));
+}
+
+async function sync(path: string): Promise<void> {
+  await using handle = await open(path, 'r');
+  await handle.sync();
+}
+
+const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;

@@ -1,0 +1,56 @@
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { digestJson } from '../digest.ts';
+
+/** One Idunn on a disk. */
+export interface Installation {
+  readonly version: string;
+  /** Twelve hexadecimal digits, which tell two builds of one version apart. */
+  readonly build: string;
+  /** A `package` holds all that it runs, Node included. A `bundle` and a `clone` run only where they are. */
+  readonly kind: 'package' | 'bundle' | 'clone';
+  readonly root: string;
+}
+
+/** The installation that this process runs from, as it is on the disk now. */
+export function ownInstallation(): Installation {
+  const own = installationOf(fileURLToPath(import.meta.url));
+  if (own === null) throw new TypeError('this program lies in no installation of Idunn');
+  return own;
+}
+
+/** The installation that holds a module of Idunn; `null` if there is none, or none any more. */
+export function installationOf(module: string): Installation | null {
+  const [, bundle] = /^(.*)\/node_modules\/@idunn\/[^/]+\/dist\//.exec(module) ?? [];
+  const [, clone] = /^(.*)\/packages\/[^/]+\/(?:dist|src|bin)\//.exec(module) ?? [];
+  return (bundle === undefined ? null : bundleIn(bundle)) ?? (clone === undefined ? null : cloneIn(clone));
+}
+
+/** What is installed at the root of an installation now. */
+export const installationAt = ({ kind, root }: Pick<Installation, 'kind' | 'root'>): Installation | null =>
+  kind === 'clone' ? cloneIn(root) : bundleIn(kind === 'package' ? join(root, 'dist') : root);
+
+function bundleIn(directory: string): Installation | null {
+  const file = join(directory, 'version.json');
+  if (!existsSync(file)) return null;
+  const { version, build } = JSON.parse(readFileSync(file, 'utf8')) as Installation;
+  return existsSync(join(directory, `node_modules/node-linux-${process.arch}/bin/node`))
+    ? { version, build, kind: 'package', root: resolve(directory, '..') }
+    : { version, build: short([directory, build]), kind: 'bundle', root: directory };
+}
+
+/** The compiler writes a package's build information whenever it changes the package. */
+function cloneIn(root: string): Installation | null {
+  const manifest = join(root, 'packages/daemon/package.json');
+  if (!existsSync(manifest)) return null;
+  const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as Installation;
+  const stamps = readdirSync(join(root, 'packages'))
+    .toSorted()
+    .map(
+      (name) => statSync(join(root, 'packages', name, 'dist/.tsbuildinfo'), { throwIfNoEntry: false })?.mtimeMs ?? 0,
+    );
+  return { version, build: short([root, ...stamps]), kind: 'clone', root };
+}
+
+const short = (facts: readonly (string | number)[]): string => digestJson([...facts]).slice(7, 19);
