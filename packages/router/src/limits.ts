@@ -72,6 +72,7 @@ export const LIMITS = {
   /** Routes told apart by name that may share a listener, and names of one route. */
   routesPerListener: 4_096,
   namesPerRoute: 256,
+  prefixesPerRoute: 64,
   certificatesPerRoute: 64,
   certificateFileBytes: 1_048_576,
   handshakeMs: 10_000,

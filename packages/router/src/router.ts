@@ -104,8 +104,8 @@ export class Router {
     const { staged, served } = route;
     await this.#resumeCertificates(route);
     const [bound, boundToCome] = await Promise.all([
-      this.#listeners.bind(placesOf(served?.contract ?? null), route),
-      this.#listeners.bind(placesOf(staged?.contract ?? null), route),
+      this.#bind(served?.contract ?? null, route),
+      this.#bind(staged?.contract ?? null, route),
     ]);
     if (!boundToCome.ok) route.staged = null;
     if (served === null) return;
@@ -116,6 +116,21 @@ export class Router {
     if (!this.#unbound.has(route.name)) this.#options.log.write(bound.refusal.code, { reason: bound.refusal.reason });
     this.#unbound.set(route.name, bound.refusal);
     this.#options.timers.after(REBIND_MS, () => void this.#rebind(route));
+  }
+
+  /** Routes that wait for the same address come along, or a shorter prefix would get their requests meanwhile. */
+  #bind(contract: RouteContract | null, route: LiveRoute): Promise<Outcome<'bound'>> {
+    const places = placesOf(contract);
+    const bound = this.#listeners.bind(places, route);
+    for (const name of this.#unbound.keys()) {
+      const waiting = this.#routes.get(name);
+      if (waiting === undefined || waiting === route) continue;
+      const shared = placesOf(waiting.served?.contract ?? null).filter((own) =>
+        places.some(({ text }) => text === own.text),
+      );
+      void this.#listeners.bind(shared, waiting);
+    }
+    return bound;
   }
 
   /**
@@ -136,7 +151,7 @@ export class Router {
     const route = this.#routes.get(name) ?? this.#newRoute(name, request.target);
     if (route.staged?.stage === snapshot.stage) return ok({ stage: snapshot.stage, generation: snapshot.generation });
     const usable = await this.#certificates.admit(request.contract);
-    const bound = usable.ok ? await this.#listeners.bind(placesOf(request.contract), route) : usable;
+    const bound = usable.ok ? await this.#bind(request.contract, route) : usable;
     if (!bound.ok) {
       this.#closeUnused(route);
       return bound;
@@ -201,10 +216,10 @@ export class Router {
     if (fault !== undefined) return refused(fault);
     const { generation, contract } = route.served;
     const faults = route.faults.lately;
-    const { listen, protocol, names } = contract;
+    const { listen, protocol, names, prefixes } = contract;
     const certificates = this.#certificates.states(contract);
     const state = { route: name, generation, listen, protocol, names, certificates, members: route.readMembers() };
-    return ok(faults === 0 ? state : { ...state, faults });
+    return ok({ ...state, ...(prefixes === undefined ? {} : { prefixes }), ...(faults === 0 ? {} : { faults }) });
   }
 
   /** Activations whose process a router of an earlier build was never told. */

@@ -193,6 +193,8 @@ export interface TargetView {
   } | null;
   readonly route: {
     readonly endpoint: string;
+    /** The path prefixes that the proxy serves it under; left out when there are none. */
+    readonly prefixes?: readonly string[];
     readonly members: readonly { readonly incarnation: IncarnationKey; readonly backend: string }[];
     /** Members that get no requests, because their process does not listen; left out when there are none. */
     readonly absent?: readonly {

@@ -124,6 +124,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
       route?.kind === 'seen' && contract !== null
         ? {
             endpoint: `${contract.listen.host}:${contract.listen.port}`,
+            ...(route.value.prefixes === undefined ? {} : { prefixes: route.value.prefixes }),
             ...membersOf(route.value.members),
             certificates: route.value.certificates.map(({ file, names, expiresAtMs }) => ({
               file,

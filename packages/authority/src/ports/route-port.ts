@@ -20,6 +20,8 @@ export interface RouteState {
   readonly protocol: 'http' | 'tcp';
   /** Names that the route is told apart by; empty: none. */
   readonly names: readonly string[];
+  /** Path prefixes that it is told apart by under those names; left out: none. */
+  readonly prefixes?: readonly string[];
   /** What it serves TLS with; empty: it does not. */
   readonly certificates: readonly CertificateState[];
   readonly members: readonly RouteMember[];

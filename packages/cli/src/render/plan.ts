@@ -117,9 +117,11 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
 const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
 
-function routeOf({ name, listen, holdMs, serviceProtocol, limits = {} }: NonNullable<PlanAnswer['route']>): string {
+function routeOf(route: NonNullable<PlanAnswer['route']>): string {
+  const { name, listen, prefixes, stripPrefix, holdMs, serviceProtocol, limits = {} } = route;
   return [
     `${name} on ${listen.host}:${listen.port}`,
+    ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
     `holds at most ${duration(holdMs)}`,
     ...(serviceProtocol === undefined ? [] : ['HTTP/2 to the service']),
     ...(limits.bodyBytes === undefined ? [] : [`bodies up to ${bytes(limits.bodyBytes)}`]),

@@ -141,7 +141,8 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
   }
   if (route !== null) {
     const members = route.members.map(({ incarnation, backend }) => `${backend} (${short(incarnation)})`);
-    lines.push(`route   ${route.endpoint} ${signs.arrow} ${members.length === 0 ? 'nobody' : members.join(', ')}`);
+    const where = route.prefixes?.map((prefix) => route.endpoint + prefix).join(', ') ?? route.endpoint;
+    lines.push(`route   ${where} ${signs.arrow} ${members.length === 0 ? 'nobody' : members.join(', ')}`);
     for (const { backend, because } of route.absent ?? []) {
       lines.push(`route   ${backend} has left: ${because}; requests are held, then refused`);
     }

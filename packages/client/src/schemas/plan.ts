@@ -273,6 +273,8 @@ export const plan = z.object({
       holdMs: z.number(),
       holdRequests: z.number(),
       holdBytes: z.number(),
+      prefixes: z.array(z.string()).optional(),
+      stripPrefix: z.literal(true).optional(),
       trustedProxies: z.array(z.string()).optional(),
       serviceProtocol: z.literal('h2c').optional(),
       limits: z

@@ -98,6 +98,8 @@ export const targetStatus = z.object({
   route: z
     .object({
       endpoint: z.string(),
+      /** The path prefixes that the router serves it under; left out when there are none. */
+      prefixes: z.array(z.string()).optional(),
       members: z.array(z.object({ incarnation: incarnationKey, backend: z.string() })),
       /** Members that get no requests, because their process does not listen; left out when there are none. */
       absent: z.array(z.object({ incarnation: incarnationKey, backend: z.string(), because: z.string() })).optional(),

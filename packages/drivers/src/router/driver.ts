@@ -6,6 +6,8 @@ import {
   type Ids,
   type Outcome,
   ok,
+  refusal,
+  refused,
   seen,
   type Timers,
   unknown,
@@ -158,14 +160,13 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       return evidence(await link.call('read', { route }, ANSWER_MS));
     },
     async stage(target, contract, members) {
-      return outcomeOf(
-        await link.call(
-          'stage',
-          { target, contract, members: await Promise.all(members.map(withProcess)) },
-          DURABLE_ANSWER_MS,
-        ),
-        ROUTER,
-      );
+      const ask = { target, contract, members: await Promise.all(members.map(withProcess)) };
+      const staged = outcomeOf(await link.call('stage', ask, DURABLE_ANSWER_MS), ROUTER);
+      // Every router refuses a contract with a field that it does not know, so none serves a route that it misreads.
+      const isOutdated = link.hello !== null && link.hello.build !== build;
+      if (staged.ok || staged.refusal.code !== 'router-request-invalid' || !isOutdated) return staged;
+      const reason = `The running router is of another build and cannot serve route ${contract.name}.`;
+      return refused(refusal('router-outdated', `${reason} ${staged.refusal.reason}`));
     },
     async hold(route, termMs) {
       return outcomeOf(await link.call('hold', { route, termMs }, ANSWER_MS), ROUTER);

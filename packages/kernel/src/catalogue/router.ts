@@ -70,6 +70,12 @@ export const routerErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'router-outdated': {
+    reason: 'The running router is of another build of Idunn, and does not know all that the route asks for.',
+    remedy: 'The daemon replaces it once no route holds or drains. Try again when idunn doctor says nothing of it.',
+    blame: 'system',
+    retry: 'retryable',
+  },
   'router-limit-reached': {
     reason: 'The router has reached its limit of routes, connections or observations.',
     remedy: 'Move some of the targets to a fleet of their own, which has a router of its own.',
@@ -182,6 +188,18 @@ export const routerErrors = entries({
       'incident closes after ten minutes without an error.',
     blame: 'system',
     retry: 'retryable',
+  },
+  'request-path-ambiguous': {
+    reason: 'Several routes share this host name by path prefix, and the path can be read in more than one way.',
+    remedy: 'Send the path without dot segments, and write its prefix without doubled slashes or encoded characters.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'request-path-unrouted': {
+    reason: 'No route of this host name has a prefix that the path begins with.',
+    remedy: 'Check the path; the prefixes of a route are those of its binding, route.prefixes.',
+    blame: 'user',
+    retry: 'final',
   },
   'request-misdirected': {
     reason:

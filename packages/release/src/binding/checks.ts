@@ -85,6 +85,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
     'limits.body_bytes': route.limits?.body_bytes,
     'limits.first_byte_ms': route.limits?.first_byte_ms,
     trusted_proxies: route.trusted_proxies?.[0],
+    prefixes: route.prefixes,
     'tls.http2': route.tls?.http2,
   };
   for (const [field, value] of Object.entries(forRequests)) {
@@ -92,6 +93,9 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
   }
   if (!streams && route.redirect !== undefined && route.tls === undefined) {
     faults.push(not('redirect', 'it leads to https, and there is no [route.tls]', 'listen'));
+  }
+  if (route.strip_prefix === true && route.prefixes === undefined) {
+    faults.push(not('strip_prefix', 'there are no route.prefixes to strip', 'listen'));
   }
   if (!streams && route.proxy_protocol) {
     faults.push(not('proxy_protocol', 'it is for streams; a request names its client in X-Forwarded-For', 'protocol'));

@@ -32,6 +32,14 @@ const routeName = z
     'a host name in lower case, "*." in front for one label of any name',
   );
 
+const pathPrefix = z
+  .string()
+  .max(256)
+  .regex(
+    /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,
+    'a path such as "/api", of letters, digits and "-._~", without a last slash; for "/", leave prefixes out',
+  );
+
 const origin = z.string().max(4_096).refine(isOrigin, 'an https URL without user and password, or an absolute path');
 
 const publicKey = z.string().refine(isPublicKey, 'a raw Ed25519 public key: 32 bytes in base64');
@@ -151,6 +159,9 @@ const route = z.strictObject({
   listen,
   /** By which the route is told apart from others on its address. */
   names: list(routeName),
+  /** By which it is told apart from others of its names. */
+  prefixes: z.array(pathPrefix).min(1).max(64).optional(),
+  strip_prefix: z.boolean().optional(),
   tls: z
     .strictObject({
       ...keyPair,

@@ -66,7 +66,9 @@ export function assembleFleet(
       kinds.set(key.address, sharing ?? { kind, place: binding.document.place(path) });
       return key.name === null || claim(binding, path, `listen ${key.address} ${key.name}`, message);
     });
-    if (named && free) byTarget.set(target, binding);
+    const disagreement = named && free ? checkSharedNames(binding, byTarget.values()) : null;
+    if (disagreement !== null) faults.push(disagreement);
+    else if (named && free) byTarget.set(target, binding);
   }
   const profiles = Object.fromEntries(
     Object.entries(fleet.profiles).map(([name, profile]) => [name, Array.isArray(profile) ? profile : profile.targets]),
@@ -97,9 +99,28 @@ export function assembleFleet(
   };
 }
 
+/** The handshake settles whether a connection speaks HTTP/2, before any path is known. */
+function checkSharedNames(
+  { binding, document }: BindingDocument,
+  others: Iterable<BindingDocument>,
+): ConfigFault | null {
+  const { route } = binding;
+  if (route?.tls === undefined) return null;
+  for (const other of others) {
+    const { route: theirs, target } = other.binding;
+    if (theirs?.tls === undefined || (theirs.tls.http2 ?? true) === (route.tls.http2 ?? true)) continue;
+    if (theirs.listen.host !== route.listen.host || theirs.listen.port !== route.listen.port) continue;
+    const areNameless = route.names.length + theirs.names.length === 0;
+    if (!areNameless && !route.names.some((name) => theirs.names.includes(name))) continue;
+    const message = `route.tls.http2: it must be the same as that of ${target}, which shares a host name`;
+    return faultAt(document, ['route', 'tls'], 'invalid-value', message, other.document.place(['route', 'tls']));
+  }
+  return null;
+}
+
 interface Claimed {
   readonly path: readonly string[];
-  /** `name` is `''` for whatever no other route of the address takes, `null` where names do not matter. */
+  /** `name` is host and path prefix: `''` for what no other route takes, `null` where names do not matter. */
   readonly key: { readonly address: string; readonly name: string | null };
   readonly kind: string;
   readonly message: string;
@@ -112,13 +133,15 @@ function placesOf(route: BindingDocument['binding']['route']): readonly Claimed[
   const address = `${listen.host}:${listen.port}`;
   const kind = tls === undefined ? protocol : `${protocol} over TLS`;
   const names = route.names.length === 0 ? [''] : route.names;
-  const claimed: Claimed[] = names.map((name) => ({
-    path: ['route', 'listen'],
-    key: { address, name },
-    kind,
-    message:
-      name === '' ? `${address} is bound twice in the fleet` : `${name} on ${address} is bound twice in the fleet`,
-  }));
+  const claimed: Claimed[] = names
+    .flatMap((name) => (route.prefixes ?? ['']).map((prefix) => name + prefix))
+    .map((name) => ({
+      path: ['route', route.prefixes === undefined ? 'listen' : 'prefixes'],
+      key: { address, name },
+      kind,
+      message:
+        name === '' ? `${address} is bound twice in the fleet` : `${name} on ${address} is bound twice in the fleet`,
+    }));
   if (redirect === undefined) return claimed;
   const from = { address: `${redirect.host}:${redirect.port}`, name: null };
   return [...claimed, { path: ['route', 'redirect'], key: from, kind: 'redirects', message: '' }];

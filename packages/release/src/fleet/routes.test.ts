@@ -105,6 +105,33 @@ test('what cannot go together in a route is refused, each with its reason', () =
   }
 });
 
+test('path prefixes reach the plan only where they are given, and each has one spelling', () => {
+  const routeOf = (lines: string) => valueOf(compile(routed(`${LISTEN}\n${lines}`))).route;
+  const plain = routeOf('');
+  assert.ok(plain !== null && !('prefixes' in plain) && !('stripPrefix' in plain));
+  assert.deepEqual(routeOf('prefixes = ["/api"]\nstrip_prefix = false'), { ...plain, prefixes: ['/api'] });
+  assert.equal(routeOf('prefixes = ["/api"]\nstrip_prefix = true')?.stripPrefix, true);
+  const faults = (lines: string): string => faultLines(parseBinding(routed(`${LISTEN}\n${lines}`), 'b')).join();
+  for (const prefix of ['', '/', 'api', '/api/', '/a//b', '/a/..', '/a%20b', '/api/*']) {
+    assert.match(faults(`prefixes = ["${prefix}"]`), /a path such as "\/api"/, prefix);
+  }
+  assert.match(faults('strip_prefix = true'), /no route\.prefixes to strip/);
+  assert.match(faults('protocol = "tcp"\nprefixes = ["/api"]'), /a stream has no requests/);
+});
+
+test('F9: routes share a name under different prefixes, and agree on HTTP/2 there', () => {
+  const named = (target: string, lines = ''): string => routed(`${LISTEN}\nnames = ["a.org"]\n${lines}`, target);
+  const api = 'prefixes = ["/api"]';
+  assert.deepEqual(between(named('one'), named('two', api), named('three', 'prefixes = ["/api/v2"]')), []);
+  assert.match(
+    between(named('one', api), named('two', 'prefixes = ["/admin", "/api"]')).join(),
+    /a\.org\/api on 127\.0\.0\.1:8080 is bound twice/,
+  );
+  assert.deepEqual(between(named('one', TLS), named('two', `${api}${TLS}http2 = true`)), []);
+  assert.match(between(named('one', TLS), named('two', `${api}${TLS}http2 = false`)).join(), /same as that of one/);
+  assert.deepEqual(between(named('one', TLS), routed(`${LISTEN}${TLS}http2 = false`, 'two')), []);
+});
+
 test('F9: routes share an address under different names and one protocol,', () => {
   const named = (name: string, target: string): string => routed(`${LISTEN}\nnames = ["${name}"]`, target);
   assert.deepEqual(between(named('a.org', 'one'), named('b.org', 'two'), routed(LISTEN, 'three')), []);

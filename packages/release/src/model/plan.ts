@@ -371,6 +371,10 @@ export interface RouteContract {
    * what no other route of the address takes.
    */
   readonly names: readonly string[];
+  /** Path prefixes by which it is told apart under its names; left out: what no other route of them takes. */
+  readonly prefixes?: readonly string[];
+  /** The service gets the path without its prefix, and the prefix in `X-Forwarded-Prefix`. */
+  readonly stripPrefix?: true;
   /** The router speaks TLS with the clients; `null`: it does not. */
   readonly tls: RouteTls | null;
   /** Where plain HTTP requests are answered with the same address under https; `null`: nowhere. */

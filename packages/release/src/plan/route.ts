@@ -15,6 +15,8 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     listen: route.listen,
     protocol: route.protocol,
     names: route.names,
+    ...(route.prefixes === undefined ? {} : { prefixes: route.prefixes }),
+    ...(route.strip_prefix === true ? { stripPrefix: true } : {}),
     tls: route.tls === undefined ? null : compileTls(route.tls),
     redirect: route.redirect ?? null,
     proxyProtocol: route.proxy_protocol,

@@ -36,6 +36,7 @@ test('I11: each grant that the binding has withdrawn is named by its field', () 
     [{ route: { ...route, listen: { host: '127.0.0.1', port: 1 } } }, /^route\.listen$/],
     [{ route: { ...route, names: ['other.example'] } }, /^route\.names$/],
     [{ route: { ...route, tls } }, /^route\.tls$/],
+    [{ route: { ...route, prefixes: ['/api'] } }, /^route\.prefixes$/],
     [{ route: { ...route, trusted_proxies: [] } }, /^route\.trusted_proxies$/],
     [{ workload: { ...workload, user: 'ada' } }, /^workload\.user$/],
   ];

@@ -105,6 +105,7 @@ function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Gr
   }
   const { name, listen, protocol, names, tls, redirect, trustedProxies } = used;
   const hasNames = names.length === 0 ? route.names.length === 0 : names.every((one) => route.names.includes(one));
+  const hasPrefixes = used.prefixes?.every((one) => route.prefixes?.includes(one)) ?? route.prefixes === undefined;
   const files = tls?.certificates.map(({ certificate }) => certificate).join(', ');
   const hasTls =
     tls === null
@@ -115,6 +116,7 @@ function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Gr
     [['route', 'listen'], isEqual(listen, route.listen), `listens on ${listen.host}:${listen.port}`],
     [['route', 'protocol'], protocol === route.protocol, `is routed as ${protocol}`],
     [['route', 'names'], hasNames, `answers for ${names.join(', ') || 'every name'}`],
+    [['route', 'prefixes'], hasPrefixes, `answers under ${used.prefixes?.join(', ') ?? 'every path'}`],
     [['route', 'tls'], hasTls, files === undefined ? 'is served without TLS' : `is served with ${files}`],
     [
       ['route', 'redirect'],

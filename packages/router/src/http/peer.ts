@@ -1,8 +1,8 @@
 import { copyOf } from './grammar.ts';
 
 export interface Proxies {
-  /** Whether the route of this host believes what that address says about its own client. */
-  isProxy(address: string, host: string): boolean;
+  /** Whether the route of this host and target believes what that address says about its own client. */
+  isProxy(address: string, host: string, target: string): boolean;
 }
 
 /** The client's end of a connection, and what the router tells a service about it. */
@@ -30,8 +30,8 @@ export class Peer {
   }
 
   /** `Forwarded` (RFC 7239), its `X-` forms and `Via` (RFC 9110, 7.6.3). `claimed`: those that the peer sent. */
-  forwardedLines(host: string, claimed: ReadonlyMap<string, string> | null): string {
-    if (claimed !== null && this.#proxies.isProxy(this.#address, host)) return this.#build(host, claimed);
+  forwardedLines(host: string, target: string, claimed: ReadonlyMap<string, string> | null): string {
+    if (claimed !== null && this.#proxies.isProxy(this.#address, host, target)) return this.#build(host, claimed);
     // A connection almost always asks for one host.
     if (host !== this.#host) {
       this.#host = copyOf(host);

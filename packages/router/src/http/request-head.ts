@@ -53,7 +53,8 @@ export function readRequestHead(text: string, peer: Peer): RequestHead | Request
     target,
     minor,
     host,
-    lines: fields.lines + (fields.hosts === 0 ? 'Host: \r\n' : '') + peer.forwardedLines(host, fields.forwarded),
+    lines:
+      fields.lines + (fields.hosts === 0 ? 'Host: \r\n' : '') + peer.forwardedLines(host, target, fields.forwarded),
     // A request without a body says so where its method could have one (RFC 9110, 8.6).
     framing: framing ?? (BODILESS.has(method) ? null : 0),
     hasBody,

@@ -22,6 +22,14 @@ test('routes share an address under different names and the same protocol, and o
   assert.ok(!clashes(place({}), place({ listen: { host: '127.0.0.1', port: 444 } })));
 });
 
+test('routes share a name under different prefixes, and one of them may have no prefix', () => {
+  const under = (...prefixes: string[]) => place({ names: ['a.org'], prefixes });
+  assert.ok(!clashes(under('/api'), under()));
+  assert.ok(!clashes(under('/api'), under('/api/v2')));
+  assert.ok(clashes(under('/api'), under('/admin', '/api')));
+  assert.ok(!clashes(under('/api'), place({ names: ['b.org'], prefixes: ['/api'] })));
+});
+
 test('redirects share an address, and nothing else shares it with them', () => {
   const redirect = { host: '127.0.0.1', port: 80 };
   const [, one] = placesOf({ ...base, tls, redirect, names: ['a.org'] });

@@ -10,6 +10,8 @@ export interface RouteAddress {
   readonly text: string;
   /** Names that the route takes there; empty: what no other route takes. */
   readonly names: readonly string[];
+  /** Path prefixes that it takes under those names; empty: what no other route takes. */
+  readonly prefixes: readonly string[];
 }
 
 export const addressText = ({ host, port }: ListenAddress): string =>
@@ -18,12 +20,12 @@ export const addressText = ({ host, port }: ListenAddress): string =>
 /** Where a route listens, the address from which it is redirected to included. */
 export function placesOf(contract: RouteContract | null): readonly RouteAddress[] {
   if (contract === null) return [];
-  const { listen, protocol, tls, names, redirect } = contract;
+  const { listen, protocol, tls, names, redirect, prefixes = [] } = contract;
   const kind = protocol === 'http' ? (tls === null ? 'http' : 'https') : tls === null ? 'tcp' : 'tls';
-  const stable: RouteAddress = { kind, address: listen, text: addressText(listen), names };
+  const stable: RouteAddress = { kind, address: listen, text: addressText(listen), names, prefixes };
   return redirect === null
     ? [stable]
-    : [stable, { kind: 'redirect', address: redirect, text: addressText(redirect), names }];
+    : [stable, { kind: 'redirect', address: redirect, text: addressText(redirect), names, prefixes }];
 }
 
 /** Whether two routes cannot have these places side by side. Redirects lead to whichever name was asked for. */
@@ -31,8 +33,13 @@ export function clashes(one: RouteAddress, other: RouteAddress): boolean {
   if (one.text !== other.text) return false;
   if (one.kind !== other.kind) return true;
   if (one.kind === 'redirect') return false;
-  if (one.names.length === 0 || other.names.length === 0) return one.names.length === other.names.length;
-  return one.names.some((name) => other.names.includes(name));
+  return overlap(one.names, other.names) && overlap(one.prefixes, other.prefixes);
+}
+
+/** An empty list claims the rest, which only one may. */
+function overlap(one: readonly string[], other: readonly string[]): boolean {
+  if (one.length === 0 || other.length === 0) return one.length === other.length;
+  return one.some((claim) => other.includes(claim));
 }
 
 /** Where this machine reaches a listener that may listen everywhere. */

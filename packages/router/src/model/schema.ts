@@ -2,6 +2,7 @@ import type { RouteMember } from '@idunn/authority';
 import type { RouteContract } from '@idunn/release';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
+import { PREFIX } from './prefix.ts';
 import type { MemberProcess, StagedMember } from './snapshot.ts';
 
 const port = z.int().min(1).max(65_535);
@@ -38,6 +39,8 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
     .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]))
     .max(LIMITS.trustedProxies)
     .exactOptional(),
+  prefixes: z.array(name.regex(PREFIX)).min(1).max(LIMITS.prefixesPerRoute).exactOptional(),
+  stripPrefix: z.literal(true).exactOptional(),
   serviceProtocol: z.literal('h2c').exactOptional(),
   limits: z
     .strictObject({

@@ -62,7 +62,7 @@ export function decideStage(routes: Routes, floor: number, request: StageRequest
   if (holder !== undefined) {
     const { record, address } = holder;
     const holds = `route ${record.route} (target ${record.target})`;
-    const reason = `${address} of route ${contract.name} is that of ${holds}, by name or by protocol.`;
+    const reason = `${address} of route ${contract.name} is that of ${holds}, by name and path prefix, or by protocol.`;
     return refused(refusal('route-listener-unavailable', reason));
   }
   const generation = (known?.served?.generation ?? floor) + 1;

@@ -20,7 +20,7 @@ export interface ListenerSurroundings {
   readonly faulted: (error: unknown) => void;
 }
 
-/** A server of requests, over TLS when it is given `tls`. It gives each request to the route of its host. */
+/** A server of requests, over TLS when it is given `tls`. It gives each request to the route of its host and path. */
 export class HttpListener {
   readonly server: Server;
   readonly #names: Names;
@@ -99,21 +99,24 @@ export class HttpListener {
     };
     return {
       dispatch: (client, head) => this.#dispatch(client, head, named(head.host), tlsName),
-      isProxy: (address, asked) => this.#names.find(named(asked))?.trusts(address) === true,
+      isProxy: (address, asked, target) => this.#names.pathsOf(named(asked))?.routeOf(target)?.trusts(address) === true,
       dateLine: () => this.#dateLine(),
       faulted: this.#surroundings.faulted,
     };
   }
 
   #dispatch(client: ClientSide, head: RequestHead, name: string, tlsName: string | null): void {
-    const route = this.#names.find(name);
-    if (route === undefined && this.#names.first === undefined) return refuse(client, 'route-without-member');
-    // A connection that was made for one route's name carries no requests of another's (RFC 9110, 7.4).
-    if (route === undefined || (tlsName !== null && this.#names.find(tlsName) !== route)) {
-      return refuse(client, 'request-misdirected');
+    const paths = this.#names.pathsOf(name);
+    if (paths === undefined && this.#names.first === undefined) return refuse(client, 'route-without-member');
+    if (paths === undefined) return refuse(client, 'request-misdirected');
+    if (this.#kind === 'redirect') {
+      return redirect(client, head, (paths.routeOf(head.target) ?? paths.main).served?.contract.listen.port ?? 443);
     }
-    if (this.#kind === 'redirect') redirect(client, head, route.served?.contract.listen.port ?? 443);
-    else route.accept(client, head);
+    // A connection that was made for one route's name carries no requests of another's (RFC 9110, 7.4).
+    const reachable = tlsName === null ? paths : this.#names.pathsOf(tlsName);
+    if (paths.hasPrefixes) paths.dispatch(client, head, reachable);
+    else if (reachable?.has(paths.main) === true) paths.main.accept(client, head);
+    else refuse(client, 'request-misdirected');
   }
 
   #dateLine(): string {

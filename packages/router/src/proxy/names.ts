@@ -1,11 +1,12 @@
 import { placesOf } from '../model/place.ts';
+import { Paths } from './paths.ts';
 import type { LiveRoute } from './route.ts';
 
 /** The routes of one address, told apart by the names that they serve there now. */
 export class Names {
   readonly #text: string;
   readonly #routes = new Set<LiveRoute>();
-  #index: ReadonlyMap<string, LiveRoute> | null = null;
+  #index: ReadonlyMap<string, Paths> | null = null;
 
   constructor(text: string) {
     this.#text = text;
@@ -36,27 +37,36 @@ export class Names {
 
   /** Any of them that serves here. */
   get first(): LiveRoute | undefined {
-    return this.#served.get('') ?? this.#served.values().next().value;
+    return (this.#served.get('') ?? this.#served.values().next().value)?.main;
+  }
+
+  /** The route that speaks for this name where no path is known. */
+  find(name: string): LiveRoute | undefined {
+    return this.pathsOf(name)?.main;
   }
 
   /**
-   * The route of this name: exactly, by `*.` in place of its first label, else the one without names. `undefined` when
+   * The routes of this name: exactly, by `*.` in place of its first label, else those without names. `undefined` when
    * they all serve others.
    */
-  find(name: string): LiveRoute | undefined {
+  pathsOf(name: string): Paths | undefined {
     const index = this.#served;
     const nameless = index.get('');
     if (nameless !== undefined && index.size === 1) return nameless;
     return index.get(name) ?? index.get(name.replace(/^[^.]*/, '*')) ?? nameless;
   }
 
-  get #served(): ReadonlyMap<string, LiveRoute> {
+  get #served(): ReadonlyMap<string, Paths> {
     if (this.#index !== null) return this.#index;
-    const index = new Map<string, LiveRoute>();
+    const index = new Map<string, Paths>();
     for (const route of this.#routes) {
       const place = placesOf(route.served?.contract ?? null).find(({ text }) => text === this.#text);
       if (place === undefined) continue;
-      for (const name of place.names.length === 0 ? [''] : place.names) index.set(name, route);
+      for (const name of place.names.length === 0 ? [''] : place.names) {
+        const paths = index.get(name) ?? new Paths(route);
+        paths.add(route, place.prefixes);
+        index.set(name, paths);
+      }
     }
     this.#index = index;
     return index;

@@ -38,6 +38,11 @@ export class Observations {
     return ok('registered');
   }
 
+  expects(route: string, nonce: string): boolean {
+    const expected = this.#expected.get(nonce);
+    return expected?.route === route && expected.state === 'registered';
+  }
+
   /** Takes the nonce of a request that arrived; false when it is not to be believed. */
   begin(route: string, nonce: string): boolean {
     const expected = this.#expected.get(nonce);

@@ -9,6 +9,8 @@ import type { ClientSide } from './sides.ts';
 const STATUS = {
   'request-malformed': 400,
   'request-ambiguous': 400,
+  'request-path-ambiguous': 400,
+  'request-path-unrouted': 404,
   'request-late': 408,
   'request-body-too-large': 413,
   'request-misdirected': 421,

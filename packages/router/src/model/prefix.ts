@@ -1,0 +1,49 @@
+/** What takes the paths under a prefix. `''` takes every path. */
+export interface Prefixed {
+  readonly prefix: string;
+}
+
+/** Segments that need no encoding and are no dot segments, so that a prefix has one spelling. */
+export const PREFIX = /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/;
+
+/** The first of `longestFirst` whose prefix ends where a segment of the target does. */
+export const longestMatch = <T extends Prefixed>(longestFirst: readonly T[], target: string): T | undefined =>
+  longestFirst.find(({ prefix }) => isUnder(prefix, target));
+
+function isUnder(prefix: string, target: string): boolean {
+  if (prefix === '') return true;
+  const next = target[prefix.length];
+  return (next === undefined || next === '/' || next === '?') && target.startsWith(prefix);
+}
+
+/** The target without a prefix that it is under; it still begins with a slash. */
+export function stripped(prefix: string, target: string): string {
+  const rest = target.slice(prefix.length);
+  return rest[0] === '/' ? rest : `/${rest}`;
+}
+
+/** A URL parser takes what follows two leading slashes for a host, and only the rest for the path. */
+export const beginsLikeHost = (target: string): boolean => target[1] === '/' || target[1] === '\\';
+
+/**
+ * Whether a service could take the target for another prefix's. Services differ in what they decode, merge and drop, so
+ * the router normalizes nothing: it passes a path on only if the most lenient readings agree with the literal one.
+ */
+export function isAmbiguous(longestFirst: readonly Prefixed[], target: string): boolean {
+  const query = target.indexOf('?');
+  const path = query === -1 ? target : target.slice(0, query);
+  if (!/[%\\;#]|\/[./]/.test(path)) return false;
+  const literal = longestMatch(longestFirst, path);
+  // A servlet container drops parameters before it decodes; others do so after.
+  return [path, withoutParameters(path)].some((text) => {
+    const reading = withoutParameters(decoded(text).replaceAll('\\', '/')).replace(/\/+/g, '/');
+    if (/\/\.\.?(?:[/#?]|$)/.test(reading)) return true;
+    return longestMatch(longestFirst, reading.replace('#', '?')) !== literal;
+  });
+}
+
+const withoutParameters = (path: string): string => path.replace(/;[^/]*/g, '');
+
+/** However often the percent sign itself was encoded. */
+const decoded = (path: string): string =>
+  path.replace(/%(?:25)*([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));

@@ -1,0 +1,68 @@
+import { without } from '../http/fields.ts';
+import type { RequestHead } from '../http/request-head.ts';
+import { beginsLikeHost, isAmbiguous, longestMatch, stripped } from '../model/prefix.ts';
+import { refuse } from './own-answer.ts';
+import type { LiveRoute } from './route.ts';
+import type { ClientSide } from './sides.ts';
+
+interface Mount {
+  readonly prefix: string;
+  readonly route: LiveRoute;
+}
+
+/** CGI and WSGI read a dash and an underscore alike. */
+const CLAIMED_PREFIX = /^x[-_]forwarded[-_]prefix:/im;
+const SPELLINGS = new Set(['x-forwarded-prefix', 'x_forwarded-prefix', 'x-forwarded_prefix', 'x_forwarded_prefix']);
+
+/**
+ * The routes of one host name, told apart by path prefix. A route is here as long as it is served, with or without
+ * members: the requests of one that is down never fall to a shorter prefix.
+ */
+export class Paths {
+  /** The longest prefix first. */
+  readonly #mounts: Mount[] = [];
+  /** The route of the shortest prefix. It decides what is settled before a path is known, such as the certificate. */
+  main: LiveRoute;
+  /** Without any, `main` takes every request as it came. */
+  hasPrefixes = false;
+
+  constructor(first: LiveRoute) {
+    this.main = first;
+  }
+
+  add(route: LiveRoute, prefixes: readonly string[]): void {
+    this.hasPrefixes ||= prefixes.length > 0;
+    for (const prefix of prefixes.length === 0 ? [''] : prefixes) this.#mounts.push({ prefix, route });
+    this.#mounts.sort((a, b) => b.prefix.length - a.prefix.length || (a.prefix < b.prefix ? 1 : -1));
+    this.main = this.#mounts.at(-1)?.route ?? route;
+  }
+
+  has(route: LiveRoute): boolean {
+    return route === this.main || this.#mounts.some((mount) => mount.route === route);
+  }
+
+  routeOf(target: string): LiveRoute | undefined {
+    return this.hasPrefixes ? longestMatch(this.#mounts, target)?.route : this.main;
+  }
+
+  /** Gives a request to the route of its path. `reachable`: the routes that its connection was made for. */
+  dispatch(client: ClientSide, head: RequestHead, reachable: Paths | undefined): void {
+    const observed = this.#observed(head);
+    const mount = observed ?? longestMatch(this.#mounts, head.target);
+    if (mount === undefined) return refuse(client, 'request-path-unrouted');
+    const { route, prefix } = mount;
+    if (reachable?.has(route) !== true) return refuse(client, 'request-misdirected');
+    const strips = route.served?.contract.stripPrefix === true;
+    const target = strips && observed === undefined ? stripped(prefix, head.target) : head.target;
+    if (observed === undefined && (beginsLikeHost(target) || isAmbiguous(this.#mounts, head.target))) {
+      return refuse(client, 'request-path-ambiguous');
+    }
+    const passed = CLAIMED_PREFIX.test(head.lines) ? without(head.lines, SPELLINGS) : head.lines;
+    route.accept(client, { ...head, target, lines: strips ? `${passed}X-Forwarded-Prefix: ${prefix}\r\n` : passed });
+  }
+
+  /** A deployment asks for the health path as the service knows it, which may lie under another route's prefix. */
+  #observed({ nonce }: RequestHead): Mount | undefined {
+    return nonce === null ? undefined : this.#mounts.find(({ route }) => route.observations.expects(route.name, nonce));
+  }
+}
