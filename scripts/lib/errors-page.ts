@@ -8,6 +8,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   drivers: 'Drivers',
   backup: 'Backups and restores',
   secrets: 'Secrets',
+  setup: 'Setting up a server',
   router: 'The built-in router',
   attendant: 'The attendant',
   workload: 'Workloads',

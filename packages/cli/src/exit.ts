@@ -57,6 +57,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'ladder-operation-failed',
   'scale-not-reached',
   'stop-not-durable',
+  'unit-failed',
 ]);
 
 export const exitOfRefusal = (refusal: Pick<RefusalAnswer, 'code'>): number =>

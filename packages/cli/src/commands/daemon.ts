@@ -1,6 +1,7 @@
 import { type CommonOptions, openContext, refuse } from '../context.ts';
-import { startDetached, startForeground } from '../edge/daemon-process.ts';
+import { startForeground } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
+import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
 import { printJson } from '../render/print.ts';
 import { daemonStarter } from '../upgrade/versions.ts';
@@ -13,7 +14,7 @@ export interface DaemonOptions extends CommonOptions {
 export async function daemon(environment: Environment, options: DaemonOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const { client, located, directories, json } = opened.value;
+  const { client, located, json } = opened.value;
   const running = await client.version();
   if (running.ok) {
     if (options.detach !== true) {
@@ -26,7 +27,7 @@ export async function daemon(environment: Environment, options: DaemonOptions): 
     return report(environment, json, running.value, 'runs already');
   }
   if (options.detach !== true) return startForeground(located.directory, await daemonStarter(opened.value));
-  const started = await startDetached(located.directory, directories.logs, (name) => environment.variable(name));
+  const started = await startDaemon(opened.value);
   if (!started.ok) return refuse(environment, json, started.refusal);
   const answer = await client.version();
   if (!answer.ok) return refuse(environment, json, answer.refusal);

@@ -1,8 +1,8 @@
 import { type CommandRequest, type FleetEnding, fleetIdIn, type Status } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
-import { startDetached } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
 import { isRunning, removeFleetFiles } from '../edge/fleet-files.ts';
+import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
 import { OBSERVER } from '../observer-target.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -28,7 +28,7 @@ export async function endFleet(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  const { client, located, directories, json } = context;
+  const { client, located, json } = context;
   const end = verb === 'down' ? fleetDown : fleetRemove;
   const status = await client.status();
   if (status.ok) return end(context, status.value, options);
@@ -38,7 +38,7 @@ export async function endFleet(
   const unconfirmed = verb === 'remove' ? await confirmRemoval(context, confirm, [], options) : null;
   if (unconfirmed !== null) return unconfirmed;
   environment.err.write('No daemon runs; starting one to end the fleet.\n');
-  const started = await startDetached(located.directory, directories.logs, (name) => environment.variable(name));
+  const started = await startDaemon(context);
   const now = started.ok ? await client.status() : started;
   return now.ok ? end(context, now.value, { ...options, confirm }) : refuse(environment, json, now.refusal);
 }

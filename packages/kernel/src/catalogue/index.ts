@@ -10,6 +10,7 @@ import { readinessErrors } from './readiness.ts';
 import { releaseErrors } from './release.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
+import { setupErrors } from './setup.ts';
 import { workloadErrors } from './workload.ts';
 
 /** Each room's part of the catalogue. */
@@ -25,6 +26,7 @@ export const catalogueByRoom = {
   attendant: attendantErrors,
   workload: workloadErrors,
   daemon: daemonErrors,
+  setup: setupErrors,
   ladder: ladderErrors,
 } as const;
 
@@ -40,6 +42,7 @@ const parts = {
   ...attendantErrors,
   ...workloadErrors,
   ...daemonErrors,
+  ...setupErrors,
   ...ladderErrors,
 };
 
