@@ -80,7 +80,8 @@ export function program(environment: Environment, finish: Finish): Command {
       .command('up')
       .description('deploy the newest commit that the binding admits, for a target or a profile')
       .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
-      .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself'),
+      .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
+      .option('--no-cache', 'run cached steps again, and replace their results'),
   ).action(async (target: string, _options, command: Command) => {
     const { up } = await import('./commands/up.ts');
     finish(await up(environment, target, command.optsWithGlobals()));

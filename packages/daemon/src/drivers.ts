@@ -54,6 +54,7 @@ import { admitBindings } from './fleet/admit-bindings.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { assembleObserver } from './observer/installed-program.ts';
+import { servedLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
 export interface Drivers {
@@ -142,6 +143,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     source,
     authorizations,
     builds,
+    served: (target) => servedLast(ground.store, target),
     runner,
     key: authority.signingKey,
     signer: async (target) => {

@@ -19,6 +19,9 @@ const drivers = 'packages/drivers/src';
 
 export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/adapters/artifact-files.ts`, rule: 'write', because: 'copies the files of artifacts' },
+  { path: `${release}/cache/entries.ts`, rule: 'write', because: 'keeps the results of steps' },
+  { path: `${release}/cache/listing.ts`, rule: 'write', because: 'copies the inputs and outputs of steps' },
+  { path: `${release}/cache/step-cache.ts`, rule: 'write', because: 'moves the outputs of steps into a stage' },
   { path: `${release}/carry/shelf.ts`, rule: 'write', because: 'keeps builds that go from fleet to fleet' },
   { path: `${kernel}/system/clock.ts`, rule: 'wall-clock', because: 'is the machine’s clock' },
   { path: `${kernel}/system/timers.ts`, rule: 'timers', because: 'is the event loop’s timers' },

@@ -5,6 +5,7 @@ import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase } from '../model/phase.ts';
 import type { EndedRun } from '../records/jobs.ts';
 import type { Requester } from '../records/requester.ts';
+import type { UpRequest } from '../records/up.ts';
 
 export type { Requester };
 
@@ -13,7 +14,7 @@ export type Command = Requester & {
   readonly operationId: string;
   readonly target: string;
 } & (
-    | { readonly kind: 'up'; readonly ref: string | null }
+    | Readonly<UpRequest>
     /** A retained release again: the one that `to` names, else the one before the latest. */
     | { readonly kind: 'rollback'; readonly to: string | null }
     /** Takes over the state of another fleet; `confirm` must be the foreign claim's `fleet/target`. */

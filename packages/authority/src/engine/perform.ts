@@ -29,9 +29,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
   const { ports, machine, target, signal, progress } = context;
   switch (effect.kind) {
     case 'plan': {
-      const { ref, retained } = effect;
+      const { ref, retained, choices } = effect;
       const again = retained === undefined ? {} : { retained: { ...retained, plan: await planOf(context, retained) } };
-      const planned = await machine.release.plan({ target, ...(ref === null ? {} : { ref }), ...again }, signal);
+      const asked = { target, ...(ref === null ? {} : { ref }), ...(choices === undefined ? {} : { choices }) };
+      const planned = await machine.release.plan({ ...asked, ...again }, signal);
       if (!planned.ok || effect.running === undefined) return planned;
       const changed = await machine.workload.secretsChanged?.(effect.running, planned.value.plan.launch);
       return changed === true ? ok({ ...planned.value, otherSecrets: true }) : planned;

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { restoreRequestSchema } from './restore.ts';
+import { upRequestSchema } from './up.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** The durable answer to one command (I12). Its generation is the state version that it was accepted at. */
@@ -10,7 +11,7 @@ export const operationSchema = z.strictObject({
   ...requesterShape,
   /** The normalized request; another one under the same id is a conflict. */
   request: z.discriminatedUnion('kind', [
-    z.strictObject({ kind: z.literal('up'), ref: nameSchema.nullable() }),
+    upRequestSchema,
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
     z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
     z.strictObject({ kind: z.literal('restart') }),

@@ -3,6 +3,7 @@ import { OUTCOMES } from '../model/phase.ts';
 import { handoverSchema } from './handover.ts';
 import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
 import { restoreIntentSchema, restoreRequestSchema } from './restore.ts';
+import { upRequestSchema } from './up.ts';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
 const phase = <P extends string>(name: P) => ({ phase: z.literal(name) });
@@ -108,7 +109,7 @@ export const transactionSchema = z.strictObject({
   operation: nameSchema,
   ...requesterShape,
   request: z.discriminatedUnion('kind', [
-    z.strictObject({ kind: z.literal('up'), ref: nameSchema.nullable() }),
+    upRequestSchema,
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
     z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
     /** The operator's: the same release as a new activation. */

@@ -96,7 +96,9 @@ function leave(
 
 /** A repeat must be the same request. */
 function choiceOf(request: CommandRequest): string {
-  if (request.kind === 'up' && request.ref !== null) return ` --ref ${request.ref}`;
+  if (request.kind === 'up') {
+    return `${request.ref === null ? '' : ` --ref ${request.ref}`}${request.noCache === true ? ' --no-cache' : ''}`;
+  }
   if (request.kind === 'restore') return ` --from '${request.file.replaceAll("'", "'\\''")}'`;
   if (request.kind === 'remove') {
     return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;

@@ -19,6 +19,8 @@ import { unmeasured } from './outcome-line.ts';
 export interface UpOptions extends CommonOptions, FollowOptions {
   readonly ref?: string;
   readonly operationId?: string;
+  /** `false` with `--no-cache`. */
+  readonly cache?: boolean;
 }
 
 const PROFILE = 'profile:';
@@ -34,6 +36,7 @@ export async function up(environment: Environment, subject: string, options: UpO
     operationId: id,
     target,
     ref: options.ref ?? null,
+    ...(options.cache === false ? { noCache: true } : {}),
   });
   if (!subject.startsWith(PROFILE)) return run(context, request(subject, operationId), options);
   const targets = await profileTargets(context.client, subject.slice(PROFILE.length));

@@ -9,7 +9,7 @@ import { removeTree } from '@idunn/kernel/ownership';
  * nothing else is deleted. The records and keys go last: until then a daemon can start, and the command be repeated.
  */
 const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
-  ['cache', /^(?:git|stages|builds|exports|inputs|installed)$/],
+  ['cache', /^(?:git|stages|builds|exports|inputs|steps|prebuilt|installed)$/],
   ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies|\.idunn)$/],
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],

@@ -19,6 +19,8 @@ export interface BuildStep {
   /** The first is the name of a program of this machine. */
   readonly argv: readonly [string, ...string[]];
   readonly timeoutMs: number;
+  /** Paths from the directory that is looked at. */
+  readonly cache?: { readonly inputs: readonly string[]; readonly outputs: readonly string[] };
 }
 
 export interface Store {

@@ -15,6 +15,9 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       step.stage,
       `${step.id}: ${step.argv.join(' ')} (${step.profile}, at most ${duration(step.timeoutMs)})`,
     ]),
+    ...plan.steps.flatMap(({ id, cache }): [string, string][] =>
+      cache === undefined ? [] : [['cache', `${id}: ${cacheOf(cache)}`]],
+    ),
     ...plan.artifacts.map((artifact): [string, string] => [
       'artifact',
       `${artifact.id}: ${artifact.kind} ${artifact.path}`,
@@ -46,6 +49,9 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
   ];
 }
+
+const cacheOf = ({ inputs, outputs }: NonNullable<PlanAnswer['steps'][number]['cache']>): string =>
+  `makes ${outputs.join(', ')} from ${inputs.join(', ') || 'no file'}; reused while nothing of it changes`;
 
 const rolloutOf = ({ rollout }: PlanAnswer): string =>
   rollout.strategy === 'stop-then-start' ? `${rollout.strategy} (${rollout.reason})` : rollout.strategy;

@@ -31,8 +31,13 @@ const retained = z
   .regex(/^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/, 'a release is named by 4 to 64 hexadecimal digits')
   .nullable();
 
+const choices = {
+  /** Cached steps run again. */
+  noCache: z.exactOptional(z.literal(true)),
+};
+
 export const commandRequest = z.discriminatedUnion('kind', [
-  z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable() }),
+  z.strictObject({ ...asked, kind: z.literal('up'), ref: z.string().min(1).max(255).nullable(), ...choices }),
   z.strictObject({ ...asked, kind: z.literal('takeover'), confirm: z.string().min(1).max(255) }),
   z.strictObject({ ...asked, kind: z.literal('restart') }),
   /** `file` is an absolute path of the daemon's machine. */

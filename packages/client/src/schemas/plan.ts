@@ -223,6 +223,10 @@ export const plan = z.object({
       cwd: z.string(),
       timeoutMs: z.number(),
       outputLimitBytes: z.number(),
+      /** It sees only its inputs, and its outputs are reused while those stay the same. */
+      cache: z.exactOptional(
+        z.object({ inputs: z.array(z.string()), outputs: z.array(z.string()), limitBytes: z.number() }),
+      ),
     }),
   ),
   artifacts: z.array(
@@ -291,6 +295,8 @@ export const plan = z.object({
   signer: z.object({ keyId: z.string(), publicKey: z.string() }),
   /** What the binding gives and the recipe does not ask for, as `environment.DEBUG`. */
   unasked: z.exactOptional(z.array(z.string())),
+  /** The transaction of the last `up --no-cache`. */
+  cacheClearedBy: z.exactOptional(z.string()),
   /** How it differs from the admitted release. Only a preview has it, and it is no part of the recorded plan. */
   difference: z.exactOptional(
     z.object({

@@ -1,4 +1,5 @@
-import { keyOf, type RecordOf, type TargetRecord } from '@idunn/authority';
+import { keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
+import type { Digest } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { type RecordReader, readRecord } from '../records.ts';
 
@@ -37,6 +38,14 @@ export const admittedOf = async (store: RecordReader, target: string): Promise<A
 export async function admittedDossier(store: RecordReader, target: string): Promise<Dossier | null> {
   const admitted = await admittedOf(store, target);
   return admitted === null ? null : dossierOf(store, admitted.incarnation);
+}
+
+/** The plan and the release that serve a target, or served before it was taken down. */
+export async function servedLast(store: RecordReader, target: string): Promise<{ plan: Plan; release: Digest } | null> {
+  const record = await readRecord(store, 'target', target);
+  const served = record === null ? null : lastServed(record);
+  const plan = served === null ? null : await readRecord(store, 'plan', served.plan);
+  return served === null || plan === null ? null : { plan: plan.plan, release: served.release };
 }
 
 /** The newest incarnation that runs a release. */

@@ -28,12 +28,12 @@ export async function copyArtifact(from: string, to: string, artifact: SealedArt
 }
 
 /** Copies one file and digests what was copied: what was sealed is what is installed (I2). */
-export async function copyOne(from: string, to: string, file: ArtifactFile): Promise<boolean> {
+export async function copyOne(from: string, to: string, file: ArtifactFile, as?: 'writable'): Promise<boolean> {
   if (file.link !== undefined) {
     await symlink(file.link, to);
     return true;
   }
-  const mode = file.executable ? 0o555 : 0o444;
+  const mode = (file.executable ? 0o555 : 0o444) | (as === 'writable' ? 0o200 : 0);
   await giveWay();
   const bytes = readSmall(from);
   if (bytes === null) {

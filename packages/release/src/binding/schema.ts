@@ -226,6 +226,11 @@ const rehearsal = z.strictObject({
   copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(1_024 * MEBIBYTE),
 });
 
+const retention = z.strictObject({
+  releases: z.int().min(2).max(1_000).default(5),
+  cache_bytes: z.int().min(0).optional(),
+});
+
 const steward = z.strictObject({ user: word, store: absolutePath });
 
 const externalCapability = z.strictObject({ name: contractName, schema: contractName, endpoint: word });
@@ -258,7 +263,7 @@ export const bindingShape = {
   continuity: continuity.default({}),
   process: z.record(id, companion).optional(),
   rehearsal: rehearsal.default(rehearsal.parse({})),
-  retention: z.strictObject({ releases: z.int().min(2).max(1_000).default(5) }).default({ releases: 5 }),
+  retention: retention.default({ releases: 5 }),
   steward: steward.optional(),
 } as const;
 

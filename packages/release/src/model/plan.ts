@@ -36,6 +36,8 @@ export interface Plan {
   readonly signer: { readonly keyId: string; readonly publicKey: string };
   /** What the binding gives and the recipe does not ask for: `environment.DEBUG`, `secret.token`. Absent: nothing. */
   readonly unasked?: readonly string[];
+  /** The last `up --no-cache`, by its transaction: no result of a step from before it is reused. */
+  readonly cacheClearedBy?: string;
 }
 
 export interface PinnedInput {
@@ -101,6 +103,16 @@ export interface PlannedStep {
   readonly cwd: string;
   readonly timeoutMs: number;
   readonly outputLimitBytes: number;
+  /** Absent: it runs in every build. */
+  readonly cache?: StepCaching;
+}
+
+/** A step that sees only its inputs, and whose outputs are reused while those stay. Paths are of the staged tree. */
+export interface StepCaching {
+  readonly inputs: readonly string[];
+  readonly outputs: readonly string[];
+  /** For all results that are kept of the target. */
+  readonly limitBytes: number;
 }
 
 export interface ArtifactSpec {

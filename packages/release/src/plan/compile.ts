@@ -72,7 +72,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     bindingDigest: bound.digest,
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
     runners,
-    steps: recipe.step.map(compileStep),
+    steps: recipe.step.map((step) => compileStep(step, binding)),
     artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding)],
     launch,
     health,
@@ -120,7 +120,10 @@ function sealedInterpreter(recipe: Recipe, binding: Binding): ArtifactSpec[] {
   return input === undefined ? [] : [{ id: INTERPRETER_ARTIFACT, path: input, kind: 'file', from: 'input' }];
 }
 
-function compileStep(step: Recipe['step'][number]): PlannedStep {
+const CACHE_BYTES = 2 * 1_024 ** 3;
+
+function compileStep(step: Recipe['step'][number], { retention }: Binding): PlannedStep {
+  const { cache_bytes: limitBytes = CACHE_BYTES } = retention;
   const [program = '', ...words] = step.argv;
   return {
     id: step.id,
@@ -130,6 +133,7 @@ function compileStep(step: Recipe['step'][number]): PlannedStep {
     cwd: step.cwd,
     timeoutMs: step.timeout_ms,
     outputLimitBytes: step.output_limit_bytes,
+    ...(step.cache === undefined || limitBytes === 0 ? {} : { cache: { ...step.cache, limitBytes } }),
   };
 }
 

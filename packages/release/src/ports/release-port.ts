@@ -11,9 +11,16 @@ export interface Planned {
   readonly fetchMs: number;
 }
 
+/** What a requester chose about the build of one deployment. */
+export interface BuildChoices {
+  /** Cached steps run again. The value names this request: its transaction. */
+  readonly clearCache?: string;
+}
+
 export interface PlanOrder {
   readonly target: string;
   readonly ref?: string;
+  readonly choices?: BuildChoices;
   /** For a rollback: this plan is answered if its release is intact (F13) and the binding still grants what it uses. */
   readonly retained?: { readonly plan: Plan; readonly release: Digest };
 }

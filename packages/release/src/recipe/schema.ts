@@ -33,6 +33,8 @@ const runner = z.strictObject({
   lockfile: relativePath.optional(),
 });
 
+const paths = z.array(relativePath).max(LIST_LIMIT);
+
 const step = z.strictObject({
   id,
   stage: z.enum(['build', 'test']).default('build'),
@@ -41,6 +43,7 @@ const step = z.strictObject({
   cwd: relativePathOrRoot.default('.'),
   timeout_ms: durationMs(6 * HOUR_MS).default(600_000),
   output_limit_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),
+  cache: z.strictObject({ inputs: paths, outputs: paths.min(1) }).optional(),
 });
 
 const externalInput = z.strictObject({

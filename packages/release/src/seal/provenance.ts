@@ -12,6 +12,8 @@ export interface BuildObservations {
   readonly contacted: Readonly<Record<string, readonly string[]>>;
   /** The provenance of the fleet that the bytes were carried from; `null` when the steps ran here. */
   readonly carried: Digest | null;
+  /** By step that did not run: the key of the earlier result that took its place. Absent: every step ran. */
+  readonly reused?: Readonly<Record<string, Digest>>;
 }
 
 export const NOTHING_OBSERVED: BuildObservations = { lockfiles: {}, contacted: {}, carried: null };
@@ -20,6 +22,7 @@ export const IN_TOTO_PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
 const STEP = 'network of step ';
 const CARRIED = 'carried build';
+const REUSED = 'reused result of step ';
 
 const hex = (digest: string): string => digest.slice('sha256:'.length);
 
@@ -30,7 +33,7 @@ const hex = (digest: string): string => digest.slice('sha256:'.length);
 export function provenanceStatement(
   plan: Plan,
   artifacts: readonly SealedArtifact[],
-  { lockfiles, contacted, carried }: BuildObservations = NOTHING_OBSERVED,
+  { lockfiles, contacted, carried, reused = {} }: BuildObservations = NOTHING_OBSERVED,
 ) {
   const { source, launch } = plan;
   const byproducts = Object.entries(contacted).map(([step, places]) => ({
@@ -76,6 +79,10 @@ export function provenanceStatement(
           ...Object.entries(lockfiles).map(([name, digest]) => ({ name, digest: { sha256: hex(digest) } })),
           ...plan.inputs.map(({ id, url, sha256 }) => ({ name: id, uri: url, digest: { sha256: hex(sha256) } })),
           ...(carried === null ? [] : [{ name: CARRIED, digest: { sha256: hex(carried) } }]),
+          ...plan.steps.flatMap(({ id }) => {
+            const key = Object.hasOwn(reused, id) ? reused[id] : undefined;
+            return key === undefined ? [] : [{ name: `${REUSED}${id}`, digest: { sha256: hex(key) } }];
+          }),
           ...interpreters.map(({ digest }) => ({ name: 'interpreter', digest: { sha256: hex(digest) } })),
         ],
       },
@@ -118,7 +125,7 @@ const observedSchema = z.object({
  * What a statement says was seen while it was built, which no plan tells. The rest of a statement is held against its
  * plan; these are the builder's word.
  */
-export function observationsOf(statement: unknown, { runners }: Plan): BuildObservations {
+export function observationsOf(statement: unknown, { runners, steps }: Plan): BuildObservations {
   const read = observedSchema.safeParse(statement);
   if (!read.success) return NOTHING_OBSERVED;
   const { buildDefinition, runDetails } = read.data.predicate;
@@ -130,7 +137,12 @@ export function observationsOf(statement: unknown, { runners }: Plan): BuildObse
     const digest = lockfile === null ? null : digestOf(lockfile);
     return lockfile === null || digest === null ? [] : [[lockfile, digest] as const];
   });
+  const reused = steps.flatMap(({ id }) => {
+    const key = digestOf(`${REUSED}${id}`);
+    return key === null ? [] : [[id, key] as const];
+  });
   return {
+    ...(reused.length === 0 ? {} : { reused: Object.fromEntries(reused) }),
     lockfiles: Object.fromEntries(lockfiles),
     contacted: Object.fromEntries(
       runDetails.byproducts.map(({ name, annotations }) => [name.slice(STEP.length), annotations.contacted]),

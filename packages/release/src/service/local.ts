@@ -7,6 +7,7 @@ import { createInstalledSource } from '../adapters/installed-source.ts';
 import { createReleaseStore } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
 import { type AuthorizationBook, unauthorized } from '../authorization/book.ts';
+import { createStepCache } from '../cache/step-cache.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -14,6 +15,7 @@ import type { ReleasePort } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import { type InstalledTarget, installedBinding, installedRecipe } from './installed-target.ts';
+import type { ReleaseServicePorts } from './ports.ts';
 import { createReleaseService } from './service.ts';
 
 export interface LocalReleaseOptions {
@@ -27,6 +29,8 @@ export interface LocalReleaseOptions {
   readonly authorizations?: Pick<AuthorizationBook, 'current'>;
   /** Builds that other fleets sealed; without a shelf every build is made here. */
   readonly builds?: CarriedBuilds;
+  /** Without it nothing has served yet. */
+  readonly served?: ReleaseServicePorts['served'];
   readonly key: SigningKey;
   /** The enrolled service signer of a target. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
@@ -72,6 +76,8 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
       ids,
       ...(ca === undefined ? {} : { ca }),
     }),
+    stepCache: createStepCache({ cache: directories.cache, stages, digests, clock }),
+    served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
     stages: createStages(stages),
     releases: createReleaseStore({ directory: directories.releases, stages, digests }),

@@ -1,13 +1,15 @@
-import type { Clock, Ids, SigningKey } from '@idunn/kernel';
+import type { Clock, Digest, Ids, SigningKey } from '@idunn/kernel';
 import type { AuthorizationBook } from '../authorization/book.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import type { Plan } from '../model/plan.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { InputPort } from '../ports/input-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import type { ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
+import type { StepCachePort } from '../ports/step-cache-port.ts';
 
 export interface ReleaseServicePorts {
   /** The fleet as it is now; asked at each planning. */
@@ -16,6 +18,9 @@ export interface ReleaseServicePorts {
   readonly source: SourcePort;
   readonly runner: RunnerPort;
   readonly inputs: InputPort;
+  readonly stepCache: StepCachePort;
+  /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
+  readonly served: (target: string) => Promise<{ readonly plan: Plan; readonly release: Digest } | null>;
   readonly host: HostPort;
   readonly stages: StagePort;
   readonly releases: ReleaseStorePort;

@@ -5,6 +5,7 @@ import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
 import { createReleaseStore, RECORD, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
+import { stepCacheDirectory } from '../cache/step-cache.ts';
 import { exportedTarget } from '../carry/shelf.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
@@ -25,7 +26,7 @@ export interface BuildRemoval {
   readonly clock: Clock;
 }
 
-/** Deletes a target's releases, stages, exported and imported builds, and cached inputs. It can be repeated. */
+/** Deletes a target's releases, stages, exported and imported builds, and what is cached for it. It can be repeated. */
 export async function removeBuilds(removal: BuildRemoval): Promise<void> {
   const { target, directories, recorded, keyId, inputs, runner, clock } = removal;
   const { cache, releases: directory } = directories;
@@ -46,5 +47,6 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
       if ((await exportedTarget(join(shelf, name))) === target) await removeTree(join(shelf, name));
     }
   }
+  await removeTree(stepCacheDirectory(cache, target));
   for (const input of inputs) await removeTree(join(cache, 'inputs', input.slice('sha256:'.length)));
 }

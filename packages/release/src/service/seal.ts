@@ -10,6 +10,7 @@ import { sealRelease } from '../seal/seal.ts';
 import type { Collector } from './collect.ts';
 import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
+import { NO_STEPS, runSteps } from './steps.ts';
 import { aborted } from './work.ts';
 
 export interface SealContext extends ReleaseServicePorts {
@@ -42,16 +43,15 @@ export async function seal(
   if (!lockfiles.ok) return lockfiles;
   const carried = await carriedBuild(ports, plan, stage, progress);
   if (!carried.ok) return carried;
-  const steps =
-    carried.value === null ? await runSteps(ports, plan, stage, signal, progress) : ok({ stepsMs: 0, contacted: {} });
+  const steps = carried.value === null ? await runSteps(ports, plan, stage, signal, progress) : ok(NO_STEPS);
   if (!steps.ok) return steps;
   const artifacts = await sealArtifacts(ports, plan, stage);
   if (!artifacts.ok) return artifacts;
   const interpreter = await sameInterpreter(ports, plan);
   if (!interpreter.ok) return interpreter;
 
-  const { stepsMs, contacted } = steps.value;
-  const observed = { lockfiles: lockfiles.value, contacted, carried: carried.value };
+  const { stepsMs, contacted, reused } = steps.value;
+  const observed = { lockfiles: lockfiles.value, contacted, reused, carried: carried.value };
   const provenance = signedProvenance(plan, artifacts.value, ports.key, observed);
   const release = sealRelease(plan, artifacts.value, provenance, ports.key.keyId);
   if (!release.ok) return release;
@@ -115,34 +115,6 @@ async function carriedBuild(
   const placed = await ports.builds.place(build, stage, artifacts);
   if (placed.ok && placed.value !== null) progress({ step: 'carried build', text: build });
   return placed;
-}
-
-interface StepsRun {
-  readonly stepsMs: number;
-  readonly contacted: Readonly<Record<string, readonly string[]>>;
-}
-
-async function runSteps(
-  ports: ReleaseServicePorts,
-  plan: Plan,
-  stage: StageId,
-  signal: AbortSignal,
-  progress: ReleaseProgress,
-): Promise<Outcome<StepsRun>> {
-  if (plan.steps.length > 0) await ports.stages.spoil(stage);
-  let stepsMs = 0;
-  const contacted: Record<string, readonly string[]> = {};
-  for (const step of plan.steps) {
-    const grant = Object.hasOwn(plan.runners, step.profile) ? plan.runners[step.profile] : undefined;
-    if (grant === undefined) throw new TypeError(`the plan has no runner ${step.profile}`);
-    progress({ step: step.id, text: step.argv.join(' ') });
-    const request = { requestId: ports.ids.fresh('step'), stage, step, grant };
-    const run = await ports.runner.run(request, signal, (text) => progress({ step: step.id, text }));
-    if (!run.ok) return run;
-    stepsMs += run.value.durationMs;
-    if (run.value.contacted.length > 0) contacted[step.id] = run.value.contacted;
-  }
-  return ok({ stepsMs, contacted });
 }
 
 async function sealArtifacts(

@@ -3,9 +3,10 @@ import { refusedFaults } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import { checkHost } from '../plan/check-host.ts';
+import { withClearedCache } from '../plan/choices.ts';
 import { compilePlan, planDigest } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
-import type { Planned, ReleasePort, ReleaseProgress } from '../ports/release-port.ts';
+import type { Planned, PlanOrder, ReleasePort, ReleaseProgress } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import { selectSource } from '../source/selection.ts';
@@ -23,7 +24,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
   const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? ports.source;
 
-  async function plan(target: string, ref: string | undefined, signal: AbortSignal): Promise<Outcome<Planned>> {
+  async function plan({ target, ref, choices }: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>> {
     const fleet = ports.fleet();
     const bound = installedOf(target)?.binding ?? fleet.bindings.get(target);
     if (bound === undefined) {
@@ -50,7 +51,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     if (!recipe.ok) return recipe;
     const machine = ports.machine;
     const compiled = compilePlan({ fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts });
-    return compiled.ok ? ok({ plan: compiled.value, fetchMs }) : compiled;
+    if (!compiled.ok) return compiled;
+    const served = (await ports.served(target))?.plan ?? null;
+    return ok({ plan: withClearedCache(compiled.value, choices, served), fetchMs });
   }
 
   async function materialize(
@@ -93,9 +96,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
   }
 
   return {
-    plan: ({ target, ref, retained }, signal) =>
+    plan: ({ retained, target, ...order }, signal) =>
       retained === undefined
-        ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan(target, ref, signal)))
+        ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan({ target, ...order }, signal)))
         : orDiskRefusal(`Checking a release of ${target}`, () =>
             checkRetained(ports, retained, (request) => lanes(target, () => ports.source.resolve(request, signal))),
           ),

@@ -1,6 +1,6 @@
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
-import type { Plan, Planned } from '@idunn/release';
+import type { BuildChoices, Plan, Planned } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
 import type { Admitted } from '../../records/target.ts';
@@ -40,9 +40,13 @@ export function planRecord(tx: TransactionRecord, plan: Plan): { digest: Digest;
 
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
-  const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref });
+  const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
   const { digest, extra } = planRecord(tx, plan);
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), foreignMs: fetchMs, extra });
+}
+
+function choicesOf({ id, request }: TransactionRecord): { readonly choices?: BuildChoices } {
+  return request.kind === 'up' && request.noCache === true ? { choices: { clearCache: id } } : {};
 }
 
 /** The plan that is asked for, once it may begin. The transaction ends here if that plan serves already. */

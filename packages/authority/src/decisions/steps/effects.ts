@@ -1,6 +1,6 @@
 import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { BuildChoices, Plan, SealedRelease } from '@idunn/release';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
@@ -46,7 +46,12 @@ export interface EffectShapes {
    * `retained`, that plan is checked and answered, and none is compiled.
    */
   plan: {
-    asks: { ref: string | null; running?: string; retained?: { plan: Digest; release: Digest } };
+    asks: {
+      ref: string | null;
+      choices?: BuildChoices;
+      running?: string;
+      retained?: { plan: Digest; release: Digest };
+    };
     answers: { plan: Plan; fetchMs: number; otherSecrets?: true };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };

@@ -9,9 +9,12 @@ export interface Manifest {
   readonly main?: unknown;
   readonly bin?: unknown;
   readonly scripts?: Readonly<Record<string, unknown>>;
+  readonly workspaces?: unknown;
   readonly engines?: Readonly<Record<string, unknown>>;
   readonly dependencies?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: Readonly<Record<string, unknown>>;
+  readonly optionalDependencies?: Readonly<Record<string, unknown>>;
+  readonly overrides?: unknown;
 }
 
 export function manifestOf(facts: Facts): Manifest | null {

@@ -1,5 +1,6 @@
 import type { Facts } from '../facts.ts';
 import type { BuildStep, Doubt, Guess } from '../model.ts';
+import { npmCache } from './install-cache.ts';
 import { manifestOf } from './manifest.ts';
 import { packageManager } from './package-manager.ts';
 import { plainWords } from './plain-words.ts';
@@ -30,11 +31,14 @@ export function npmSteps(facts: Facts): GuessedSteps {
     void steps.push({ id, stage, argv, timeoutMs: BUILD_MS });
   const manager = packageManager(facts);
   if (needs || whole) {
-    step('install', whole ? manager.whole : manager.serving);
+    const { cache, guess } = npmCache(facts, manifest, manager);
+    const argv = whole ? manager.whole : manager.serving;
+    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...(cache === null ? {} : { cache }) });
     guesses.push({
       what: `${steps[0]?.argv.join(' ')} installs the packages`,
       because: 'package.json has dependencies',
     });
+    guesses.push(guess);
     if (!manager.locked) {
       doubts.push({
         what: 'no lockfile is committed, and npm ci needs one',

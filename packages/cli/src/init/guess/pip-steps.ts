@@ -1,5 +1,6 @@
 import { evidence, type Facts, type SourceText, textOf } from '../facts.ts';
 import type { BuildStep, Doubt, Guess, Variable } from '../model.ts';
+import { pipCache } from './install-cache.ts';
 import type { GuessedSteps } from './npm-steps.ts';
 import { needed } from './requirements.ts';
 
@@ -16,11 +17,13 @@ export function pipSteps(facts: Facts): GuessedSteps & { readonly variables: rea
     { name: 'PYTHONDONTWRITEBYTECODE', value: '1', why: 'a sealed release is never written to' },
   ];
   if (needs.length > 0) {
+    const { cache, guess } = pipCache(facts, 'packages');
     steps.push({
       id: 'install',
       stage: 'build',
       argv: ['python3', '-m', 'pip', 'install', '--no-compile', '--target', 'packages', '-r', 'requirements.txt'],
       timeoutMs: INSTALL_MS,
+      ...(cache === null ? {} : { cache }),
     });
     variables.push({
       name: 'PYTHONPATH',
@@ -31,6 +34,7 @@ export function pipSteps(facts: Facts): GuessedSteps & { readonly variables: rea
       what: 'pip installs the packages into packages/',
       because: `requirements.txt names ${needs.join(', ')}`,
     });
+    guesses.push(guess);
   } else if (textOf(facts, 'pyproject.toml')?.match(/^dependencies\s*=\s*\[\s*["'\w]/m)) {
     doubts.push({
       what: 'pyproject.toml has dependencies, and no requirements.txt pins them',

@@ -114,7 +114,7 @@ const becomesText = ({ path, interpreter, module }: Packaged, table: 'service' |
     ...(module === undefined ? [] : [`module = ${quoted(module)}`]),
   ].join('\n');
 
-const stepText = ({ id, stage, argv, timeoutMs }: BuildStep, prefix: string): string =>
+const stepText = ({ id, stage, argv, timeoutMs, cache }: BuildStep, prefix: string): string =>
   [
     ...(stage === 'test' ? ['# A failed step aborts the deployment; the running build is not affected.'] : []),
     '[[step]]',
@@ -124,4 +124,12 @@ const stepText = ({ id, stage, argv, timeoutMs }: BuildStep, prefix: string): st
     `argv = ${listOf(argv)}`,
     ...(prefix === '' ? [] : [`cwd = ${quoted(prefix)}`]),
     `timeout_ms = ${timeoutMs}`,
+    ...(cache === undefined
+      ? []
+      : [
+          '# The step sees only these inputs, and its outputs are reused until one changes. If it comes to need other',
+          '# files (a postinstall script, a local package), add them here or delete both lines.',
+          `cache.inputs = ${listOf(cache.inputs.map((path) => posix.join(prefix, path)))}`,
+          `cache.outputs = ${listOf(cache.outputs.map((path) => posix.join(prefix, path)))}`,
+        ]),
   ].join('\n');

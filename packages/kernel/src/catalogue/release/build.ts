@@ -68,6 +68,12 @@ export const buildErrors = entries({
     blame: 'user',
     retry: 'retryable',
   },
+  'step-not-cacheable': {
+    reason: 'A cached step does not keep to the inputs and outputs that it declares.',
+    remedy: 'Correct cache.inputs and cache.outputs of the step in the recipe, or remove its cache.',
+    blame: 'user',
+    retry: 'final',
+  },
   'input-unreachable': {
     reason: 'A pinned input could not be fetched.',
     remedy: 'Check the url of the input from this machine, then deploy again.',

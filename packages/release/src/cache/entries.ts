@@ -1,0 +1,88 @@
+import { mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { canonicalJson, type Digest, digestBytes } from '@idunn/kernel';
+import { z } from 'zod';
+import { absentAsNull, removeTree } from '../adapters/files.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Listing } from './listing.ts';
+
+/** Results that are kept of one step, so that going back and forth between two lockfiles stays quick. */
+export const ENTRIES_PER_STEP = 3;
+
+/** Written last: without it a directory is no entry (F27). Its time says when the entry was last used. */
+const RECORD = 'entry.json';
+const LISTING = 'listing.json';
+const TREE = 'tree';
+
+const recordSchema = z.strictObject({
+  key: z.string(),
+  step: z.string(),
+  clearedBy: z.string().nullable(),
+  bytes: z.int(),
+  listing: z.string(),
+});
+type EntryRecord = z.infer<typeof recordSchema>;
+
+/** A step's result: the tree that it ran in, and its outputs there. */
+export interface Entry {
+  readonly tree: string;
+  readonly listing: Listing;
+}
+
+const placeOf = (directory: string, key: Digest): string => join(directory, key.slice('sha256:'.length));
+
+/**
+ * The entry of a key in a target's directory, now marked as used; `null` unless record and listing are whole. Nothing
+ * here is synced to disk, because whoever copies an entry compares every file with the listing.
+ */
+export async function openEntry(directory: string, key: Digest, nowMs: number): Promise<Entry | null> {
+  const place = placeOf(directory, key);
+  const record = await recordIn(place);
+  const text = await readFile(join(place, LISTING), 'utf8').catch(absentAsNull);
+  if (record?.key !== key || text === null || digestBytes(text) !== record.listing) return null;
+  await utimes(join(place, RECORD), nowMs / 1_000, nowMs / 1_000);
+  return { tree: join(place, TREE), listing: JSON.parse(text) as Listing };
+}
+
+/** Moves a tree out of every step's reach, in place of whatever the key had. */
+export async function keepEntry(
+  directory: string,
+  about: Omit<EntryRecord, 'listing'> & { readonly key: Digest },
+  { tree, listing }: Entry,
+): Promise<void> {
+  const place = placeOf(directory, about.key);
+  await removeTree(place);
+  await mkdir(place, { recursive: true, mode: 0o700 });
+  await rename(tree, join(place, TREE));
+  const text = canonicalJson(listing);
+  await writeFile(join(place, LISTING), text);
+  await writeFile(join(place, RECORD), canonicalJson({ ...about, listing: digestBytes(text) }));
+}
+
+/** Deletes half entries, those that the plan cannot use, and beyond the limits those that were used longest ago. */
+export async function evictEntries(directory: string, { steps, cacheClearedBy }: Plan): Promise<void> {
+  const found: (EntryRecord & { readonly place: string; readonly usedMs: number })[] = [];
+  for (const name of (await readdir(directory).catch(absentAsNull)) ?? []) {
+    const place = join(directory, name);
+    const record = await recordIn(place);
+    if (record?.clearedBy !== (cacheClearedBy ?? null)) await removeTree(place);
+    else found.push({ ...record, place, usedMs: (await stat(join(place, RECORD))).mtimeMs });
+  }
+  const kept: EntryRecord[] = [];
+  for (const entry of found.toSorted((left, right) => right.usedMs - left.usedMs)) {
+    const cache = steps.find(({ id }) => id === entry.step)?.cache;
+    const bytes = kept.reduce((sum, one) => sum + one.bytes, entry.bytes);
+    const siblings = kept.filter(({ step }) => step === entry.step).length;
+    if (cache !== undefined && bytes <= cache.limitBytes && siblings < ENTRIES_PER_STEP) kept.push(entry);
+    else await removeTree(entry.place);
+  }
+}
+
+async function recordIn(place: string): Promise<EntryRecord | null> {
+  const text = await readFile(join(place, RECORD), 'utf8').catch(absentAsNull);
+  try {
+    return recordSchema.parse(JSON.parse(text ?? ''));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,26 @@
+import { type Digest, digestJson } from '@idunn/kernel';
+import { type Plan, type PlannedStep, programsOf, type RunnerGrant } from '../model/plan.ts';
+import type { Listing } from './listing.ts';
+
+export interface KeyFacts {
+  readonly step: PlannedStep;
+  readonly grant: RunnerGrant;
+  readonly inputs: Listing;
+  readonly tools: Readonly<Record<string, string>>;
+}
+
+/** Names a step's result by all that the step is given. Limits of time, output and memory change no result. */
+export function cacheKey(plan: Plan, { step, grant, inputs, tools }: KeyFacts): Digest {
+  return digestJson({
+    schema: 'idunn.step-key/v1',
+    target: plan.target,
+    clearedBy: plan.cacheClearedBy ?? null,
+    step: { id: step.id, argv: step.argv, cwd: step.cwd, outputs: step.cache?.outputs ?? [] },
+    inputs,
+    pinned: plan.inputs.map(({ id, sha256 }) => ({ id, sha256 })),
+    runner: { ...grant, limits: null },
+    tools,
+    // A native module is compiled for the interpreter that will load it.
+    interpreters: programsOf(plan.launch).flatMap((program) => (program.kind === 'interpreter' ? program.digest : [])),
+  });
+}

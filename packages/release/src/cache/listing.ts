@@ -1,0 +1,93 @@
+import { lutimesSync } from 'node:fs';
+import { lstat, mkdir, readlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { digestBytes } from '@idunn/kernel';
+import { copyOne } from '../adapters/artifact-files.ts';
+import { atOnce, FILES_AT_ONCE } from '../adapters/at-once.ts';
+import { absentAsNull, digestFile, readSmall } from '../adapters/files.ts';
+import { giveWay } from '../adapters/give-way.ts';
+import { type Walked, walk } from '../adapters/walk.ts';
+import type { ArtifactFile } from '../model/sealed-release.ts';
+
+/** A part of a tree by its content. Paths are from the top of the tree, a directory before what is in it. */
+export interface Listing {
+  readonly directories: readonly string[];
+  readonly files: readonly ArtifactFile[];
+}
+
+export const isWithin = (path: string, top: string): boolean => path === top || path.startsWith(`${top}/`);
+
+/** The paths without those that lie in another. */
+export const outermost = (paths: readonly string[]): readonly string[] =>
+  [...new Set(paths)].filter((path) => !paths.some((top) => top !== path && isWithin(path, top))).toSorted();
+
+/** The first thing above a path that is no directory. A link there could lead anywhere on the host (I11). */
+export async function obstacleAbove(tree: string, path: string): Promise<string | null> {
+  const above = dirname(path);
+  if (above === '.') return null;
+  const higher = await obstacleAbove(tree, above);
+  if (higher !== null) return higher;
+  const found = await lstat(join(tree, above)).catch(absentAsNull);
+  return found === null || found.isDirectory() ? null : above;
+}
+
+/** What is at a path of the tree, and below it. Links are not followed. */
+export async function entriesAt(tree: string, path: string): Promise<readonly Walked[]> {
+  const found = await lstat(join(tree, path)).catch(absentAsNull);
+  if (found === null) return [];
+  if (found.isSymbolicLink()) return [{ kind: 'link', path, target: await readlink(join(tree, path)) }];
+  if (found.isFile()) return [{ kind: 'file', path, bytes: found.size, executable: (found.mode & 0o100) !== 0 }];
+  if (!found.isDirectory()) return [{ kind: 'other', path }];
+  const below = await walk(join(tree, path));
+  return [{ kind: 'directory', path }, ...below.map((entry) => ({ ...entry, path: `${path}/${entry.path}` }))];
+}
+
+/** Digests the entries. Sockets, pipes and devices are left out. */
+export async function listingOf(tree: string, entries: readonly Walked[]): Promise<Listing> {
+  const files: ArtifactFile[] = [];
+  await atOnce(FILES_AT_ONCE, entries, async (entry) => {
+    const { path } = entry;
+    if (entry.kind === 'link') {
+      const link = entry.target;
+      files.push({ path, digest: digestBytes(link), bytes: Buffer.byteLength(link), executable: false, link });
+    }
+    if (entry.kind !== 'file') return;
+    await giveWay();
+    const small = readSmall(join(tree, path));
+    const digest = small === null ? await digestFile(join(tree, path), entry.bytes) : digestBytes(small);
+    files.push({ path, digest, bytes: entry.bytes, executable: entry.executable });
+  });
+  return {
+    directories: entries.flatMap(({ kind, path }) => (kind === 'directory' ? path : [])),
+    files: files.toSorted((left, right) => (left.path < right.path ? -1 : 1)),
+  };
+}
+
+/**
+ * Copies what is listed and nothing else, writable, each file compared with its digest. Answers whether all were as
+ * listed. Everything gets one time: npm distrusts, and make rebuilds, whatever looks newer than its neighbours.
+ */
+export async function copyListing(from: string, to: string, listing: Listing, nowMs: number): Promise<boolean> {
+  const { directories, files } = listing;
+  for (const path of new Set([...directories, ...files.map((file) => dirname(file.path))])) {
+    await mkdir(join(to, path), { recursive: true, mode: 0o755 });
+  }
+  const stamp = (path: string): void => lutimesSync(join(to, path), nowMs / 1_000, nowMs / 1_000);
+  let isWhole = true;
+  await atOnce(FILES_AT_ONCE, files, async (file) => {
+    const isCopied = await copyOne(join(from, file.path), join(to, file.path), file, 'writable').catch(unreadAsFalse);
+    if (isCopied) stamp(file.path);
+    else isWhole = false;
+  });
+  for (const path of directories) {
+    await giveWay();
+    stamp(path);
+  }
+  return isWhole;
+}
+
+/** Gone, or a link or a directory in the file's place. */
+function unreadAsFalse(error: NodeJS.ErrnoException): false {
+  if (error.code !== 'ELOOP' && error.code !== 'EISDIR') absentAsNull(error);
+  return false;
+}

@@ -1,0 +1,125 @@
+import { mkdir, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Clock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { DigestMemo } from '../adapters/digest-memo.ts';
+import { removeTree } from '../adapters/files.ts';
+import { ENTRIES_LIMIT, TreeTooLarge, type Walked, walk } from '../adapters/walk.ts';
+import type { CachedStep, StepCachePort } from '../ports/step-cache-port.ts';
+import { stagePaths } from '../source/stage-paths.ts';
+import { type Entry, evictEntries, keepEntry, openEntry } from './entries.ts';
+import { cacheKey } from './key.ts';
+import { copyListing, entriesAt, isWithin, type Listing, listingOf, obstacleAbove, outermost } from './listing.ts';
+import { toolsOf } from './tools.ts';
+
+export interface StepCacheOptions {
+  /** The fleet's cache directory. */
+  readonly cache: string;
+  readonly stages: string;
+  readonly digests: DigestMemo;
+  readonly clock: Clock;
+}
+
+type Step = CachedStep['step'];
+
+/** Each target has a directory of its own, so no target's step decides what another one gets. */
+export const stepCacheDirectory = (cache: string, target: string): string => join(cache, 'steps', target);
+
+export function createStepCache({ cache, stages, digests, clock }: StepCacheOptions): StepCachePort {
+  return {
+    evict: (plan) => evictEntries(stepCacheDirectory(cache, plan.target), plan),
+
+    async look({ plan, step, grant, stage }) {
+      const directory = stepCacheDirectory(cache, plan.target);
+      const { root, tree } = stagePaths(stages, stage);
+      const listed = await withinLimit(step, () => inputsOf(tree, step));
+      if (!listed.ok) return listed;
+      const inputs = listed.value;
+      const key = cacheKey(plan, { step, grant, inputs, tools: await toolsOf(grant, digests) });
+      return ok({
+        key,
+        async restore() {
+          const entry = await openEntry(directory, key, clock.wallMs());
+          return entry === null ? ok('absent') : restore(entry, step, { root, tree }, clock.wallMs());
+        },
+        async prepare(apart) {
+          const to = stagePaths(stages, apart).tree;
+          await mkdir(join(to, step.cwd), { recursive: true, mode: 0o755 });
+          if (await copyListing(tree, to, inputs, clock.wallMs())) return ok('prepared');
+          return refused(refusal('stage-mismatch', `An input of step ${step.id} changed while it was copied.`));
+        },
+        keep: (apart) =>
+          withinLimit(step, async () => {
+            const ran = stagePaths(stages, apart).tree;
+            const entries = await walk(ran);
+            const outputs = outputsAmong(entries, step, inputs);
+            if (!outputs.ok) return outputs;
+            const bytes = entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.bytes : 0), 0);
+            const about = { key, step: step.id, clearedBy: plan.cacheClearedBy ?? null, bytes };
+            await keepEntry(directory, about, { tree: ran, listing: await listingOf(ran, outputs.value) });
+            return ok(bytes);
+          }),
+      });
+    },
+  };
+}
+
+/** An input that is not there is no fault: its absence is in the key. */
+async function inputsOf(tree: string, step: Step): Promise<Outcome<Listing>> {
+  const entries: (readonly Walked[])[] = [];
+  for (const path of outermost(step.cache.inputs)) {
+    const obstacle = await obstacleAbove(tree, path);
+    if (obstacle !== null) return uncacheable(step, `its input ${path} lies below ${obstacle}, which is no directory`);
+    entries.push(await entriesAt(tree, path));
+  }
+  return ok(await listingOf(tree, entries.flat()));
+}
+
+/** Only the outputs reach the build. A file beside them would be missing from the release without a word. */
+function outputsAmong(entries: readonly Walked[], step: Step, inputs: Listing): Outcome<readonly Walked[]> {
+  const { outputs } = step.cache;
+  const isOutput = ({ path }: Walked): boolean => outputs.some((output) => isWithin(path, output));
+  const missing = outputs.find((output) => entries.every(({ path }) => path !== output));
+  if (missing !== undefined) return uncacheable(step, `it did not make its output ${missing}`);
+  const given = new Set(inputs.files.map(({ path }) => path));
+  const stray = entries.find((entry) => entry.kind !== 'directory' && !isOutput(entry) && !given.has(entry.path));
+  if (stray !== undefined) return uncacheable(step, `it made ${stray.path}, which is not in cache.outputs`);
+  const odd = entries.find(({ kind }) => kind === 'other');
+  if (odd !== undefined) return uncacheable(step, `${odd.path} is no regular file or link, or its name is not UTF-8`);
+  return ok(entries.filter(isOutput));
+}
+
+/** Copies beside the tree first, so that a damaged entry changes nothing in it. */
+async function restore(
+  { tree: kept, listing }: Entry,
+  step: Step,
+  { root, tree }: { readonly root: string; readonly tree: string },
+  nowMs: number,
+): Promise<Outcome<'restored' | 'damaged'>> {
+  const copy = join(root, 'restored');
+  try {
+    if (!(await copyListing(kept, copy, listing, nowMs))) return ok('damaged');
+    for (const path of outermost(step.cache.outputs)) {
+      const obstacle = await obstacleAbove(tree, path);
+      if (obstacle !== null)
+        return uncacheable(step, `its output ${path} lies below ${obstacle}, which is no directory`);
+      await removeTree(join(tree, path));
+      await mkdir(dirname(join(tree, path)), { recursive: true, mode: 0o755 });
+      await rename(join(copy, path), join(tree, path));
+    }
+    return ok('restored');
+  } finally {
+    await removeTree(copy);
+  }
+}
+
+async function withinLimit<T>(step: Step, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof TreeTooLarge) return uncacheable(step, `it has more than ${ENTRIES_LIMIT} files`);
+    throw error;
+  }
+}
+
+const uncacheable = ({ id }: Step, why: string): Outcome<never> =>
+  refused(refusal('step-not-cacheable', `Step ${id} cannot be cached: ${why}.`));

@@ -1,0 +1,29 @@
+import type { Digest, Outcome } from '@idunn/kernel';
+import type { Plan, PlannedStep, RunnerGrant, StepCaching } from '../model/plan.ts';
+import type { StageId } from './source-port.ts';
+
+export interface CachedStep {
+  readonly plan: Plan;
+  readonly step: PlannedStep & { readonly cache: StepCaching };
+  readonly grant: RunnerGrant;
+  /** The stage of the build: the inputs are read from it, and the outputs put into it. */
+  readonly stage: StageId;
+}
+
+/** One step with its inputs as they are now. */
+export interface StepLookup {
+  readonly key: Digest;
+  /** Puts the kept outputs into the build's stage. Unless it answers `restored`, the stage is as it was. */
+  restore(): Promise<Outcome<'restored' | 'absent' | 'damaged'>>;
+  /** Puts the inputs, and nothing else, into an empty stage for the step to run in. */
+  prepare(apart: StageId): Promise<Outcome<'prepared'>>;
+  /** Keeps what the step left there. Answers its size in bytes. */
+  keep(apart: StageId): Promise<Outcome<number>>;
+}
+
+/** The results of cached steps, by target. One call for a target at a time. */
+export interface StepCachePort {
+  look(cached: CachedStep): Promise<Outcome<StepLookup>>;
+  /** Brings the target's entries within the plan's limits. */
+  evict(plan: Plan): Promise<void>;
+}

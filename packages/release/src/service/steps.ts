@@ -1,0 +1,126 @@
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Plan } from '../model/plan.ts';
+import type { ReleaseProgress } from '../ports/release-port.ts';
+import type { RunReport } from '../ports/runner-port.ts';
+import type { StageId } from '../ports/source-port.ts';
+import type { CachedStep, StepLookup } from '../ports/step-cache-port.ts';
+import { stageId } from '../source/stage-paths.ts';
+import type { Collector } from './collect.ts';
+import type { ReleaseServicePorts } from './ports.ts';
+
+export interface StepsRun {
+  readonly stepsMs: number;
+  readonly contacted: Readonly<Record<string, readonly string[]>>;
+  /** The steps that did not run, each with the key of the result that took its place. */
+  readonly reused: Readonly<Record<string, Digest>>;
+}
+
+export const NO_STEPS: StepsRun = { stepsMs: 0, contacted: {}, reused: {} };
+
+interface StepsContext extends ReleaseServicePorts {
+  readonly collector: Collector;
+}
+
+/** The steps of a plan in order, until one fails. */
+export async function runSteps(
+  ports: StepsContext,
+  plan: Plan,
+  stage: StageId,
+  signal: AbortSignal,
+  progress: ReleaseProgress,
+): Promise<Outcome<StepsRun>> {
+  if (plan.steps.length > 0) await ports.stages.spoil(stage);
+  let stepsMs = 0;
+  const contacted: Record<string, readonly string[]> = {};
+  const reused: Record<string, Digest> = {};
+  try {
+    for (const step of plan.steps) {
+      const grant = Object.hasOwn(plan.runners, step.profile) ? plan.runners[step.profile] : undefined;
+      if (grant === undefined) throw new TypeError(`the plan has no runner ${step.profile}`);
+      const say = (text: string): void => progress({ step: step.id, text });
+      const runIn = (where: StageId): Promise<Outcome<RunReport>> => {
+        say(step.argv.join(' '));
+        return ports.runner.run({ requestId: ports.ids.fresh('step'), stage: where, step, grant }, signal, say);
+      };
+      const { cache } = step;
+      const run =
+        cache === undefined
+          ? await runIn(stage)
+          : await reuseOrRun(ports, { plan, step: { ...step, cache }, grant, stage }, { runIn, progress, signal });
+      if (!run.ok) return run;
+      if ('reused' in run.value) {
+        reused[step.id] = run.value.reused;
+        continue;
+      }
+      stepsMs += run.value.durationMs;
+      if (run.value.contacted.length > 0) contacted[step.id] = run.value.contacted;
+    }
+    return ok({ stepsMs, contacted, reused });
+  } finally {
+    await ports.stepCache.evict(plan);
+  }
+}
+
+interface Running {
+  readonly runIn: (stage: StageId) => Promise<Outcome<RunReport>>;
+  readonly progress: ReleaseProgress;
+  readonly signal: AbortSignal;
+}
+
+/** The first build too gets its outputs from the cache, so that later ones get exactly the same. */
+async function reuseOrRun(
+  ports: StepsContext,
+  cached: CachedStep,
+  running: Running,
+): Promise<Outcome<RunReport | { readonly reused: Digest }>> {
+  const { id, cache } = cached.step;
+  const lookup = await ports.stepCache.look(cached);
+  if (!lookup.ok) return lookup;
+  const found = await lookup.value.restore();
+  if (!found.ok) return found;
+  if (found.value === 'restored') {
+    running.progress({ step: id, text: `reused ${cache.outputs.join(', ')} from the cache: no input has changed` });
+    return ok({ reused: lookup.value.key });
+  }
+  if (found.value === 'damaged')
+    running.progress({ step: 'cache', text: `the result of ${id} is damaged; it runs again` });
+  const apart = stageId(cached.plan.target, lookup.value.key);
+  const run = await ports.collector.busy(apart, () => runApart(ports, cached, lookup.value, apart, running));
+  if (!run.ok) return run;
+  const restored = await lookup.value.restore();
+  if (!restored.ok) return restored;
+  if (restored.value === 'restored') return run;
+  return refused(refusal('stage-mismatch', `The outputs of step ${id} changed after it had ended.`));
+}
+
+/** In a stage that holds only its inputs, a step cannot come to depend on a file that the key does not cover. */
+async function runApart(
+  { stages, inputs, collector }: StepsContext,
+  { plan, step }: CachedStep,
+  lookup: StepLookup,
+  apart: StageId,
+  { runIn, progress, signal }: Running,
+): Promise<Outcome<RunReport>> {
+  await collector.endLeftBehind(plan.target, apart);
+  await stages.begin(plan.target, apart, collector.busyStages());
+  const prepared = await lookup.prepare(apart);
+  if (!prepared.ok) return prepared;
+  for (const input of plan.inputs) {
+    const placed = await inputs.place(input, apart, signal);
+    if (!placed.ok) return placed;
+  }
+  const run = await runIn(apart);
+  if (!run.ok) {
+    if (run.refusal.code !== 'step-failed') return run;
+    const saw = `The step is cached, so of the source it sees only cache.inputs: ${step.cache.inputs.join(', ')}.`;
+    return refused({ ...run.refusal, remedy: `${run.refusal.remedy} ${saw}` });
+  }
+  const bytes = await lookup.keep(apart);
+  if (!bytes.ok) return bytes;
+  if (bytes.value > step.cache.limitBytes) {
+    const text = `the result of ${step.id} is not kept: its ${bytes.value} bytes exceed retention.cache_bytes`;
+    progress({ step: 'cache', text });
+  }
+  await stages.discard(apart);
+  return run;
+}
