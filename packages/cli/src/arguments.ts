@@ -43,6 +43,13 @@ export const backupPath = matching(
   'Expected a path: a backup does not pass through standard input or output.',
 );
 export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Expected a path that begins with a slash.');
+const pathPrefix = matching(
+  /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,
+  'Expected a path such as /api, of letters, digits and -._~, without a last slash.',
+);
+export const pathPrefixes = (text: string, before: readonly string[] = []): readonly string[] => [
+  ...new Set([...before, pathPrefix(text)]),
+];
 export const commitName = matching(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'Expected a full Git commit id.');
 /** A retained release, by the first digits of one of its ids. */
 export const retainedName = (text: string): string =>

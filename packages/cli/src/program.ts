@@ -1,6 +1,7 @@
 import { Command, Option } from 'commander';
 import {
   momentName,
+  pathPrefixes,
   portNumber,
   processName,
   regularExpression,
@@ -53,12 +54,15 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
     .option('--target <name>', 'the target’s name in the fleet', targetName)
     .option('--port <port>', 'the port that clients connect to', portNumber)
+    .option('--prefix <path>', 'take only the paths under this prefix, on a port that others share', pathPrefixes)
+    .option('--strip-prefix', 'the program gets the path without the prefix')
     .option('--state <store>', 'a store of persistent state: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
     .option('--health <path>', 'a path that answers 200 while the program is healthy', urlPath)
     .addOption(
       new Option('--tcp', 'route raw TCP; the program is healthy while it accepts connections').conflicts([
         'health',
         'embedded',
+        'prefix',
       ]),
     )
     .option('--embedded', 'the program embeds @idunn/workload')

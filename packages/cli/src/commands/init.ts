@@ -20,6 +20,8 @@ export interface InitOptions extends CommonOptions {
   readonly repository?: string;
   readonly target?: string;
   readonly port?: number;
+  readonly prefix?: readonly string[];
+  readonly stripPrefix?: boolean;
   readonly state?: readonly Store[];
   readonly health?: string;
   readonly tcp?: boolean;
@@ -49,7 +51,7 @@ async function initialise(
   const proposal = proposed.value;
   const fleet = await placeInFleet(environment, options, proposal.target);
   if (!fleet.ok) return fleet;
-  const { text: binding, missing } = bindingText(proposal, facts.value, fleet.value);
+  const { text: binding, missing } = bindingText(proposal, facts.value, { ...options, ...fleet.value });
   const recipe = recipeText(proposal, facts.value.prefix);
   const recipeFile = join(directory, RECIPE);
   const bindingFile = join(fleet.value.directory, 'bindings', `${proposal.target}.toml`);

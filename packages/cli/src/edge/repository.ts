@@ -1,11 +1,13 @@
 import { execFile } from 'node:child_process';
 import { access, constants, readFile, realpath, stat } from 'node:fs/promises';
-import { delimiter, isAbsolute, join } from 'node:path';
+import { delimiter, isAbsolute, join, posix } from 'node:path';
 import { promisify } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
 import { decodeText, NETWORK_VARIABLES } from '@idunn/kernel';
 import { controlGroups } from '../doctor/programs.ts';
 import type { Facts, SourceText } from '../init/facts.ts';
+import { LOCKFILES } from '../init/guess/package-manager.ts';
+import { findWorkspace, WORKSPACE_FILES, type Workspace } from '../init/workspace.ts';
 
 const run = promisify(execFile);
 const ANSWER_MS = 20_000;
@@ -71,15 +73,29 @@ export async function readFacts(
   const tracked = await listed();
   const executable = (await listed('--stage')).flatMap((entry) => /^100755 .*\t([^]*)$/.exec(entry)?.[1] ?? []);
   const remote = await line('remote', 'get-url', 'origin');
+  const prefix = ((await line('rev-parse', '--show-prefix')) ?? '').replace(/\/$/, '');
+  const mayBeMember =
+    prefix !== '' && tracked.includes('package.json') && !LOCKFILES.some((one) => tracked.includes(one));
+  const everything = mayBeMember ? await listed('--full-name', '--', ':/') : [];
+  const manifests = await readTexts(repository, everything, (file) => WORKSPACE_FILES.test(file));
+  const workspace = findWorkspace(prefix, everything, manifests);
+  const executables = new Set(executable);
+  const isTelling = (file: string): boolean => MANIFESTS.test(file) || CODE.test(file) || executables.has(file);
+  // The code that opens the database or reads a variable may be in a package of the workspace.
+  const shared = workspace === null ? [] : sharedFiles(workspace, prefix, everything);
   return answered({
     repository,
-    prefix: ((await line('rev-parse', '--show-prefix')) ?? '').replace(/\/$/, ''),
+    prefix,
+    ...(workspace === null ? {} : { workspace }),
     commit,
     ref,
     remote: remote?.startsWith('https://') === true && !remote.includes('@') ? remote : null,
     tracked,
     untracked: await listed('--others', '--exclude=node_modules', '--', ...DATABASES),
-    texts: await readTexts(directory, tracked, new Set(executable)),
+    texts: [
+      ...(await readTexts(directory, tracked, isTelling)),
+      ...(await readTexts(directory, shared, (file) => /\.[cm]?[jt]sx?$/.test(file))),
+    ],
     programs: await findPrograms([...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])], variable('PATH')),
     // What has a password in it belongs into no file of the fleet.
     network: NETWORK_VARIABLES.flatMap((name) => {
@@ -90,13 +106,20 @@ export async function readFacts(
   });
 }
 
+/** The files of the packages that the program runs with, from its own directory. */
+const sharedFiles = ({ needed }: Workspace, prefix: string, everything: readonly string[]): readonly string[] =>
+  needed
+    .filter(({ atRunTime }) => atRunTime)
+    .flatMap(({ path }) => everything.filter((file) => file.startsWith(`${posix.join(prefix, path)}/`)))
+    .map((file) => posix.relative(`/${prefix}`, `/${file}`));
+
 async function readTexts(
   directory: string,
   tracked: readonly string[],
-  executable: ReadonlySet<string>,
+  isWanted: (file: string) => boolean,
 ): Promise<SourceText[]> {
   const wanted = tracked
-    .filter((file) => !NOT_OURS.test(file) && (MANIFESTS.test(file) || CODE.test(file) || executable.has(file)))
+    .filter((file) => !NOT_OURS.test(file) && isWanted(file))
     .toSorted((a, b) => depth(a) - depth(b) || (a < b ? -1 : 1));
   const texts: SourceText[] = [];
   let bytes = 0;

@@ -1,3 +1,5 @@
+import type { Workspace } from './workspace.ts';
+
 /** A text of the repository that guesses may rest on. */
 export interface SourceText {
   /** From the directory that is looked at, with slashes. */
@@ -22,6 +24,8 @@ export interface Facts {
   readonly untracked: readonly string[];
   /** Those of the tracked files that were read: manifests and sources, within named limits. */
   readonly texts: readonly SourceText[];
+  /** Left out where it is no package of one, or has a lockfile of its own. */
+  readonly workspace?: Workspace;
   /** Programs of this machine by name, shims followed, absolute; `null` for one that was not found. */
   readonly programs: Readonly<Record<string, string | null>>;
   /** How programs of this machine reach the network, as its variables say. */

@@ -18,6 +18,8 @@ export interface BuildStep {
   readonly stage: 'build' | 'test';
   /** The first is the name of a program of this machine. */
   readonly argv: readonly [string, ...string[]];
+  /** From the directory that is looked at; left out: that one. */
+  readonly cwd?: string;
   readonly timeoutMs: number;
   /** Paths from the directory that is looked at. */
   readonly cache?: { readonly inputs: readonly string[]; readonly outputs: readonly string[] };
@@ -65,6 +67,8 @@ export interface Packaged {
 /** `[service]` of a recipe. */
 export interface ProposedService extends Packaged {
   readonly artifact: string;
+  /** Its working directory in the artifact; left out: the top. */
+  readonly cwd?: string;
   /** The interpreter's own words. */
   readonly interpreterArgs?: readonly string[];
   /** What a start script turns into. */

@@ -15,6 +15,7 @@ import { guessProcesses } from './guess/processes.ts';
 import { guessPython } from './guess/python.ts';
 import { guessStores } from './guess/state.ts';
 import { guessStatic } from './guess/static.ts';
+import { withWholeWorkspace } from './guess/whole-workspace.ts';
 import type { Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Wishes } from './model.ts';
 
 /** What the recipe and the binding should say of a repository. Pure; every guess comes with its reason. */
@@ -63,7 +64,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
       });
     }
   }
-  return answered({
+  const proposal: Proposal = {
     ...launch,
     target,
     processes: further.processes,
@@ -76,7 +77,8 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     singleProcess,
     guesses,
     doubts,
-  });
+  };
+  return answered(withWholeWorkspace(facts, proposal));
 }
 
 const CORRECT = 'Correct the file, commit it, and run idunn init again.';
@@ -90,6 +92,14 @@ function launchOf(facts: Facts, { start }: Wishes): Answer<ProposedLaunch> {
     if (found !== null) return answered(preferSite(facts, found));
     const broken = manifestFault(facts);
     if (broken !== null) return declined('init-unrecognised', broken, CORRECT);
+    const below = programsBelow(facts);
+    if (below.length > 0) {
+      return declined(
+        'init-unrecognised',
+        `nothing here shows how a program is started, but there are programs in ${below.slice(0, 10).join(', ')}`,
+        `Run init once for each: idunn init --repository ${below[0]}.`,
+      );
+    }
     return declined(
       'init-unrecognised',
       'nothing in the repository shows how its program is started',
@@ -108,6 +118,16 @@ function launchOf(facts: Facts, { start }: Wishes): Answer<ProposedLaunch> {
     'Name a committed program, or an interpreter and a committed file: idunn init -- node server.js {port}. ' +
       'Where a build makes the program, write the recipe by hand: docs/recipe.md.',
   );
+}
+
+/** The directories of a monorepo that have a manifest of their own; a package without a start script is a library. */
+function programsBelow({ texts }: Facts): readonly string[] {
+  const directories = texts.flatMap(({ path, text }) => {
+    const [, directory, name] =
+      /^(.+)\/(package\.json|requirements\.txt|pyproject\.toml|go\.mod|Procfile)$/.exec(path) ?? [];
+    return directory === undefined || (name === 'package.json' && !/"start"\s*:/.test(text)) ? [] : [directory];
+  });
+  return [...new Set(directories)];
 }
 
 /** A site builder's package.json is no program of Node's. */

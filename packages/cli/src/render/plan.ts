@@ -23,6 +23,7 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       `${artifact.id}: ${artifact.kind} ${artifact.path}`,
     ]),
     ['program', programOf(launch)],
+    ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
     ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
     ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
     ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),

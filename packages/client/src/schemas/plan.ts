@@ -51,6 +51,7 @@ const launch = z.object({
   /** What a start script turns into by `exec`. */
   becomes: z.exactOptional(program),
   args: z.array(launchValue),
+  cwd: z.exactOptional(z.object({ artifact: z.string(), path: z.string() })),
   environment: z.record(z.string(), launchValue),
   /** Names and sources of secrets; never a value (F30). */
   secrets: z.array(secret),

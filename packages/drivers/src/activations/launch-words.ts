@@ -42,9 +42,10 @@ export interface LaunchSite {
 
 /** Fills the slots of argv and environment. Pure; refuses a slot that has no value here. */
 export function launchWords(site: LaunchSite): Outcome<LaunchWords> {
-  const { program, becomes } = site.launch;
+  const { program, becomes, cwd } = site.launch;
   const file = packagedFile(program, site);
-  const root = site.artifactFile((program.kind === 'artifact' ? program : program.entry).artifact, '');
+  const { artifact } = program.kind === 'artifact' ? program : program.entry;
+  const root = site.artifactFile(artifact, cwd?.artifact === artifact ? cwd.path : '');
   const own = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), site);
   if (!own.ok) return own;
   const head: readonly [string, ...string[]] =

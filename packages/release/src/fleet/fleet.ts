@@ -36,6 +36,41 @@ export function assembleFleet(
   bindings: readonly BindingDocument[],
   unread: readonly string[],
 ): { readonly fleet: Fleet; readonly faults: readonly ConfigFault[] } {
+  const { byTarget, faults } = bindTogether(bindings);
+  const profiles = Object.fromEntries(
+    Object.entries(fleet.profiles).map(([name, profile]) => [name, Array.isArray(profile) ? profile : profile.targets]),
+  );
+  const declared = new Set([...bindings.map((binding) => binding.binding.target), ...unread]);
+  for (const [name, targets] of Object.entries(profiles)) {
+    const inTable = !Array.isArray(fleet.profiles[name]);
+    targets.forEach((target, index) => {
+      if (declared.has(target)) return;
+      const path = inTable ? ['profiles', name, 'targets', index] : ['profiles', name, index];
+      faults.push(faultAt(document, path, 'undefined-reference', `no binding of the fleet has the target "${target}"`));
+    });
+  }
+  const { id, ports, daemon, notify, source } = fleet;
+  return {
+    fleet: {
+      id,
+      root,
+      directories,
+      ports,
+      daemon: { queueDepth: daemon.queue_depth },
+      notify,
+      source: { reader: source.reader ?? null, originOwners: source.origin_owners },
+      profiles,
+      bindings: byTarget,
+    },
+    faults,
+  };
+}
+
+/** The bindings by target. One that claims what an earlier one has is left out, with a fault. */
+export function bindTogether(bindings: readonly BindingDocument[]): {
+  readonly byTarget: ReadonlyMap<string, BindingDocument>;
+  readonly faults: ConfigFault[];
+} {
   const faults: ConfigFault[] = [];
   const byTarget = new Map<string, BindingDocument>();
   const places = new Map<string, ConfigLocation>();
@@ -70,33 +105,7 @@ export function assembleFleet(
     if (disagreement !== null) faults.push(disagreement);
     else if (named && free) byTarget.set(target, binding);
   }
-  const profiles = Object.fromEntries(
-    Object.entries(fleet.profiles).map(([name, profile]) => [name, Array.isArray(profile) ? profile : profile.targets]),
-  );
-  const declared = new Set([...bindings.map((binding) => binding.binding.target), ...unread]);
-  for (const [name, targets] of Object.entries(profiles)) {
-    const inTable = !Array.isArray(fleet.profiles[name]);
-    targets.forEach((target, index) => {
-      if (declared.has(target)) return;
-      const path = inTable ? ['profiles', name, 'targets', index] : ['profiles', name, index];
-      faults.push(faultAt(document, path, 'undefined-reference', `no binding of the fleet has the target "${target}"`));
-    });
-  }
-  const { id, ports, daemon, notify, source } = fleet;
-  return {
-    fleet: {
-      id,
-      root,
-      directories,
-      ports,
-      daemon: { queueDepth: daemon.queue_depth },
-      notify,
-      source: { reader: source.reader ?? null, originOwners: source.origin_owners },
-      profiles,
-      bindings: byTarget,
-    },
-    faults,
-  };
+  return { byTarget, faults };
 }
 
 /** The handshake settles whether a connection speaks HTTP/2, before any path is known. */

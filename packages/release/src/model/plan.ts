@@ -172,6 +172,8 @@ export interface LaunchContract {
    */
   readonly becomes?: LaunchProgram;
   readonly args: readonly LaunchValue[];
+  /** The working directory of every program of that artifact. Absent, and for any other: its artifact's top. */
+  readonly cwd?: { readonly artifact: string; readonly path: string };
   readonly environment: Readonly<Record<string, LaunchValue>>;
   /** Each becomes a 0600 file `secrets/<name>` of the activation directory, and the value of its variables (F30). */
   readonly secrets: readonly SecretGrant[];

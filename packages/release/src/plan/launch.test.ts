@@ -93,6 +93,16 @@ test('what a start script turns into is what the release is sealed with', () => 
   assert.equal(refusalOf(sealed(plan, file('start.sh'))).code, 'entry-missing');
 });
 
+test('a working directory is in the plan only where it is asked for, and must hold sealed files', () => {
+  const service = 'path = "apps/a/main.js"\ninterpreter = "node"';
+  assert.ok(!('cwd' in valueOf(planOf(service)).launch));
+  const plan = valueOf(planOf(`${service}\ncwd = "apps/b"`));
+  assert.equal(plan.launch.cwd?.path, 'apps/b');
+  assert.ok(sealed(plan, file('apps/a/main.js'), file('apps/b/x')).ok);
+  assert.match(refusalOf(sealed(plan, file('apps/a/main.js'), file('apps/bx'))).reason, /service\.cwd/);
+  assert.ok(!parseRecipe(asked(`${service}\ncwd = "../x"`), 'recipe.toml').ok);
+});
+
 test('an entry is found through the links that lead to it, and a link that leads nowhere is none', () => {
   const plan = valueOf(planOf('path = "node_modules/.bin/red"\ninterpreter = "node"'));
   const link = (text: string) => file('node_modules/.bin/red', { link: text });

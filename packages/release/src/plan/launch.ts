@@ -57,6 +57,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   }));
   return {
     ...command(service),
+    ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
     environment: Object.fromEntries(
       Object.entries(withoutSecrets<TemplatePart>(variables)).map(([name, word]) => [name, launchValue(word, binding)]),
     ),

@@ -72,6 +72,8 @@ const service = z.strictObject({
   /** What a start script turns into by `exec`; in the artifact of the service unless it names another. */
   becomes: z.strictObject({ artifact: id.optional(), ...packaged }).optional(),
   args: z.array(launchWord).max(1_024).default([]),
+  /** The working directory in the artifact, also of further processes and jobs that are in it. */
+  cwd: relativePath.optional(),
   required_environment: list(environmentName),
   secrets: list(secretName),
   protocol: z.enum(['http', 'h2c', 'tcp']).optional(),

@@ -77,6 +77,12 @@ export function sealedProgram(
   { target, launch }: Pick<Plan, 'target' | 'launch'>,
   artifacts: readonly SealedArtifact[],
 ): Outcome<SealedProgram> {
+  const { cwd } = launch;
+  const files = artifacts.find(({ id }) => id === cwd?.artifact)?.files ?? [];
+  if (cwd !== undefined && !files.some(({ path }) => path.startsWith(`${cwd.path}/`))) {
+    const reason = `The working directory ${cwd.artifact}/${cwd.path} (service.cwd) holds none of the sealed files.`;
+    return refused(refusal('entry-missing', reason));
+  }
   const started = programAmong(target, launch.program, artifacts);
   return started.ok && launch.becomes !== undefined ? programAmong(target, launch.becomes, artifacts) : started;
 }

@@ -1,7 +1,7 @@
 import { seen } from '@idunn/kernel';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { type ConfigFault, faultsOf } from '../configuration/fault.ts';
-import type { Fleet } from '../fleet/fleet.ts';
+import { bindTogether, type Fleet } from '../fleet/fleet.ts';
 import { type StartKind, startKindOf } from '../model/plan.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import { compilePlan } from '../plan/compile.ts';
@@ -39,6 +39,9 @@ export async function checkDraft(
   }
   const { target } = binding.value.binding;
   const around: Fleet = { ...fleet, bindings: new Map([...fleet.bindings, [target, binding.value]]) };
+  const others = [...fleet.bindings.values()].filter((other) => other.binding.target !== target);
+  const { faults } = bindTogether([...others, binding.value]);
+  if (faults.length > 0) return { faults, start: null };
   const planned = compilePlan({
     fleet: around,
     machine,

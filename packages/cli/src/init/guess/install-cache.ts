@@ -17,6 +17,7 @@ const READS_PROJECT = ['@prisma/client', 'prisma', 'msw', 'simple-git-hooks', 'l
 const LOCAL = /":"(?:file:|link:|\.{1,2}(?:\/|")|~\/|\/|[^":]*\.(?:tgz|tar\.gz|tar)")/;
 
 export function npmCache(facts: Facts, manifest: Manifest, manager: PackageManager): InstallCache {
+  if (facts.workspace !== undefined) return uncached('the packages of the workspace are a part of the source');
   const lockfile = firstTracked(facts, manager.lockfiles);
   if (lockfile === null) return uncached('no lockfile pins the packages');
   if (manager.name !== 'npm') return uncached(`${manager.name} also keeps packages outside node_modules`);

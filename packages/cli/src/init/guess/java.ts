@@ -2,6 +2,7 @@ import { type Facts, textOf } from '../facts.ts';
 import type { ProposedLaunch } from '../model.ts';
 import { startedBy } from './follow.ts';
 import { launched } from './launched.ts';
+import { nameOf } from './manifest.ts';
 import { plainWords } from './plain-words.ts';
 
 /** A jar that Maven makes to be run; `null` where nothing says that it can be. */
@@ -24,5 +25,5 @@ export function guessProcfile(facts: Facts): ProposedLaunch | null {
   const line = plainWords(web);
   const started = line === null ? null : startedBy(facts, line);
   if (started === null) return null;
-  return { kind: 'words', name: '', ...launched(facts, started, `Procfile says "web: ${web}"`) };
+  return { kind: 'words', name: nameOf(facts), ...launched(facts, started, `Procfile says "web: ${web}"`) };
 }

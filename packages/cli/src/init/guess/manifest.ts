@@ -22,6 +22,11 @@ export function manifestOf(facts: Facts): Manifest | null {
   return 'value' in read && typeof read.value === 'object' ? read.value : null;
 }
 
+export function nameOf(facts: Facts): string {
+  const name = manifestOf(facts)?.name;
+  return typeof name === 'string' ? name : '';
+}
+
 /** Where package.json stops being JSON, and why; `null` where it is JSON, or not there. */
 export function manifestFault(facts: Facts): string | null {
   const read = decodeJson(textOf(facts, MANIFEST) ?? 'null');

@@ -2,7 +2,7 @@ import { evidence, type Facts, firstTracked, isTracked, sources } from '../facts
 import type { Doubt, ProposedLaunch } from '../model.ts';
 import { startedBy } from './follow.ts';
 import { launched } from './launched.ts';
-import { type Manifest, manifestOf } from './manifest.ts';
+import { type Manifest, manifestOf, nameOf } from './manifest.ts';
 import { plainWords } from './plain-words.ts';
 import { ALONE, isThere, relative, type Started } from './started.ts';
 
@@ -31,7 +31,7 @@ export function guessNode(facts: Facts): ProposedLaunch | null {
   const said = `scripts.start of package.json is "${String(script)}"`;
   const line = typeof script === 'string' ? plainWords(script) : null;
   const followed = line === null ? null : startedBy(facts, line);
-  const name = typeof manifest?.name === 'string' ? manifest.name : '';
+  const name = nameOf(facts);
   if (followed !== null) return { kind: 'node', name, ...launched(facts, followed, said) };
   const named = manifest === null ? null : mainOf(facts, manifest);
   const bare = firstTracked(facts, ENTRIES);

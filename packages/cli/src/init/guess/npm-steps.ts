@@ -20,20 +20,28 @@ export function npmSteps(facts: Facts): GuessedSteps {
   const steps: BuildStep[] = [];
   const guesses: Guess[] = [];
   const doubts: Doubt[] = [];
-  const needs = Object.keys(manifest.dependencies ?? {}).length > 0;
-  const development = Object.keys(manifest.devDependencies ?? {}).length > 0;
+  const { workspace } = facts;
+  const around = workspace === undefined ? [] : [workspace.root, ...workspace.needed];
+  const manifests = [manifest, ...around.map((one) => one.manifest)];
+  const needs = manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
+  const development = manifests.some(({ devDependencies }) => Object.keys(devDependencies ?? {}).length > 0);
+  const siblings = (workspace?.needed ?? []).filter((one) => typeof one.manifest.scripts?.['build'] === 'string');
   const build = manifest.scripts?.['build'];
   const test = manifest.scripts?.['test'];
   const builds = typeof build === 'string';
   const tests = typeof test === 'string' && !test.includes('no test specified');
-  const whole = development && (builds || tests);
-  const step = (id: string, argv: BuildStep['argv'], stage: BuildStep['stage'] = 'build'): void =>
-    void steps.push({ id, stage, argv, timeoutMs: BUILD_MS });
+  const whole = development && (builds || tests || siblings.length > 0);
+  const step = (id: string, argv: BuildStep['argv'], stage: BuildStep['stage'], cwd?: string): void =>
+    void steps.push({ id, stage, argv, ...(cwd === undefined ? {} : { cwd }), timeoutMs: BUILD_MS });
   const manager = packageManager(facts);
   if (needs || whole) {
     const { cache, guess } = npmCache(facts, manifest, manager);
     const argv = whole ? manager.whole : manager.serving;
-    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...(cache === null ? {} : { cache }) });
+    const more = {
+      ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
+      ...(cache === null ? {} : { cache }),
+    };
+    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...more });
     guesses.push({
       what: `${steps[0]?.argv.join(' ')} installs the packages`,
       because: 'package.json has dependencies',
@@ -60,9 +68,13 @@ export function npmSteps(facts: Facts): GuessedSteps {
       because: `package.json has scripts.${id}`,
     });
   };
+  for (const [index, { path }] of siblings.entries()) {
+    step(`build-package-${index + 1}`, [manager.name, 'run', 'build'], 'build', path);
+    guesses.push({ what: `${path} is built first`, because: 'it is needed, and has scripts.build' });
+  }
   if (builds) script('build', build, 'build');
   if (tests) script('test', test, 'test');
-  if (whole) step('prune', manager.prune);
+  if (whole) step('prune', manager.prune, 'build', workspace?.root.path);
   const wanted = manifest.engines?.['node'];
   if (typeof wanted === 'string') {
     guesses.push({ what: `it wants Node ${wanted}`, because: 'engines.node of package.json' });

@@ -1,4 +1,4 @@
-import { type Facts, firstTracked } from '../facts.ts';
+import type { Facts } from '../facts.ts';
 import type { BuildStep } from '../model.ts';
 
 type Words = BuildStep['argv'];
@@ -36,9 +36,15 @@ const OTHERS: readonly PackageManager[] = [
   },
 ];
 
+export const LOCKFILES: readonly string[] = [NPM, ...OTHERS].flatMap(({ lockfiles }) => lockfiles);
+
 /** The one whose lockfile is committed; npm where there is none, or its own beside another. */
-export function packageManager(facts: Facts): PackageManager & { readonly locked: boolean } {
-  const locked = (one: PackageManager): boolean => firstTracked(facts, one.lockfiles) !== null;
+export function packageManager({ workspace, tracked }: Facts): PackageManager & { readonly locked: boolean } {
+  const files = workspace?.rootFiles ?? tracked;
+  const locked = (one: PackageManager): boolean => one.lockfiles.some((name) => files.includes(name));
   const other = locked(NPM) ? undefined : OTHERS.find(locked);
-  return { ...(other ?? NPM), locked: other !== undefined || locked(NPM) };
+  const manager = { ...(other ?? NPM), locked: other !== undefined || locked(NPM) };
+  if (workspace === undefined || manager.name !== 'pnpm') return manager;
+  // pnpm prunes only the root of a workspace, and asks before it installs anew.
+  return { ...manager, prune: [...manager.serving, '--config.confirmModulesPurge=false'] };
 }

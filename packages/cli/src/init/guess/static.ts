@@ -1,5 +1,6 @@
 import { type Facts, firstTracked, textOf } from '../facts.ts';
 import type { BuildStep, ProposedLaunch } from '../model.ts';
+import { npmSteps } from './npm-steps.ts';
 import { STATIC_SERVER } from './static-server.ts';
 
 const BUILD_MS = 600_000;
@@ -63,10 +64,13 @@ function buildsSite(facts: Facts): { steps: readonly BuildStep[]; output: string
   const builds = /"build"\s*:/.test(text) && !/"start"\s*:\s*"(?:[A-Z_]+=\S+ )*node /.test(text);
   if (builder === undefined || !builds) return null;
   return {
-    steps: [
-      { id: 'install', stage: 'build', argv: ['npm', 'ci'], timeoutMs: BUILD_MS },
-      { id: 'build', stage: 'build', argv: ['npm', 'run', 'build'], timeoutMs: BUILD_MS },
-    ],
+    steps:
+      facts.workspace !== undefined
+        ? npmSteps(facts).steps.filter(({ id }) => id !== 'prune')
+        : [
+            { id: 'install', stage: 'build', argv: ['npm', 'ci'], timeoutMs: BUILD_MS },
+            { id: 'build', stage: 'build', argv: ['npm', 'run', 'build'], timeoutMs: BUILD_MS },
+          ],
     output: BUILDERS[builder] ?? 'dist',
     because: `package.json has a build script and uses ${builder}`,
   };

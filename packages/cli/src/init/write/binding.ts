@@ -10,6 +10,9 @@ export interface BindingResources {
   /** Absolute; the state's directory. */
   readonly stateRoot: string;
   readonly port: number;
+  /** Path prefixes by which the route shares its port. */
+  readonly prefix?: readonly string[];
+  readonly stripPrefix?: boolean;
 }
 
 /** The binding of a proposal. Answers also the programs that it needs and that were not found. */
@@ -100,6 +103,8 @@ export function bindingText(
       '[route]',
       ...(proposal.health.kind === 'tcp' ? ['protocol = "tcp"'] : []),
       `listen = { host = "127.0.0.1", port = ${place.port} }`,
+      ...(place.prefix === undefined ? [] : [`prefixes = ${listOf(place.prefix)}`]),
+      ...(place.stripPrefix === true ? ['strip_prefix = true'] : []),
       ...(proposal.health.kind === 'tcp'
         ? []
         : [

@@ -37,6 +37,7 @@ export function recipeText(proposal: Proposal, prefix: string): string {
       '[service]',
       `artifact = ${quoted(service.artifact)}`,
       ...(service.path === null ? [] : [`path = ${quoted(service.path)}`]),
+      ...(service.cwd === undefined ? [] : [`cwd = ${quoted(service.cwd)}`]),
       ...(service.interpreter === null
         ? []
         : [
@@ -114,7 +115,7 @@ const becomesText = ({ path, interpreter, module }: Packaged, table: 'service' |
     ...(module === undefined ? [] : [`module = ${quoted(module)}`]),
   ].join('\n');
 
-const stepText = ({ id, stage, argv, timeoutMs, cache }: BuildStep, prefix: string): string =>
+const stepText = ({ id, stage, argv, cwd = '.', timeoutMs, cache }: BuildStep, prefix: string): string =>
   [
     ...(stage === 'test' ? ['# A failed step aborts the deployment; the running build is not affected.'] : []),
     '[[step]]',
@@ -122,7 +123,7 @@ const stepText = ({ id, stage, argv, timeoutMs, cache }: BuildStep, prefix: stri
     ...(stage === 'test' ? ['stage = "test"'] : []),
     'profile = "build"',
     `argv = ${listOf(argv)}`,
-    ...(prefix === '' ? [] : [`cwd = ${quoted(prefix)}`]),
+    ...(posix.join(prefix, cwd) === '.' ? [] : [`cwd = ${quoted(posix.join(prefix, cwd))}`]),
     `timeout_ms = ${timeoutMs}`,
     ...(cache === undefined
       ? []

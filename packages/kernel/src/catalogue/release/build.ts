@@ -106,7 +106,7 @@ export const buildErrors = entries({
   },
   'entry-missing': {
     reason: 'The packaged program is not a file of its artifact, or not executable.',
-    remedy: 'Correct the program’s path in the recipe, or make the file executable.',
+    remedy: 'Correct the program’s path or cwd in the recipe, or make the file executable.',
     blame: 'user',
     retry: 'final',
   },

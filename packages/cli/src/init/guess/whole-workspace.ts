@@ -1,0 +1,35 @@
+import { posix } from 'node:path';
+import type { Facts } from '../facts.ts';
+import type { Packaged, Proposal, ProposedService } from '../model.ts';
+import { packageManager } from './package-manager.ts';
+
+/**
+ * A package of a workspace finds its dependencies in the root and in its siblings. So the whole workspace is sealed,
+ * and the program runs in its own directory there.
+ */
+export function withWholeWorkspace(facts: Facts, proposal: Proposal): Proposal {
+  const { workspace } = facts;
+  if (workspace === undefined || proposal.kind === 'static') return proposal;
+  const { root, member } = workspace;
+  if (!proposal.steps.some(({ cwd }) => cwd === root.path)) return proposal;
+  const hoists = packageManager(facts).name !== 'pnpm';
+  const placed = <P extends Packaged>(one: P): P =>
+    one.path === null || (hoists && one.path.startsWith('node_modules/'))
+      ? one
+      : { ...one, path: posix.join(member, one.path) };
+  const program = (one: ProposedService): ProposedService =>
+    placed(one.becomes === undefined ? one : { ...one, becomes: placed(one.becomes) });
+  return {
+    ...proposal,
+    artifacts: [{ id: 'app', path: root.path, kind: 'directory' }],
+    service: { ...program(proposal.service), cwd: member },
+    processes: proposal.processes.map((one) => ({ ...one, program: program(one.program) })),
+    guesses: [
+      ...proposal.guesses,
+      {
+        what: `the whole workspace is installed and sealed, and the program runs in ${member}`,
+        because: `the workspace in ${root.path} lists it`,
+      },
+    ],
+  };
+}
