@@ -111,7 +111,8 @@ export const SUITES = [
 
 /** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */
 export const EXCLUSIVE = {
-  'the ports that init picks': /^tests\/(?:package\/install|e2e\/(?:init|your-service))|^packages\/cli\/src\/init\//,
+  'the ports that init picks':
+    /^tests\/(?:package\/install|e2e\/(?:init|your-service|guides))|^packages\/cli\/src\/init\//,
   'the control groups of sandboxed steps': /^packages\/drivers\/src\/(?:bubblewrap|runner)\//,
   'the bundled command': /^tests\/package\//,
 };
@@ -135,5 +136,7 @@ export const DEBIAN_PACKAGES = [
   { package: 'python3', program: 'python3', because: 'almanac, an example that knows nothing of Idunn, is tried' },
   { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
   { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
+  { package: 'nginx', program: 'nginx', because: 'a guide puts it in front of a route' },
+  { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];

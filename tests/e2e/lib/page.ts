@@ -11,19 +11,27 @@ import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
 const PAGE = fileURLToPath(new URL('../../../docs/your-service.md', import.meta.url));
 const IDENTITY = ['-c', 'user.name=Reader', '-c', 'user.email=reader@example.org'];
 
-/** A block of the page: a file with its name, or commands with what they end with. */
-type Block =
-  | { readonly kind: 'file'; readonly name: string; readonly text: string }
-  | { readonly kind: 'command'; readonly words: readonly string[]; readonly code: number };
+/** A block of a page: a file with its name, or a command with its exit code and the lines that are shown below it. */
+export type Block =
+  | { readonly kind: 'file'; readonly language: string; readonly name: string; readonly text: string }
+  | {
+      readonly kind: 'command';
+      readonly words: readonly string[];
+      readonly code: number;
+      readonly output: readonly string[];
+    };
 
-function blocksOf(page: string): Block[] {
-  return [...page.matchAll(/```(\w+)(?: (\S+))?\n([^]*?)```/g)].flatMap(([, language, name, text = '']): Block[] => {
-    if (name !== undefined) return [{ kind: 'file', name, text }];
+export function blocksOf(page: string): Block[] {
+  const fenced = [...page.matchAll(/```(\w+)(?: (\S+))?\n([^]*?)```/g)];
+  return fenced.flatMap(([, language = '', name, text = '']): Block[] => {
+    if (name !== undefined) return [{ kind: 'file', language, name, text }];
     if (language !== 'console') return [];
-    return [...text.matchAll(/^\$ (.+?)(?: ! (\d))?$/gm)].map(([, command = '', code = '0']) => ({
+    const commands = [...text.matchAll(/^\$ (.+?)(?: ! (\d))?\n((?:[^$].*\n)*)/gm)];
+    return commands.map(([, command = '', code = '0', output = '']) => ({
       kind: 'command',
-      words: [...command.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? ''),
+      words: [...command.matchAll(/(["'])(.*?)\1|\S+/g)].map(([word, , quoted]) => quoted ?? word),
       code: Number(code),
+      output: output.split('\n').slice(0, -1),
     }));
   });
 }

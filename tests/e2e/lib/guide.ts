@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { execFile, execFileSync } from 'node:child_process';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import type { TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { freePort } from '@idunn/router/testing';
+import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
+import { IDUNN } from './fleet.ts';
+import { type Block, blocksOf } from './page.ts';
+import { until } from './until.ts';
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+const BIN = join(ROOT, 'node_modules/.bin');
+
+/** The reader's home, with the empty directory that a guide begins in. */
+export interface Home {
+  readonly home: string;
+  readonly source: string;
+}
+
+export interface Differences {
+  /** Texts of the page, and what stands for each on this machine. */
+  readonly replace?: Readonly<Record<string, string>>;
+  /** What curl reads without changing anything may take a moment to become true. */
+  readonly isPatient?: boolean;
+  /** Called after each command. */
+  readonly after?: (words: readonly string[]) => Promise<void>;
+}
+
+/** The fleet `~/fleet` is ended with the test. */
+export async function readerHome(t: TestContext): Promise<Home> {
+  const home = await mkdtemp('/tmp/ie2e-');
+  const [source, fleet] = [join(home, 'source'), join(home, 'fleet')];
+  t.after(async () => {
+    await endFleet({ fleet, runtime: join(fleet, 'run'), graceMs: 5_000 });
+    execFileSync('chmod', ['-R', 'u+w', home]);
+    await rm(home, { recursive: true, force: true });
+  });
+  await mkdir(source);
+  await writeFile(join(home, '.gitconfig'), '[user]\nname = Reader\nemail = reader@example.org\n');
+  return { home, source };
+}
+
+/**
+ * Does what a page of docs/guides says: writes its files, applies its diffs and runs its commands. curl must print
+ * exactly the lines below it; another command must print each of them somewhere. `…` stands for any text.
+ */
+export async function followGuide(name: string, { home, source }: Home, differences: Differences = {}): Promise<void> {
+  const replace = { '~/': `${home}/`, '8100': String(await freePort()), ...differences.replace };
+  const written = await readFile(join(ROOT, 'docs/guides', `${name}.md`), 'utf8');
+  const blocks = blocksOf(Object.entries(replace).reduce((page, [from, to]) => page.replaceAll(from, to), written));
+  assert.ok(blocks.filter((block) => block.kind === 'command' && block.words[1] === 'up').length >= 2);
+  const env: Record<string, string> = { HOME: home, LANG: 'C.UTF-8', PATH: `${BIN}:${process.env['PATH']}:/usr/sbin` };
+  const run = ([program = '', ...rest]: readonly string[]): Promise<{ code: number; out: string; said: string }> => {
+    const [file, words] = program === 'idunn' ? ['node', [IDUNN, ...rest]] : [program, rest];
+    return new Promise((done) => {
+      execFile(file, words, { cwd: source, env }, (error, out, err) =>
+        done({ code: error === null ? 0 : Number(error.code), out, said: out + err }),
+      );
+    });
+  };
+  for (const block of blocks) {
+    if (block.kind === 'file') await write(resolve(source, block.name), block);
+    else if (block.words[0] === 'export') Object.assign(env, Object.fromEntries([block.words[1]?.split('=') ?? []]));
+    else {
+      const { words, output } = block;
+      const isCurl = words[0] === 'curl';
+      const lines = output.map((line) => line.trim().split('…').map(literally).join('.*'));
+      const shown = new RegExp(isCurl ? `^${lines.join('\n')}\n$` : lines.join('[^]*'));
+      const isPatient = differences.isPatient === true && isCurl && !words.includes('-d');
+      const { code, out, said } = await until(
+        () => run(words),
+        (ran) => !isPatient || shown.test(ran.out),
+      );
+      assert.equal(code, block.code, `${words.join(' ')}\n${said}`);
+      assert.match(isCurl ? out : said, shown, `${words.join(' ')}\n${said}`);
+      if (words[1] === 'init') assert.doesNotMatch(said, /Uncertain/);
+      await differences.after?.(words);
+    }
+  }
+}
+
+const literally = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+async function write(file: string, { language, text }: Extract<Block, { kind: 'file' }>): Promise<void> {
+  await mkdir(dirname(file), { recursive: true });
+  if (language !== 'diff') return writeFile(file, text);
+  const without = (sign: string): string =>
+    text.replace(/^(.)(.*\n)/gm, (_, first: string, line: string) => (first === sign ? '' : line));
+  const around = (await readFile(file, 'utf8')).split(without('+'));
+  assert.equal(around.length, 2, `the diff fits one place of ${file}`);
+  await writeFile(file, around.join(without('-')));
+}
