@@ -138,5 +138,6 @@ export const DEBIAN_PACKAGES = [
   { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
   { package: 'nginx', program: 'nginx', because: 'a guide puts it in front of a route' },
   { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
+  { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];

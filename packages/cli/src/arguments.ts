@@ -1,3 +1,4 @@
+import { domainToASCII } from 'node:url';
 import { InvalidArgumentError } from 'commander';
 import type { Store } from './init/model.ts';
 import { storeOf } from './init/store.ts';
@@ -87,6 +88,21 @@ export const stores = (text: string, before: readonly Store[] = []): readonly St
   }
   return [...before, store];
 };
+
+/** As a binding holds it: in lower case, in ASCII, and without a last dot. */
+export function hostName(text: string): string {
+  if (text.includes('*'))
+    throw new InvalidArgumentError('A wildcard needs DNS-01, which Idunn does not do; give each name.');
+  const name = /[/:?#@\\]/.test(text) ? '' : domainToASCII(text).replace(/\.$/, '');
+  return matching(
+    /^(?=.{1,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
+    'Expected a host name such as shop.example.org.',
+  )(name);
+}
+
+export const hostNames = (text: string, before: readonly string[] = []): readonly string[] => [
+  ...new Set([...before, hostName(text)]),
+];
 
 export const processName = matching(NAME, 'A process or job name has up to 63 characters: a-z, 0-9 and -.');
 

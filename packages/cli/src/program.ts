@@ -1,5 +1,6 @@
 import { Command, Option } from 'commander';
 import {
+  hostNames,
   momentName,
   pathPrefixes,
   portNumber,
@@ -15,6 +16,7 @@ import {
 } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { backupCommands } from './program-backup.ts';
+import { certificateCommands } from './program-certificate.ts';
 import { downCommands } from './program-down.ts';
 import { jobCommands } from './program-job.ts';
 import { authorizeCommand, keyCommands } from './program-key.ts';
@@ -56,10 +58,12 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--port <port>', 'the port that clients connect to', portNumber)
     .option('--prefix <path>', 'take only the paths under this prefix, on a port that others share', pathPrefixes)
     .option('--strip-prefix', 'the program gets the path without the prefix')
+    .option('--domain <name>', 'serve this host name on 443, with a certificate by ACME; may be repeated', hostNames)
     .option('--state <store>', 'a store of persistent state: [ID=]sqlite:FILE or [ID=]files:DIRECTORY', stores)
     .option('--health <path>', 'a path that answers 200 while the program is healthy', urlPath)
     .addOption(
       new Option('--tcp', 'route raw TCP; the program is healthy while it accepts connections').conflicts([
+        'domain',
         'health',
         'embedded',
         'prefix',
@@ -220,6 +224,7 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   backupCommands(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
+  certificateCommands(idunn, environment, finish);
   jobCommands(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);

@@ -2,6 +2,7 @@ import type { Answer } from './answer.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
 import type { BuildAnswer, ExportedBuild } from './schemas/build.ts';
+import type { CertificateAnswer, Certificates } from './schemas/certificates.ts';
 import type { AuthorizationRequest, CommandRequest, JobRunRequest } from './schemas/command.ts';
 import type {
   Doctor,
@@ -78,6 +79,10 @@ export interface Client {
   jobs(target: string): Promise<Answer<Jobs>>;
   /** Answers once the run is recorded; `jobs` shows what comes of it. */
   runJob(request: JobRunRequest): Promise<Answer<JobRun>>;
+  /** What is obtained by ACME, for one target or for all. */
+  certificates(target?: string): Promise<Answer<Certificates>>;
+  /** Answers once the order is under way; `certificates` shows what comes of it. */
+  renewCertificate(name: string): Promise<Answer<CertificateAnswer>>;
   doctor(): Promise<Answer<Doctor>>;
   keys(): Promise<Answer<Keys>>;
   createKey(target: string): Promise<Answer<KeyAnswer>>;
@@ -141,6 +146,9 @@ export function createClient(socket: string): Client {
     incidents: (options = {}) => get(`/v1/incidents${query(options)}`),
     jobs: (target) => get(`/v1/targets/${encodeURIComponent(target)}/jobs`),
     runJob: (request) => post('/v1/job-runs', request),
+    certificates: (target) =>
+      get(target === undefined ? '/v1/certificates' : `/v1/targets/${encodeURIComponent(target)}/certificates`),
+    renewCertificate: (name) => post('/v1/certificates/renew', { name }),
     doctor: () => get('/v1/doctor'),
     keys: () => get('/v1/keys'),
     createKey: (target) => post('/v1/keys', { target }),

@@ -29,7 +29,10 @@ const request = z.strictObject({
 
 const account: DirectoryOwner = { root: process.geteuid?.() === 0, home: homedir(), environment: process.env };
 
-async function check(): Promise<DraftAnswer> {
+/** A missing `[acme]` is no fault of the drafts, and must not hide what else is to be said of them. */
+const ANY_AUTHORITY = { directory: '', contact: null, caFile: null };
+
+async function check(): Promise<DraftAnswer & { readonly lacksAuthority?: boolean }> {
   const { fleet, ...drafts } = request.parse(JSON.parse(await text(process.stdin)));
   const around = fleet.text === null ? await written(fleet.directory) : drafted(fleet.directory, fleet.text);
   if (!('id' in around)) return around;
@@ -39,7 +42,8 @@ async function check(): Promise<DraftAnswer> {
     sandbox: createSandboxFinder(() => findBubblewrap(account.environment['PATH'])),
     signer: () => Promise.resolve(unknown('a draft has no signer yet')),
   });
-  return checkDraft(around, MACHINE, drafts, host);
+  const checked = await checkDraft({ acme: ANY_AUTHORITY, ...around }, MACHINE, drafts, host);
+  return { ...checked, lacksAuthority: around.acme === undefined };
 }
 
 async function written(directory: string): Promise<Fleet | DraftAnswer> {

@@ -15,6 +15,7 @@ import { EventLog } from './api/event-log.ts';
 import { apiServer } from './api/server.ts';
 import { attendWatched } from './attendant/attending.ts';
 import { composeBackups } from './backups/parts.ts';
+import { composeCertificates } from './certificates/parts.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
@@ -56,7 +57,8 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     () => bindings.missing,
   );
   const events = new EventLog(ground.machine.ids.fresh('life'));
-  const metrics = metricsOf(engine, drivers.attendant, drivers.router);
+  const certificates = composeCertificates(ground, drivers, engine);
+  const metrics = metricsOf(engine, drivers.attendant, drivers.router, certificates);
   const keeper = observerKeeper({
     target: OBSERVER_TARGET,
     engine,
@@ -89,6 +91,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     if (event.event === 'outcome') release(event.target);
     if (event.event === 'outcome') drivers.backup.discard(event.transaction);
     bindings.hear(event);
+    certificates.hear(event);
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
     notifiers.hear(event);
     events.append(event);
@@ -98,7 +101,11 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
     if (event.event !== 'progress') ground.log.info({ event }, event.event);
   });
-  const parts = { ...apiParts(ground, drivers, engine, () => metrics.text()), backups: backups.parts, ending };
+  const parts = {
+    ...apiParts(ground, drivers, engine, certificates, () => metrics.text()),
+    backups: backups.parts,
+    ending,
+  };
   const server = apiServer(parts, events, ground.log);
   return ok({
     async start() {
@@ -111,6 +118,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       await parts.execs.recover();
       notifiers.start();
       bindings.start();
+      await certificates.start();
       backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
       if (!listening.ok) return listening;
@@ -126,6 +134,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
       await server.close();
       await bindings.stop();
+      await certificates.stop();
       await engine.stop();
       await backupsEnded;
       drivers.channel.closeAll();

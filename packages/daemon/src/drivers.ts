@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import { attendantBuild, attendantProgram, rehearserProgram } from '@idunn/attendant';
 import {
+  type AcmeDriver,
   type AttendantDriver,
   type BackupDriver,
   type BootstrapCorrelator,
   barTo,
   type ChannelDriver,
   checkReadable,
+  createAcmeDriver,
   createAttendantDriver,
   createBackupDriver,
   createBootstrapCorrelator,
@@ -72,6 +74,7 @@ export interface Drivers {
   readonly lease: SqliteLease;
   readonly backup: BackupDriver;
   readonly router: RouterDriver;
+  readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
   /** Really starts a sandbox, as a step's runner would. */
@@ -302,6 +305,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     lease,
     backup,
     router,
+    acme: createAcmeDriver(directories.state, timers),
     link,
     bootstrap,
   };

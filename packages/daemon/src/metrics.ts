@@ -3,6 +3,8 @@ import type { AttendantDriver, RouterDriver } from '@idunn/drivers';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { targetStatusOf } from './api/views.ts';
 import { attendantGauges } from './attendant/gauges.ts';
+import { certificateGauges } from './certificates/gauges.ts';
+import type { CertificateParts } from './certificates/parts.ts';
 import { routeGauges } from './route-gauges.ts';
 
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300];
@@ -12,11 +14,13 @@ export function metricsOf(
   engine: EngineApi,
   attendant: Pick<AttendantDriver, 'metrics'>,
   router: Pick<RouterDriver, 'metrics'>,
+  certificates: Pick<CertificateParts, 'list'>,
 ): { hear(event: EngineEvent): void; text(): Promise<string> } {
   const registry = new Registry();
   const registers = [registry];
   const askAttendant = attendantGauges(registry, attendant);
   const askRouter = routeGauges(registry, router);
+  const askCertificates = certificateGauges(registry, certificates);
   const ended = new Counter({
     name: 'idunn_transactions_total',
     help: 'Transactions that ended, by outcome.',
@@ -110,7 +114,7 @@ export function metricsOf(
       failed.inc({ target: event.target }, event.requests.failed);
     },
     async text() {
-      await Promise.all([askAttendant(), askRouter()]);
+      await Promise.all([askAttendant(), askRouter(), askCertificates()]);
       return registry.metrics();
     },
   };

@@ -10,6 +10,7 @@ import { createRequesters } from './api/requester.ts';
 import { attendantCheck, attendedByTarget } from './attendant/attended-view.ts';
 import { authorizationParts, authorizerKeys } from './authorizations.ts';
 import { buildParts } from './builds.ts';
+import type { CertificateService } from './certificates/parts.ts';
 import type { Drivers } from './drivers.ts';
 import { ExecBook } from './exec/book.ts';
 import { createExecService } from './exec/service.ts';
@@ -35,6 +36,7 @@ export function apiParts(
   ground: Ground,
   drivers: Drivers,
   engine: EngineApi,
+  certificates: CertificateService,
   metrics: () => Promise<string>,
 ): Omit<ApiParts, 'backups' | 'ending'> {
   const { machine, fleet, store, keyring, directories, authority } = ground;
@@ -134,7 +136,8 @@ export function apiParts(
     }),
     secrets: secretParts(ground),
     attended: () => attendedByTarget(drivers.attendant, machine.clock),
-    doctor: () => doctorChecks(ground, drivers),
+    certificates,
+    doctor: async () => [...(await doctorChecks(ground, drivers)), ...(await certificates.doctor())],
     async keys() {
       const { keys, unreadable } = await keyring.list();
       return { keys: [...keys, ...authorizerKeys(ground)], unreadable };

@@ -1,5 +1,6 @@
 /** The front door: one folder for each outside system. */
 
+export * from './acme/index.ts';
 export * from './activations/index.ts';
 export * from './attendant/index.ts';
 export * from './backup/index.ts';

@@ -32,7 +32,7 @@ export {
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
 export { type ConfigFault, type ConfigLocation, faultsOf, renderFaults } from './configuration/fault.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
-export { type Fleet, routeName } from './fleet/fleet.ts';
+export { type AcmeAuthority, type Fleet, routeName } from './fleet/fleet.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export type { NotifierFile } from './fleet/schema.ts';

@@ -5,3 +5,4 @@ export type { MemberProcess } from './model/snapshot.ts';
 export { routerBuild, routerProgram } from './program.ts';
 export type { RouteMetrics } from './proxy/route.ts';
 export type { RouterMetrics } from './router.ts';
+export { acmeDirectory, acmeFiles, type PendingChallenge } from './tls/acme.ts';

@@ -1,4 +1,5 @@
 import type { Server } from 'node:net';
+import { dirname } from 'node:path';
 import type { RouteEvent, RouteMember, RouteState, Staged } from '@idunn/authority';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
@@ -61,7 +62,7 @@ export class Router {
   private constructor(options: RouterOptions) {
     this.#options = options;
     this.#observations = new Observations(options.clock);
-    this.#certificates = new Certificates(options.timers, options.log, (what) => {
+    this.#certificates = new Certificates(dirname(options.stateFile), options.timers, options.log, (what) => {
       if (what === 'served') this.#listeners.refresh();
       this.#emit({ kind: 'certificates' });
     });

@@ -287,6 +287,8 @@ export interface EngineApi {
   noteTold(incident: string, state: IncidentEvent['state']): void;
   /** All that is amiss with a target's scheduled backups now. Incidents of the codes `unsure` stay as they are. */
   reportBackups(target: string, causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>): void;
+  /** Why a target's certificates are not obtained; `null`: they are. */
+  reportCertificates(target: string, detail: string | null): void;
   /** Whether the binding of a recorded target is missing now: `detail` says so, `null` that it is there. */
   reportBinding(target: string, detail: string | null): void;
   subscribe(listener: (event: EngineEvent) => void): () => void;

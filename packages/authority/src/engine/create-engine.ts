@@ -268,6 +268,13 @@ export function createEngine(
 
     reportBackups: (target, causes, unsure) => core.incidents.report(target, causes, 'backups', unsure),
 
+    reportCertificates: (target, detail) =>
+      core.incidents.report(
+        target,
+        new Map(detail === null ? [] : [['certificate-order-failed', detail]]),
+        'certificates',
+      ),
+
     reportBinding: (target, detail) =>
       core.incidents.report(target, new Map(detail === null ? [] : [['binding-missing', detail]]), 'binding'),
 

@@ -22,7 +22,16 @@ export type Causes = ReadonlyMap<IncidentCode, string>;
  * Who looks at what of a target: its actor, its backups, jobs and binding, the stops on it, its route, the observer's
  * verdicts; and of the whole fleet, the links to the programs beside the daemon.
  */
-export type IncidentSource = 'backups' | 'jobs' | 'work' | 'stops' | 'binding' | 'route' | 'verdicts' | 'links';
+export type IncidentSource =
+  | 'backups'
+  | 'certificates'
+  | 'jobs'
+  | 'work'
+  | 'stops'
+  | 'binding'
+  | 'route'
+  | 'verdicts'
+  | 'links';
 
 /** What one part of the engine says of a target. */
 interface Said {

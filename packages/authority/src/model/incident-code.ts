@@ -8,6 +8,7 @@ export const INCIDENT_CODES = [
   'backup-failed',
   'backup-overdue',
   'binding-missing',
+  'certificate-order-failed',
   'claim-unreadable',
   'continuity-held',
   'engine-fault',

@@ -6,6 +6,7 @@ import type { Environment } from '../edge/environment.ts';
 import { readFacts } from '../edge/repository.ts';
 import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
+import { domainDoubts } from '../init/domains.ts';
 import type { Facts } from '../init/facts.ts';
 import type { Proposal, Store, Wishes } from '../init/model.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
@@ -22,6 +23,7 @@ export interface InitOptions extends CommonOptions {
   readonly port?: number;
   readonly prefix?: readonly string[];
   readonly stripPrefix?: boolean;
+  readonly domain?: readonly string[];
   readonly state?: readonly Store[];
   readonly health?: string;
   readonly tcp?: boolean;
@@ -49,7 +51,12 @@ async function initialise(
   const proposed = await proposeOrAsk(environment, facts.value, wishesOf(words, options));
   if (!proposed.ok) return proposed;
   const proposal = proposed.value;
-  const fleet = await placeInFleet(environment, options, proposal.target);
+  const { domain: domains = [] } = options;
+  const fleet = await placeInFleet(
+    environment,
+    domains.length === 0 ? options : { port: 443, ...options },
+    proposal.target,
+  );
   if (!fleet.ok) return fleet;
   const { text: binding, missing } = bindingText(proposal, facts.value, { ...options, ...fleet.value });
   const recipe = recipeText(proposal, facts.value.prefix);
@@ -61,7 +68,7 @@ async function initialise(
     ...proposal.files.map(({ path, text }) => ({ path: join(directory, path), text })),
     { path: bindingFile, text: binding },
   ];
-  const { faults, start } = await checkFiles({
+  const { faults, start, lacksAuthority } = await checkFiles({
     fleet: { directory: fleet.value.directory, text: fleet.value.text },
     recipe: { file: recipeFile, text: recipe },
     binding: { file: bindingFile, text: binding },
@@ -79,7 +86,7 @@ async function initialise(
     written: written.value,
     files,
     guesses: proposal.guesses,
-    doubts: [...proposal.doubts, ...lacking],
+    doubts: [...proposal.doubts, ...lacking, ...domainDoubts(domains, lacksAuthority === true, fleet.value.directory)],
     faults,
     state: proposal.stores.length === 0 ? null : fleet.value.stateRoot,
     next: await nextWords(

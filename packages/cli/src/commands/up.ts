@@ -13,6 +13,7 @@ import { uncommitted } from '../edge/uncommitted.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
 import { printable, printJson } from '../render/print.ts';
 import { nearest, plural } from '../render/words.ts';
+import { awaitCertificates } from './certificate.ts';
 import { type FollowOptions, followTransaction } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
 
@@ -65,8 +66,9 @@ export async function run(context: Context, request: CommandRequest, options: Fo
   const { transaction, target, asSealed } = receipt.value;
   if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
   environment.err.write(behind(receipt.value) + leftOut(await left));
-  const outcome = await followTransaction(context, { request, target, transaction }, options);
-  return exitOfOutcome(outcome);
+  const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const exit = exitOfOutcome(await followTransaction(context, { request, target, transaction }, options));
+  return request.kind === 'up' && exit === EXIT.done ? awaitCertificates(context, target, untilMs) : exit;
 }
 
 /** The command ahead may wait on a freeze for days, and this one's own events say nothing of that (F2). */

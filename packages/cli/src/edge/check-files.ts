@@ -12,6 +12,8 @@ export interface CheckRequest {
 export interface CheckAnswer {
   readonly faults: readonly (Fault & { readonly code: string })[];
   readonly start: 'embedded' | 'overlapping' | 'gated' | null;
+  /** fleet.toml has no `[acme]`. */
+  readonly lacksAuthority?: boolean;
 }
 
 /** Has the daemon's own parsers check files, in a program of their own: the command never imports them. */

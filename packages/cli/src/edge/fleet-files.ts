@@ -14,7 +14,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
-  ['state', /^(?:keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
+  ['state', /^(?:acme|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];
 
 /**

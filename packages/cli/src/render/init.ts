@@ -33,7 +33,10 @@ export function renderInit(report: InitReport, style: Style): string[] {
     style.bold('Guessed, and why'),
     ...guesses.flatMap(({ what, because }) => [`  ${signs.yes} ${what}`, style.dim(`      ${because}`)]),
     ...(doubts.length === 0 ? [] : ['', style.bold('Uncertain; check these')]),
-    ...doubts.flatMap(({ what, remedy }) => [`  ${style.note(signs.doubt)} ${what}`, `      ${remedy}`]),
+    ...doubts.flatMap(({ what, remedy }) => [
+      `  ${style.note(signs.doubt)} ${what}`,
+      ...remedy.split('\n').map((line) => `      ${line}`),
+    ]),
     '',
     ...(faults.length === 0
       ? [`${style.good(signs.yes)} both files are valid on this machine${startText(report)}`]

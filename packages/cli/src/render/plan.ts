@@ -125,11 +125,12 @@ const packaged = ({ artifact, path }: { artifact: string; path: string }): strin
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
 
 function routeOf(route: NonNullable<PlanAnswer['route']>): string {
-  const { name, listen, prefixes, stripPrefix, holdMs, serviceProtocol, limits = {} } = route;
+  const { name, listen, prefixes, stripPrefix, holdMs, serviceProtocol, tls, limits = {} } = route;
   return [
     `${name} on ${listen.host}:${listen.port}`,
     ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
     `holds at most ${duration(holdMs)}`,
+    ...(tls?.acme === true ? ['certificates by ACME'] : []),
     ...(serviceProtocol === undefined ? [] : ['HTTP/2 to the service']),
     ...(limits.bodyBytes === undefined ? [] : [`bodies up to ${bytes(limits.bodyBytes)}`]),
     ...(limits.firstByteMs === undefined ? [] : [`first byte within ${duration(limits.firstByteMs)}`]),

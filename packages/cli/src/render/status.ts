@@ -147,7 +147,9 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
       lines.push(`route   ${backend} has left: ${because}; requests are held, then refused`);
     }
     for (const { file, names, expiresAt } of route.certificates) {
-      const until = expiresAt === null ? 'cannot be read' : `until ${expiresAt.slice(0, 10)}`;
+      // Only a name of ACME is known before its certificate is.
+      const lacking = names.length === 0 ? 'cannot be read' : 'has no certificate yet';
+      const until = expiresAt === null ? lacking : `until ${expiresAt.slice(0, 10)}`;
       lines.push(`tls     ${names.length === 0 ? file : names.join(', ')} ${until}`);
     }
   }

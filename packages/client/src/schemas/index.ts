@@ -1,6 +1,7 @@
 export * from './authorization.ts';
 export * from './backup.ts';
 export * from './build.ts';
+export * from './certificates.ts';
 export * from './command.ts';
 export * from './common.ts';
 export * from './daemon.ts';

@@ -269,6 +269,7 @@ export const plan = z.object({
       tls: z
         .object({
           certificates: z.array(z.object({ certificate: z.string(), key: z.string() })),
+          acme: z.literal(true).optional(),
           http2: z.boolean().optional(),
         })
         .nullable(),

@@ -27,6 +27,7 @@ import type {
 } from '@idunn/client';
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { Plan, SealedRelease } from '@idunn/release';
+import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { EndingParts } from './ending-parts.ts';
 
@@ -105,6 +106,7 @@ export interface ApiParts {
   /** Open incidents, and with `all` those that are over, of one subject or of the fleet. */
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
   readonly backups: BackupParts;
+  readonly certificates: CertificateParts;
   readonly logs: LogReader;
   readonly execs: ExecService;
   readonly secrets: SecretParts;

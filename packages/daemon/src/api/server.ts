@@ -13,6 +13,7 @@ import { execRoutes } from '../exec/routes.ts';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { invalid, readBody, send } from './answer.ts';
 import { backupRoutes } from './backup-routes.ts';
+import { certificateRoutes } from './certificate-routes.ts';
 import { checkCommand, endingRoutes } from './ending-routes.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
@@ -181,6 +182,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return send(reply, ok(await parts.metrics()));
   });
   backupRoutes(server, parts, knows);
+  certificateRoutes(server, parts, knows);
   planRoutes(server, parts, knows);
   jobsRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);

@@ -50,5 +50,11 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
   await writeFile(join(logs, 'act-old.log'), 'its last words');
   const workload = { retire: () => assert.fail('no activation waits to be retired') };
   const runner = { endAll: () => assert.fail('no build was left') };
-  return { removal: createRemoval(ground, { lease, workload, runner }), lease, plan, hasFiles: () => existsSync(logs) };
+  const acme = { names: async () => [], remove: async () => undefined };
+  return {
+    removal: createRemoval(ground, { lease, workload, runner, acme }),
+    lease,
+    plan,
+    hasFiles: () => existsSync(logs),
+  };
 });

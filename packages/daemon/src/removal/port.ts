@@ -5,6 +5,7 @@ import { deleteState, removeActivations } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { removeBuilds } from '@idunn/release';
+import { removeCertificates } from '../certificates/removal.ts';
 import type { Drivers } from '../drivers.ts';
 import { DAEMON_KINDS, type Ground } from '../ground.ts';
 import { listRecords } from '../records.ts';
@@ -13,6 +14,7 @@ import { whyNotDeletable } from './state.ts';
 
 interface RemovalDrivers extends Pick<Drivers, 'lease'> {
   readonly workload: Pick<Drivers['workload'], 'retire'>;
+  readonly acme: Pick<Drivers['acme'], 'names' | 'remove'>;
   readonly runner: Pick<Drivers['runner'], 'endAll'>;
 }
 
@@ -38,6 +40,7 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       const stops = [stopFile(directories.state, 'freeze', target), stopFile(directories.state, 'hold', target)];
       const caches = await gitCaches(join(directories.cache, 'git'), target);
       for (const path of [join(directories.logs, target), ...stops, ...caches]) await removeTree(path);
+      await removeCertificates(store, drivers.acme, target);
       await keyring.remove(target);
       await ground.secrets.removeAll(target, by);
       for (const kind of DAEMON_KINDS) {

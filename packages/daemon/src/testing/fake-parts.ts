@@ -123,6 +123,7 @@ export class FakeEngine implements EngineApi {
   noteTold = (): void => undefined;
   reportBinding = (): void => undefined;
   reportBackups = (): void => undefined;
+  reportCertificates = (): void => undefined;
 
   subscribe(listener: (event: EngineEvent) => void): () => void {
     this.#listeners.add(listener);
@@ -231,6 +232,10 @@ export function fakeParts(engine: EngineApi): ApiParts {
       endFleet: () => Promise.resolve(refused(refusal('fleet-not-down', 'Not yet down: ghostlight.'))),
       isEnding: () => false,
       isRepeat: () => Promise.resolve(false),
+    },
+    certificates: {
+      list: async () => ({ schema: 'idunn.certificates/v1', directory: null, certificates: [] }),
+      renew: async (name) => refused(refusal('certificate-unknown', name)),
     },
     backups: {
       take: ({ target }) => Promise.resolve(refused(refusal('nothing-to-back-up', `${target} keeps no state`))),

@@ -1,6 +1,7 @@
 import { attendantErrors } from './attendant.ts';
 import { authorityErrors } from './authority.ts';
 import { backupErrors } from './backup.ts';
+import { certificatesErrors } from './certificates.ts';
 import { daemonErrors } from './daemon.ts';
 import { driversErrors } from './drivers.ts';
 import type { CatalogueEntry } from './entry.ts';
@@ -23,6 +24,7 @@ export const catalogueByRoom = {
   backup: backupErrors,
   secrets: secretsErrors,
   router: routerErrors,
+  certificates: certificatesErrors,
   attendant: attendantErrors,
   workload: workloadErrors,
   daemon: daemonErrors,
@@ -39,6 +41,7 @@ const parts = {
   ...backupErrors,
   ...secretsErrors,
   ...routerErrors,
+  ...certificatesErrors,
   ...attendantErrors,
   ...workloadErrors,
   ...daemonErrors,

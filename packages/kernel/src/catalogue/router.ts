@@ -218,7 +218,8 @@ export const routerErrors = entries({
   },
   'route-certificate-expiring': {
     reason: 'A certificate of the route expires soon, or has expired.',
-    remedy: 'Renew it and replace the old pair of files; the router reloads them.',
+    remedy:
+      'Renew it and replace the old pair of files; the router reloads them. With ACME, run idunn certificate list.',
     blame: 'user',
     retry: 'retryable',
   },

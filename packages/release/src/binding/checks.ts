@@ -73,7 +73,7 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
       `route.${field}: ${message}`,
       document.place(['route', related]),
     );
-  const faults: ConfigFault[] = [];
+  const faults = checkTls(document, route);
   const streams = route.protocol === 'tcp';
   if (streams && route.names.length > 0 && route.tls === undefined) {
     faults.push(not('names', 'a TCP stream carries a name only with TLS, and there is no [route.tls]', 'protocol'));
@@ -103,6 +103,43 @@ function checkRoute(document: Document, { route }: Sections<BindingShape>): Conf
   if (route.redirect?.port === route.listen.port && route.redirect.host === route.listen.host) {
     faults.push(not('redirect', 'it is the address of the route itself', 'listen'));
   }
+  return faults;
+}
+
+/** Certificates come from files or by ACME, which can prove only an exact host name of an HTTP route. */
+function checkTls(
+  document: Document,
+  { tls, names, protocol }: NonNullable<Sections<BindingShape>['route']>,
+): ConfigFault[] {
+  if (tls === undefined) return [];
+  const at = (field: string): string[] => ['route', 'tls', field];
+  if (tls.acme !== true) {
+    const missing = (['certificate', 'key'] as const).filter((field) => tls[field] === undefined);
+    return missing.map((field) =>
+      faultAt(
+        document,
+        at(field),
+        'missing-field',
+        `route.tls.${field} is missing: name both files, or set acme = true`,
+      ),
+    );
+  }
+  const faults: ConfigFault[] = [];
+  const not = (path: readonly (string | number)[], message: string): void =>
+    void faults.push(faultAt(document, path, 'invalid-value', message, document.place(at('acme'))));
+  for (const [field, value] of Object.entries({ certificate: tls.certificate, key: tls.key, more: tls.more[0] })) {
+    if (value !== undefined) not(at(field), `route.tls.${field}: with acme = true Idunn keeps the certificates`);
+  }
+  if (protocol === 'tcp')
+    not(['route', 'protocol'], 'route.protocol: only an http route answers the challenges of ACME');
+  if (names.length === 0) not(['route', 'names'], 'route.names: ACME needs the host names to order certificates for');
+  names.forEach((name, index) => {
+    const path = ['route', 'names', index];
+    if (name.startsWith('*.')) {
+      not(path, `route.names: ${name} is a wildcard, which needs DNS-01; list each name, or use certificate files`);
+    } else if (/(?:^|\.)\d+$/.test(name))
+      not(path, `route.names: ${name} is an address, and ACME is asked only for host names`);
+  });
   return faults;
 }
 

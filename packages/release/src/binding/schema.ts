@@ -164,7 +164,9 @@ const route = z.strictObject({
   strip_prefix: z.boolean().optional(),
   tls: z
     .strictObject({
-      ...keyPair,
+      acme: z.boolean().optional(),
+      certificate: absolutePath.optional(),
+      key: absolutePath.optional(),
       more: z.array(z.strictObject(keyPair)).max(63).default([]),
       http2: z.boolean().optional(),
     })

@@ -5,6 +5,13 @@ import type { Directories } from './directories.ts';
 import type { FleetDocument } from './parse.ts';
 import type { NotifierFile } from './schema.ts';
 
+/** The certificate authority of a fleet. Its operator has agreed to the terms. */
+export interface AcmeAuthority {
+  readonly directory: string;
+  readonly contact: string | null;
+  readonly caFile: string | null;
+}
+
 /** A fleet as the authority uses it: every directory resolved, every binding valid. */
 export interface Fleet {
   readonly id: string;
@@ -18,6 +25,7 @@ export interface Fleet {
   readonly notify: readonly NotifierFile[];
   /** Who reads repositories for a root daemon, where one is named, and whose local repositories are read. */
   readonly source: { readonly reader: string | null; readonly originOwners: readonly string[] };
+  readonly acme?: AcmeAuthority;
   /** Profile name to its targets. */
   readonly profiles: Readonly<Record<string, readonly string[]>>;
   /** By target. */
@@ -49,7 +57,7 @@ export function assembleFleet(
       faults.push(faultAt(document, path, 'undefined-reference', `no binding of the fleet has the target "${target}"`));
     });
   }
-  const { id, ports, daemon, notify, source } = fleet;
+  const { id, ports, daemon, notify, source, acme } = fleet;
   return {
     fleet: {
       id,
@@ -59,6 +67,9 @@ export function assembleFleet(
       daemon: { queueDepth: daemon.queue_depth },
       notify,
       source: { reader: source.reader ?? null, originOwners: source.origin_owners },
+      ...(acme === undefined
+        ? {}
+        : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
       profiles,
       bindings: byTarget,
     },

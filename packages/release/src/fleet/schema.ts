@@ -63,6 +63,15 @@ export const fleetShape = {
       origin_owners: z.array(account).max(64).default([]),
     })
     .default({ origin_owners: [] }),
+  acme: z
+    .strictObject({
+      directory: z.url({ protocol: /^https$/, error: 'the https URL of an ACME directory' }).max(2_048),
+      agree_to_terms: z.literal(true, 'true, once you agree to the terms of service of the authority'),
+      contact: z.email('an e-mail address').max(254).optional(),
+      /** Trusted for the directory in place of the public roots. */
+      ca_file: word.min(1).max(4_096).startsWith('/', 'an absolute path').optional(),
+    })
+    .optional(),
   notify: z.array(notifier).max(16).default([]),
   profiles: z
     .record(

@@ -421,9 +421,11 @@ export interface ListenAddress {
 }
 
 export interface RouteTls {
+  /** Each of the route's names gets a certificate from the fleet's authority. */
+  readonly acme?: true;
   /** Whether clients are offered HTTP/2; left out: they are. */
   readonly http2?: boolean;
-  /** Absolute paths of PEM files; the first pair serves a client that names no host. Never empty. */
+  /** Absolute paths of PEM files; the first pair serves a client that names no host. Empty only with `acme`. */
   readonly certificates: readonly { readonly certificate: string; readonly key: string }[];
 }
 

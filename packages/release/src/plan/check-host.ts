@@ -27,7 +27,14 @@ export function checkHost(
     ...checkSteward(fleet, bound, host),
     ...checkIdentity(fleet, bound, host),
     ...checkPorts(bound, host),
+    ...checkAuthority(fleet, bound),
   ];
+}
+
+function checkAuthority(fleet: Fleet, { binding, document }: BindingDocument): ConfigFault[] {
+  if (binding.route?.tls?.acme !== true || fleet.acme !== undefined) return [];
+  const message = 'route.tls.acme: fleet.toml has no [acme] that names the certificate authority';
+  return [faultAt(document, ['route', 'tls', 'acme'], 'acme-not-configured', message)];
 }
 
 function checkNode({ binding, document }: BindingDocument, machine: string): ConfigFault[] {

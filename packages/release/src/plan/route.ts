@@ -31,7 +31,10 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
 }
 
 const compileTls = ({ certificate, key, more, http2 }: NonNullable<BoundRoute['tls']>): RouteTls => ({
-  certificates: [{ certificate, key }, ...more],
+  // A checked binding has both files, or ACME.
+  ...(certificate === undefined || key === undefined
+    ? { certificates: [], acme: true }
+    : { certificates: [{ certificate, key }, ...more] }),
   ...(http2 === undefined ? {} : { http2 }),
 });
 

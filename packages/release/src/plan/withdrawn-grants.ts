@@ -106,11 +106,13 @@ function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Gr
   const { name, listen, protocol, names, tls, redirect, trustedProxies } = used;
   const hasNames = names.length === 0 ? route.names.length === 0 : names.every((one) => route.names.includes(one));
   const hasPrefixes = used.prefixes?.every((one) => route.prefixes?.includes(one)) ?? route.prefixes === undefined;
-  const files = tls?.certificates.map(({ certificate }) => certificate).join(', ');
+  const files =
+    tls?.acme === true ? 'certificates by ACME' : tls?.certificates.map(({ certificate }) => certificate).join(', ');
   const hasTls =
     tls === null
       ? route.tls === null
-      : tls.certificates.every((pair) => route.tls?.certificates.some((one) => isEqual(one, pair)));
+      : tls.acme === route.tls?.acme &&
+        tls.certificates.every((pair) => route.tls?.certificates.some((one) => isEqual(one, pair)));
   return [
     [['route', 'name'], name === route.name, `calls its route ${name}`],
     [['route', 'listen'], isEqual(listen, route.listen), `listens on ${listen.host}:${listen.port}`],

@@ -24,12 +24,11 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
   names: z.array(name.regex(/^[a-z0-9.*-]+$/)).max(LIMITS.namesPerRoute),
   tls: z
     .strictObject({
-      certificates: z
-        .array(z.strictObject({ certificate: file, key: file }))
-        .min(1)
-        .max(LIMITS.certificatesPerRoute),
+      certificates: z.array(z.strictObject({ certificate: file, key: file })).max(LIMITS.certificatesPerRoute),
+      acme: z.literal(true).exactOptional(),
       http2: z.boolean().exactOptional(),
     })
+    .refine(({ certificates, acme }) => certificates.length > 0 !== (acme === true), 'either certificates or acme')
     .nullable(),
   redirect: address.nullable(),
   proxyProtocol: z.boolean(),

@@ -7,17 +7,20 @@ import { ClientConnection } from '../http1/client-connection.ts';
 import { ClientSession } from '../http2/client-session.ts';
 import { LIMITS } from '../limits.ts';
 import type { PlaceKind } from '../model/place.ts';
+import { ACME_PROTOCOL, type Challenges } from '../tls/acme.ts';
 import { Handshakes } from './handshakes.ts';
 import { type Names, nameOf } from './names.ts';
-import { redirect, refuse } from './own-answer.ts';
+import { answerChallenge, redirect, refuse } from './own-answer.ts';
 import type { ClientSide, Connection, ConnectionHost } from './sides.ts';
-import { ACCEPTED } from './socket.ts';
+import { ACCEPTED, ignore } from './socket.ts';
 
 export interface ListenerSurroundings {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Told of a fault of our own in a connection, outside any exchange; that connection is ended. */
   readonly faulted: (error: unknown) => void;
+  /** Answered in place of a redirect. */
+  readonly challenges?: Pick<Challenges, 'answerTo'>;
 }
 
 /** A server of requests, over TLS when it is given `tls`. It gives each request to the route of its host and path. */
@@ -78,6 +81,8 @@ export class HttpListener {
 
   #accept(socket: Socket): void {
     const { servername, alpnProtocol } = socket as Partial<TLSSocket>;
+    // The handshake was the whole answer (RFC 8737, 4).
+    if (alpnProtocol === ACME_PROTOCOL) return socket.on('error', ignore).destroySoon();
     const host = this.#hostFor(typeof servername === 'string' ? nameOf(servername) : null);
     const connection = alpnProtocol === 'h2' ? new ClientSession(socket, host) : new ClientConnection(socket, host);
     this.#connections.set(socket, connection);
@@ -106,6 +111,8 @@ export class HttpListener {
   }
 
   #dispatch(client: ClientSide, head: RequestHead, name: string, tlsName: string | null): void {
+    const proof = this.#kind === 'redirect' ? this.#surroundings.challenges?.answerTo(name, head.target) : null;
+    if (typeof proof === 'string') return answerChallenge(client, proof);
     const paths = this.#names.pathsOf(name);
     if (paths === undefined && this.#names.first === undefined) return refuse(client, 'route-without-member');
     if (paths === undefined) return refuse(client, 'request-misdirected');

@@ -1,11 +1,12 @@
 import type { Server } from 'node:net';
-import type { TlsOptions, Server as TlsServer } from 'node:tls';
+import type { SecureContext, TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ListenAddress } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
 import type { RouteAddress } from '../model/place.ts';
 import type { Inheritance } from '../succession/inheritance.ts';
+import { ACME_PROTOCOL, type Challenges } from '../tls/acme.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Pair } from '../tls/pair.ts';
 import { HttpListener } from './http-listener.ts';
@@ -165,13 +166,14 @@ export class Listeners {
       if (names.first === undefined) this.#log.write('exchange-fault', { address: place.text, error: whereOf(error) });
       else names.first.faulted(error);
     };
-    const surroundings = { ...this.#time, faulted };
+    const { challenges } = this.#certificates;
+    const surroundings = { ...this.#time, faulted, challenges };
     switch (place.kind) {
       case 'http':
       case 'redirect':
         return { names, listener: new HttpListener(place.kind, names, null, surroundings) };
       case 'https': {
-        const tls = { ...this.#tls(names), ALPNCallback: chooseProtocol(names) };
+        const tls = withChallenges({ ...this.#tls(names), ALPNCallback: chooseProtocol(names) }, challenges);
         return { names, listener: new HttpListener('https', names, tls, surroundings) };
       }
       case 'tcp':
@@ -199,6 +201,28 @@ export class Listeners {
     const contract = route?.served?.contract;
     return contract === undefined ? null : this.#certificates.pairFor(contract, name);
   }
+}
+
+/** Shows a pending challenge's certificate to a client that offers nothing but the protocol of TLS-ALPN-01. */
+function withChallenges(tls: TlsOptions, challenges: Challenges): TlsOptions {
+  // In TLS 1.3 the protocol is chosen before the certificate, in TLS 1.2 after it.
+  const chosen = new WeakMap<TLSSocket, SecureContext>();
+  return {
+    ...tls,
+    ALPNCallback(this: TLSSocket, offer) {
+      const isChallenge = offer.protocols.length === 1 && offer.protocols[0] === ACME_PROTOCOL;
+      const context = isChallenge ? challenges.contextFor(nameOf(offer.servername || '')) : null;
+      if (context === null) return tls.ALPNCallback?.(offer);
+      chosen.set(this, context);
+      this.setKeyCert(context);
+      return ACME_PROTOCOL;
+    },
+    SNICallback(this: TLSSocket, name, answer) {
+      const context = chosen.get(this);
+      if (context === undefined) tls.SNICallback?.(name, answer);
+      else answer(null, context);
+    },
+  };
 }
 
 /** HTTP/2 where the client offers it and the route of its name allows it (RFC 7301, 3.2). */

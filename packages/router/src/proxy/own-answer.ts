@@ -60,6 +60,10 @@ export function redirect(client: ClientSide, { host, target }: RequestHead, port
   answer(client, 308, `Location: https://${authority}${target === '*' ? '' : target}\r\n`, NO_BYTES);
 }
 
+export function answerChallenge(client: ClientSide, body: string): void {
+  answer(client, 200, 'Content-Type: application/octet-stream\r\nCache-Control: no-store\r\n', Buffer.from(body));
+}
+
 function answer(client: ClientSide, status: number, lines: string, body: Buffer): void {
   const head = {
     status,

@@ -1,14 +1,18 @@
-import { type FSWatcher, watch } from 'node:fs';
+import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import type { CertificateState } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refused, type Timers } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import type { Log } from '../log.ts';
-import { type Pair, type PairFiles, readPair } from './pair.ts';
+import { acmeFiles, Challenges } from './acme.ts';
+import { type Pair, type PairFiles, placeholderPair, readPair } from './pair.ts';
+
+/** `name`: the host whose certificate the daemon obtains by ACME. Its file may not be there yet. */
+type Source = PairFiles & { readonly name?: string };
 
 interface Held {
-  readonly files: PairFiles;
+  readonly files: Source;
   /** The last pair that was whole: it is served until a newer one is (F26). */
   pair: Pair | null;
   /** Why what the files hold now is not served. */
@@ -18,20 +22,25 @@ interface Held {
   reading: Promise<void>;
 }
 
-const idOf = ({ certificate, key }: PairFiles): string => `${certificate}\n${key}`;
+const idOf = ({ certificate, key, name }: Source): string => name ?? `${certificate}\n${key}`;
 
 /**
  * The certificates of all routes. Each pair of files is read when a route first names it, and again when its directory
  * tells of a change; connections that stand keep what they began with.
  */
 export class Certificates {
+  readonly challenges: Challenges;
   readonly #held = new Map<string, Held>();
+  readonly #state: string;
+  #placeholder: Pair | null = null;
   readonly #timers: Timers;
   readonly #log: Log;
   readonly #changed: (what: 'served' | 'problem') => void;
 
   /** `changed` is called when another pair is served from now on, or the files have another problem. */
-  constructor(timers: Timers, log: Log, changed: (what: 'served' | 'problem') => void) {
+  constructor(state: string, timers: Timers, log: Log, changed: (what: 'served' | 'problem') => void) {
+    this.challenges = new Challenges(state, (name) => this.#held.get(name)?.files.name === name);
+    this.#state = state;
     this.#timers = timers;
     this.#log = log;
     this.#changed = changed;
@@ -42,18 +51,19 @@ export class Certificates {
    * which an earlier version is served is no reason to hold a deployment up; its problem is told by `states`.
    */
   async admit(contract: RouteContract): Promise<Outcome<'usable'>> {
-    for (const files of contract.tls?.certificates ?? []) {
+    for (const files of this.#sources(contract)) {
       const held = this.#hold(files);
       this.#read(held);
       await held.reading;
-      if (held.pair === null && held.problem !== null) return refused(held.problem);
+      // The daemon replaces a damaged file of ACME once the route is served.
+      if (held.pair === null && held.problem !== null && files.name === undefined) return refused(held.problem);
     }
     return ok('usable');
   }
 
   /** Reads the pairs of what is served already; a faulty one is a problem of that route and of no other. */
   async resume(contract: RouteContract): Promise<void> {
-    for (const files of contract.tls?.certificates ?? []) {
+    for (const files of this.#sources(contract)) {
       const held = this.#hold(files);
       if (held.pair === null) this.#read(held);
       await held.reading;
@@ -62,6 +72,10 @@ export class Certificates {
 
   /** What a client is shown that asks for `name`: the first certificate that is for it, else the first of all. */
   pairFor(contract: RouteContract, name: string): Pair | null {
+    if (contract.tls?.acme === true) {
+      const own = contract.names.includes(name) ? name : (contract.names[0] ?? '');
+      return this.#held.get(own)?.pair ?? (this.#placeholder ??= placeholderPair());
+    }
     const pairs = this.#of(contract).flatMap(({ pair }) => (pair === null ? [] : [pair]));
     return pairs.find((pair) => pair.fits(name)) ?? pairs[0] ?? null;
   }
@@ -69,7 +83,7 @@ export class Certificates {
   states(contract: RouteContract): readonly CertificateState[] {
     return this.#of(contract).map(({ files, pair, problem }) => ({
       file: files.certificate,
-      names: pair?.names ?? [],
+      names: files.name === undefined ? (pair?.names ?? []) : [files.name],
       validFromMs: pair?.fromMs ?? null,
       expiresAtMs: pair?.untilMs ?? null,
       problem: problem?.reason ?? null,
@@ -84,7 +98,7 @@ export class Certificates {
 
   /** Forgets what none of these contracts names. */
   keep(contracts: readonly RouteContract[]): void {
-    const used = new Set(contracts.flatMap(({ tls }) => (tls?.certificates ?? []).map(idOf)));
+    const used = new Set(contracts.flatMap((contract) => this.#sources(contract).map(idOf)));
     for (const [id, held] of this.#held) if (!used.has(id)) this.#drop(id, held);
   }
 
@@ -92,18 +106,30 @@ export class Certificates {
     for (const [id, held] of this.#held) this.#drop(id, held);
   }
 
-  #of(contract: RouteContract): readonly Held[] {
-    return (contract.tls?.certificates ?? []).flatMap((files) => this.#held.get(idOf(files)) ?? []);
+  #sources({ tls, names }: RouteContract): readonly Source[] {
+    if (tls?.acme !== true) return tls?.certificates ?? [];
+    return names.map((name) => {
+      const { certificate } = acmeFiles(this.#state, name);
+      return { certificate, key: certificate, name };
+    });
   }
 
-  #hold(files: PairFiles): Held {
+  #of(contract: RouteContract): readonly Held[] {
+    return this.#sources(contract).flatMap((files) => this.#held.get(idOf(files)) ?? []);
+  }
+
+  #hold(files: Source): Held {
     const known = this.#held.get(idOf(files));
     if (known !== undefined) return known;
     // The directories, not the files: a renewal puts another file, or another link, in the place of the old one.
-    const directories = new Set([dirname(files.certificate), dirname(files.key)]);
+    // Of a file of ACME the daemon tells.
+    const { name } = files;
+    const directories = new Set(name === undefined ? [dirname(files.certificate), dirname(files.key)] : []);
+    // A route that moves from files to ACME keeps its certificate until the first one is issued (I7).
+    const before = name === undefined ? undefined : [...this.#held.values()].find(({ pair }) => pair?.fits(name));
     const held: Held = {
       files,
-      pair: null,
+      pair: before?.pair ?? null,
       problem: null,
       watchers: [...directories].flatMap((directory) => this.#watch(directory, () => this.#soon(held))),
       withdrawReading: null,
@@ -140,6 +166,10 @@ export class Certificates {
 
   async #readAfter(before: Promise<void>, held: Held): Promise<void> {
     await before;
+    if (held.files.name !== undefined && !existsSync(held.files.certificate)) {
+      held.problem = null;
+      return;
+    }
     const read = await readPair(held.files);
     const told = held.problem?.reason;
     held.problem = read.ok ? null : read.refusal;

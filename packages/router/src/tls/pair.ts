@@ -6,6 +6,7 @@ import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RouteTls } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
+import { placeholderCredentials } from './placeholder.ts';
 
 /** Where a certificate with its chain, and its private key, are kept. */
 export type PairFiles = RouteTls['certificates'][number];
@@ -54,6 +55,11 @@ export async function readPair(files: PairFiles): Promise<Outcome<Pair>> {
   } catch (error) {
     return unusable(`it is not a PEM certificate and key (${(error as NodeJS.ErrnoException).code ?? 'unreadable'})`);
   }
+}
+
+export function placeholderPair(): Pair {
+  const credentials = { ...placeholderCredentials(), minVersion: 'TLSv1.2' } as const;
+  return { credentials, context: contextOf(credentials), fits: () => false, names: [], fromMs: 0, untilMs: 0 };
 }
 
 /**

@@ -13,6 +13,8 @@ export interface BindingResources {
   /** Path prefixes by which the route shares its port. */
   readonly prefix?: readonly string[];
   readonly stripPrefix?: boolean;
+  /** Host names that are served to the world, with certificates by ACME. */
+  readonly domain?: readonly string[];
 }
 
 /** The binding of a proposal. Answers also the programs that it needs and that were not found. */
@@ -22,6 +24,7 @@ export function bindingText(
   place: BindingResources,
 ): { readonly text: string; readonly missing: readonly string[] } {
   const { target, steps, service, stores, variables, open, capabilities } = proposal;
+  const { domain: domains = [] } = place;
   const missing = new Set<string>();
   const where = (name: string): string => {
     const found = facts.programs[name] ?? null;
@@ -102,7 +105,8 @@ export function bindingText(
       '# The stable address that clients connect to.',
       '[route]',
       ...(proposal.health.kind === 'tcp' ? ['protocol = "tcp"'] : []),
-      `listen = { host = "127.0.0.1", port = ${place.port} }`,
+      `listen = { host = "${domains.length === 0 ? '127.0.0.1' : '0.0.0.0'}", port = ${place.port} }`,
+      ...(domains.length === 0 ? [] : [`names = ${listOf(domains)}`, 'redirect = { host = "0.0.0.0", port = 80 }']),
       ...(place.prefix === undefined ? [] : [`prefixes = ${listOf(place.prefix)}`]),
       ...(place.stripPrefix === true ? ['strip_prefix = true'] : []),
       ...(proposal.health.kind === 'tcp'
@@ -112,6 +116,9 @@ export function bindingText(
             'trusted_proxies = []',
           ]),
     ].join('\n'),
+    domains.length === 0
+      ? null
+      : '# Each name gets a certificate from the authority under [acme] of fleet.toml.\n[route.tls]\nacme = true',
   ]);
   return { text, missing: [...missing] };
 }

@@ -1,0 +1,37 @@
+import { z } from 'zod';
+import { instant, refusal } from './common.ts';
+
+export const certificateAnswer = z.object({
+  schema: z.literal('idunn.certificate/v1'),
+  name: z.string(),
+  targets: z.array(z.string()),
+  /** A certificate is stored that has not expired. */
+  valid: z.boolean(),
+  /** An order runs, or waits for its turn. */
+  ordering: z.boolean(),
+  /** `null` while `ordering`. */
+  nextOrderAt: instant.nullable(),
+  issued: z
+    .object({
+      file: z.string(),
+      serial: z.string(),
+      expiresAt: instant,
+      directory: z.string().nullable(),
+      challenge: z.enum(['http-01', 'tls-alpn-01']).nullable(),
+    })
+    .nullable(),
+  /** Orders that failed in a row, and why the last one did. */
+  failures: z.int(),
+  failure: refusal.nullable(),
+});
+
+export const certificates = z.object({
+  schema: z.literal('idunn.certificates/v1'),
+  directory: z.string().nullable(),
+  certificates: z.array(certificateAnswer),
+});
+
+export const renewCertificateRequest = z.strictObject({ name: z.string().min(1).max(253) });
+
+export type CertificateAnswer = z.infer<typeof certificateAnswer>;
+export type Certificates = z.infer<typeof certificates>;

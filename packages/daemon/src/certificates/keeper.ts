@@ -1,0 +1,204 @@
+import type { AcmeDriver, IssuedCertificate, OrderFailure, OrderFault } from '@idunn/drivers';
+import type { Clock, Timers } from '@idunn/kernel';
+import type { AcmeAuthority, RouteContract } from '@idunn/release';
+import { type Schedule, scheduleOf } from './schedule.ts';
+
+/** Timers are monotonic, so the wall clock is read again after this time at the latest. */
+const LOOK_AGAIN_MS = 600_000;
+const AFTER_FAULT_MS = 10_000;
+
+export interface KeeperMeans {
+  readonly acme: AcmeDriver;
+  /** As fleet.toml was read last. */
+  readonly authority: () => AcmeAuthority | null;
+  /** The route of a target's admitted release. */
+  readonly routeOf: (target: string) => Promise<RouteContract | null>;
+  /** Has the router read the files again; whether it did. */
+  readonly reload: () => Promise<boolean>;
+  /** Why a target's certificates are not obtained; `null`: they are. */
+  readonly report: (target: string, detail: string | null) => void;
+  /** Says where a route is reached, for somebody whose name leads elsewhere. */
+  readonly whereIs: (route: RouteContract) => string;
+  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly timers: Timers;
+  readonly log: (text: string) => void;
+}
+
+export interface KeptName extends Schedule {
+  readonly name: string;
+  readonly targets: readonly string[];
+  readonly route: RouteContract;
+  readonly certificate: IssuedCertificate | null;
+  /** Its order runs, or waits for its turn. */
+  readonly isOrdering: boolean;
+}
+
+/** Keeps a certificate for each name that an admitted route asks for, with one order at a time. */
+export class CertificateKeeper {
+  readonly #means: KeeperMeans;
+  readonly #routes = new Map<string, RouteContract>();
+  /** Targets whose route is to be read again; `true`: an operator has just deployed it. */
+  readonly #changed = new Map<string, boolean>();
+  readonly #asked = new Set<string>();
+  /** Failures that a full disk did not take. Without them the authority would be asked without a pause. */
+  readonly #unwritten = new Map<string, OrderFailure>();
+  #order: { readonly name: string; readonly ended: Promise<void> } | null = null;
+  /** At first too: the last daemon may have died between a certificate and its reload. */
+  #mustReload = true;
+  #turn: Promise<unknown> = Promise.resolve();
+  #cancelTimer: (() => void) | null = null;
+  #stopped = false;
+
+  constructor(means: KeeperMeans) {
+    this.#means = means;
+  }
+
+  /** Takes up what is admitted for these targets. After an operator's deployment, no back-off delays a failing name. */
+  follow(targets: readonly string[], isDeployed: boolean): void {
+    for (const target of targets) this.#changed.set(target, isDeployed || this.#changed.get(target) === true);
+    this.#lookSoon();
+  }
+
+  /** Begins what is due, and answers every name as it stands. With `renew`, that name is due now. */
+  look(renew?: string): Promise<readonly KeptName[]> {
+    return this.#inTurn(() => this.#look(renew));
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#cancelTimer?.();
+    await this.#turn;
+    this.#means.acme.close();
+    await this.#order?.ended;
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch((fault: unknown) => {
+      this.#means.log(`the certificates could not be looked at: ${String(fault)}`);
+      this.#lookIn(AFTER_FAULT_MS);
+    });
+    return done;
+  }
+
+  #lookSoon(): void {
+    if (!this.#stopped) void this.look().catch(() => undefined);
+  }
+
+  #lookIn(delayMs: number): void {
+    this.#cancelTimer?.();
+    if (!this.#stopped) this.#cancelTimer = this.#means.timers.after(Math.max(1, delayMs), () => this.#lookSoon());
+  }
+
+  async #look(renew: string | undefined): Promise<readonly KeptName[]> {
+    const { clock, report, reload } = this.#means;
+    await this.#readRoutes();
+    const names = new Set([...this.#routes.values()].flatMap((route) => route.names));
+    if (renew !== undefined && this.#order?.name !== renew) this.#asked.add(renew);
+    for (const name of this.#asked) if (!names.has(name)) this.#asked.delete(name);
+    this.#cancelTimer?.();
+    if (names.size === 0) return [];
+    if (this.#mustReload) this.#mustReload = !(await reload());
+    const kept: KeptName[] = [];
+    for (const name of [...names].toSorted()) kept.push(await this.#read(name));
+    for (const target of this.#routes.keys()) {
+      const failing = kept.filter(({ targets, isIncident }) => isIncident && targets.includes(target));
+      report(target, failing.length === 0 ? null : failing.map(incidentText).join(' '));
+    }
+    const due = kept.filter(({ isOrdering }) => isOrdering);
+    const next = due.find(({ isValid }) => !isValid) ?? due.toSorted((a, b) => a.atMs - b.atMs)[0];
+    if (next !== undefined && this.#order === null && !this.#stopped) this.#begin(next);
+    const waits = kept.flatMap(({ atMs, isOrdering }) => (isOrdering ? [] : [atMs - clock.wallMs()]));
+    this.#lookIn(Math.min(this.#mustReload ? AFTER_FAULT_MS : LOOK_AGAIN_MS, ...waits));
+    return kept;
+  }
+
+  async #readRoutes(): Promise<void> {
+    for (const [target, isDeployed] of this.#changed) {
+      this.#changed.delete(target);
+      const route = await this.#means.routeOf(target).catch((fault: unknown) => {
+        this.#changed.set(target, isDeployed);
+        throw fault;
+      });
+      if (route?.tls?.acme !== true) {
+        if (this.#routes.delete(target)) this.#means.report(target, null);
+        continue;
+      }
+      this.#routes.set(target, route);
+      for (const name of isDeployed ? route.names : []) {
+        if (this.#order?.name !== name && (await this.#read(name)).isIncident) this.#asked.add(name);
+      }
+    }
+  }
+
+  async #read(name: string): Promise<KeptName> {
+    const { acme, authority, clock } = this.#means;
+    const { certificate, failure } = await acme.read(name);
+    const routes = [...this.#routes].filter(([, route]) => route.names.includes(name));
+    const route = (routes.find(([, { redirect }]) => redirect !== null) ?? routes[0])?.[1];
+    if (route === undefined) throw new TypeError(`no route has the name ${name}`);
+    const facts = {
+      certificate,
+      failure: this.#unwritten.get(name) ?? failure,
+      directory: authority()?.directory ?? '',
+      hasRedirect: route.redirect !== null,
+      isAsked: this.#asked.has(name),
+    };
+    const nowMs = clock.wallMs();
+    const schedule = scheduleOf(facts, nowMs);
+    // A wish that the authority's Retry-After forbids is refused, not kept.
+    if (schedule.atMs > nowMs) this.#asked.delete(name);
+    const isOrdering = this.#order?.name === name || schedule.atMs <= nowMs;
+    return { ...schedule, name, targets: routes.map(([target]) => target).toSorted(), route, certificate, isOrdering };
+  }
+
+  #begin(kept: KeptName): void {
+    const { acme, authority } = this.#means;
+    const { name, challenges } = kept;
+    const asked = authority();
+    this.#asked.delete(name);
+    const answer = asked === null ? Promise.resolve(NO_AUTHORITY) : acme.order({ authority: asked, name, challenges });
+    const ended = answer.then((said) =>
+      // In turn, so that no look sees the files of before and no order.
+      this.#inTurn(async () => {
+        this.#order = null;
+        if (said.kind === 'fault') await this.#failed(kept, said, asked?.directory ?? '');
+        if (said.kind === 'issued') this.#issued(name);
+        this.#lookSoon();
+      }),
+    );
+    this.#order = { name, ended };
+  }
+
+  #issued(name: string): void {
+    this.#unwritten.delete(name);
+    this.#mustReload = true;
+    this.#means.log(`a certificate for ${name} was issued`);
+  }
+
+  async #failed({ name, route, failure: before }: KeptName, fault: OrderFault, directory: string): Promise<void> {
+    const { acme, clock, whereIs, log } = this.#means;
+    const { code, notBeforeMs } = fault;
+    const reason = code === 'certificate-name-unproven' ? `${fault.reason} ${whereIs(route)}` : fault.reason;
+    const failure = { code, reason, notBeforeMs, directory, atMs: clock.wallMs(), count: (before?.count ?? 0) + 1 };
+    log(`the order for ${name} failed: ${reason}`);
+    await acme.noteFailure(name, failure).then(
+      () => this.#unwritten.delete(name),
+      () => this.#unwritten.set(name, failure),
+    );
+  }
+}
+
+const NO_AUTHORITY = {
+  kind: 'fault',
+  code: 'acme-not-configured',
+  reason: 'fleet.toml has no [acme] any more.',
+  notBeforeMs: null,
+} as const;
+
+export function incidentText({ name, certificate, failure }: KeptName): string {
+  const until = certificate === null ? null : new Date(certificate.expiresAtMs).toISOString();
+  const stands =
+    until === null ? `${name} has no certificate` : `The certificate of ${name} (until ${until}) is not renewed`;
+  return `${stands}: ${failure?.reason}`;
+}

@@ -1,0 +1,132 @@
+import { networkInterfaces } from 'node:os';
+import type { EngineApi, EngineEvent } from '@idunn/authority';
+import type { CertificateAnswer, Certificates, DoctorCheck } from '@idunn/client';
+import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import { listRecords } from '../records.ts';
+import { admittedDossier } from '../verify/dossier.ts';
+import { CertificateKeeper, incidentText, type KeptName } from './keeper.ts';
+
+export interface CertificateParts {
+  list(target: string | undefined): Promise<Certificates>;
+  /** Answers once the order is under way. */
+  renew(name: string): Promise<Outcome<CertificateAnswer>>;
+}
+
+export interface CertificateService extends CertificateParts {
+  start(): Promise<void>;
+  hear(event: EngineEvent): void;
+  /** Nothing for a fleet that asks for no certificate. */
+  doctor(): Promise<readonly DoctorCheck[]>;
+  stop(): Promise<void>;
+}
+
+/** The certificates that a fleet obtains by ACME. */
+export function composeCertificates(
+  { fleet, machine, store, log }: Ground,
+  { acme, router }: Drivers,
+  engine: EngineApi,
+): CertificateService {
+  const keeper = new CertificateKeeper({
+    acme,
+    authority: () => fleet.last.fleet.acme ?? null,
+    routeOf: async (target) => (await admittedDossier(store, target))?.plan.route ?? null,
+    reload: async () => (await router.reloadCertificates()).ok,
+    report: (target, detail) => engine.reportCertificates(target, detail),
+    whereIs,
+    clock: machine.clock,
+    timers: machine.timers,
+    log: (text) => log.info({ part: 'certificates' }, text),
+  });
+  return {
+    async start() {
+      // A fleet without ACME does not pay for reading every plan.
+      const stored = await acme.names().catch(() => null);
+      if (fleet.last.fleet.acme === undefined && stored?.length === 0) return;
+      const targets = (await listRecords(store, 'target', null)).map(({ target }) => target);
+      keeper.follow(targets, false);
+    },
+    hear(event) {
+      if (event.event === 'outcome') keeper.follow([event.target], ['admitted', 'unchanged'].includes(event.outcome));
+    },
+    async list(target) {
+      const kept = (await keeper.look()).filter(({ targets }) => target === undefined || targets.includes(target));
+      const directory = fleet.last.fleet.acme?.directory ?? null;
+      return { schema: 'idunn.certificates/v1', directory, certificates: kept.map(answerOf) };
+    },
+    async renew(name) {
+      await fleet.read();
+      const all = await keeper.look(name);
+      const kept = all.find((one) => one.name === name);
+      if (kept === undefined) {
+        const known = all.length === 0 ? 'none does' : `those that do: ${all.map((one) => one.name).join(', ')}`;
+        return refused(refusal('certificate-unknown', `No running target asks for ${name} by ACME; ${known}.`));
+      }
+      if (kept.isOrdering) return ok(answerOf(kept));
+      const reason = `The authority asked for no order before ${isoOf(kept.atMs)}. ${kept.failure?.reason}`;
+      return refused(refusal('certificate-rate-limited', reason));
+    },
+    doctor: async () => (await keeper.look()).map(checkOf),
+    stop: () => keeper.stop(),
+  };
+}
+
+const isoOf = (atMs: number): string => new Date(atMs).toISOString();
+
+function answerOf({ name, targets, certificate, failure, isValid, isOrdering, atMs }: KeptName): CertificateAnswer {
+  return {
+    schema: 'idunn.certificate/v1',
+    name,
+    targets: [...targets],
+    valid: isValid,
+    ordering: isOrdering,
+    nextOrderAt: isOrdering ? null : isoOf(atMs),
+    issued:
+      certificate === null
+        ? null
+        : {
+            file: certificate.file,
+            serial: certificate.serial,
+            expiresAt: isoOf(certificate.expiresAtMs),
+            directory: certificate.origin?.directory ?? null,
+            challenge: certificate.origin?.challenge ?? null,
+          },
+    failures: failure?.count ?? 0,
+    failure:
+      failure === null ? null : { code: failure.code, reason: failure.reason, remedy: catalogue[failure.code].remedy },
+  };
+}
+
+function checkOf(kept: KeptName): DoctorCheck {
+  const { name, certificate, failure } = kept;
+  const check = 'certificate';
+  if (failure !== null) {
+    const verdict = kept.isIncident ? 'bad' : 'note';
+    return { check, verdict, detail: incidentText(kept), remedy: catalogue[failure.code].remedy };
+  }
+  if (certificate === null || kept.isOrdering) {
+    return { check, verdict: 'note', detail: `${name} is being ordered`, remedy: null };
+  }
+  const detail = `${name} until ${isoOf(certificate.expiresAtMs)}; it is renewed at ${isoOf(kept.atMs)}`;
+  return { check, verdict: 'good', detail, remedy: null };
+}
+
+const ADDRESSES_SHOWN = 6;
+
+function whereIs({ listen, redirect }: RouteContract): string {
+  const places = [listen, ...(redirect === null ? [] : [redirect])].map(({ host, port }) => `${host}:${port}`);
+  const own = ownAddresses().slice(0, ADDRESSES_SHOWN);
+  return `The route listens on ${places.join(' and ')}${own.length === 0 ? '' : `; this machine has ${own.join(', ')}`}.`;
+}
+
+/** None under a service manager that forbids netlink sockets. */
+function ownAddresses(): readonly string[] {
+  try {
+    const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+    return all.filter(({ internal, address }) => !internal && !address.startsWith('fe80:')).map((one) => one.address);
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,2 @@
+export { type AcmeDriver, createAcmeDriver } from './driver.ts';
+export type { ChallengeType, IssuedCertificate, NameRecord, OrderFailure, OrderFault } from './model.ts';

@@ -1,0 +1,55 @@
+import type { Code } from '@idunn/kernel';
+import type { AcmeAuthority } from '@idunn/release';
+
+export type ChallengeType = 'http-01' | 'tls-alpn-01';
+
+export const ORDER_FAULTS = [
+  'acme-not-configured',
+  'certificate-authority-unreachable',
+  'certificate-name-unproven',
+  'certificate-not-stored',
+  'certificate-rate-limited',
+  'certificate-refused',
+] as const satisfies readonly Code[];
+
+/** Why an order gave no certificate. */
+export interface OrderFault {
+  readonly code: (typeof ORDER_FAULTS)[number];
+  readonly reason: string;
+  /** The authority's `Retry-After`, as a time of the wall clock. */
+  readonly notBeforeMs: number | null;
+}
+
+/** The last of the orders that failed in a row. */
+export interface OrderFailure extends OrderFault {
+  /** Of the authority that was asked; empty where the fleet names none. */
+  readonly directory: string;
+  readonly atMs: number;
+  readonly count: number;
+}
+
+export interface IssuedCertificate {
+  readonly file: string;
+  readonly serial: string;
+  readonly validFromMs: number;
+  readonly expiresAtMs: number;
+  /** How it was obtained; `null` of a file that somebody else put there. */
+  readonly origin: { readonly directory: string; readonly challenge: ChallengeType; readonly atMs: number } | null;
+}
+
+/** What the state directory holds of one host name. */
+export interface NameRecord {
+  readonly certificate: IssuedCertificate | null;
+  readonly failure: OrderFailure | null;
+}
+
+export interface CertificateOrder {
+  /** The fleet's state directory. */
+  readonly state: string;
+  readonly authority: AcmeAuthority;
+  readonly name: string;
+  /** Tried in this order. */
+  readonly challenges: readonly ChallengeType[];
+}
+
+export type OrderAnswer = { readonly kind: 'issued' } | ({ readonly kind: 'fault' } & OrderFault);

@@ -1,0 +1,64 @@
+import type { OrderFault } from './model.ts';
+
+const HOUR_MS = 3_600_000;
+/** The longest window of Let's Encrypt's limits. A longer wait is taken for a mistake. */
+const LONGEST_WAIT_MS = 168 * HOUR_MS;
+const DETAIL_LIMIT = 500;
+
+/** Ends an order with what the operator is told. */
+export class OrderError extends Error {
+  readonly fault: OrderFault;
+
+  constructor(code: OrderFault['code'], reason: string, notBeforeMs: number | null = null) {
+    super(reason);
+    this.fault = { code, reason, notBeforeMs };
+  }
+}
+
+/** A problem document (RFC 8555, 6.7) as far as it is one. Its words go to terminals and notifiers. */
+export function problemOf(document: unknown): { readonly type: string; readonly detail: string } {
+  const { type, detail } = (typeof document === 'object' && document !== null ? document : {}) as Record<
+    string,
+    unknown
+  >;
+  const words = typeof detail === 'string' ? detail.replace(/[\s\p{Cc}]+/gu, ' ').trim() : '';
+  return {
+    type: typeof type === 'string' ? type.replace('urn:ietf:params:acme:error:', '') : '',
+    detail: words.slice(0, DETAIL_LIMIT).replace(/\.$/, '') || 'it gave no reason',
+  };
+}
+
+/** `Retry-After` is seconds or a date (RFC 9110, 10.2.3). */
+export function retryAfterMs(header: unknown, nowMs: number): number | null {
+  if (typeof header !== 'string') return null;
+  const atMs = /^\d+$/.test(header) ? nowMs + Number(header) * 1_000 : Date.parse(header);
+  return atMs > nowMs ? Math.min(atMs, nowMs + LONGEST_WAIT_MS) : null;
+}
+
+/** For an answer of the authority with a status of 400 or more. */
+export function errorOfAnswer(status: number, document: unknown, retryAfter: unknown, nowMs: number): OrderError {
+  const { type, detail } = problemOf(document);
+  const notBeforeMs = retryAfterMs(retryAfter, nowMs);
+  if (status === 429 || type === 'rateLimited') {
+    const reason = `The authority limits orders: ${detail}.`;
+    return new OrderError('certificate-rate-limited', reason, notBeforeMs ?? nowMs + HOUR_MS);
+  }
+  const code = status >= 500 ? 'certificate-authority-unreachable' : 'certificate-refused';
+  return new OrderError(code, `The authority answered ${status}: ${detail}.`, notBeforeMs);
+}
+
+/** What a failed validation means, by its problem's type. */
+const CAUSES: Readonly<Record<string, string>> = {
+  dns: 'has no usable DNS record',
+  connection: 'leads to an address where nothing accepts the connection',
+  unauthorized: 'leads to another server',
+  incorrectResponse: 'leads to another server',
+  tls: 'leads to another server',
+  caa: 'has a CAA record that excludes this authority',
+};
+
+export function validationText(name: string, challenge: string, document: unknown): string {
+  const { type, detail } = problemOf(document);
+  const cause = Object.hasOwn(CAUSES, type) ? CAUSES[type] : 'could not be validated';
+  return `${name} ${cause} (${challenge}: ${detail}).`;
+}

@@ -1,0 +1,67 @@
+import { join } from 'node:path';
+import type { SecureContext } from 'node:tls';
+import { readPlainFileSync } from '@idunn/kernel';
+import { z } from 'zod';
+import { LIMITS } from '../limits.ts';
+
+/** Where the files of each host name are kept, below the directory of the router's state. */
+export const acmeDirectory = (state: string): string => join(state, 'acme', 'certificates');
+
+/** The files of one name that the router reads. Key and chain share a file, so one rename replaces both. */
+export const acmeFiles = (
+  state: string,
+  name: string,
+): { readonly certificate: string; readonly challenge: string } => ({
+  certificate: join(acmeDirectory(state), name, 'certificate.pem'),
+  challenge: join(acmeDirectory(state), name, 'challenge.json'),
+});
+
+const challengeSchema = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('http-01'), token: z.string(), answer: z.string() }),
+  z.object({ type: z.literal('tls-alpn-01'), cert: z.string(), key: z.string() }),
+]);
+export type PendingChallenge = z.infer<typeof challengeSchema>;
+
+export const ACME_PROTOCOL = 'acme-tls/1';
+const CHALLENGE_PATH = '/.well-known/acme-challenge/';
+
+/** Answers an authority's challenges. They are read from their files when asked for, so they survive a restart. */
+export class Challenges {
+  readonly #state: string;
+  readonly #isManaged: (name: string) => boolean;
+
+  constructor(state: string, isManaged: (name: string) => boolean) {
+    this.#state = state;
+    this.#isManaged = isManaged;
+  }
+
+  /** The body for a request of HTTP-01 (RFC 8555, 8.3); `null` for any other request. */
+  answerTo(name: string, target: string): string | null {
+    const pending = target.startsWith(CHALLENGE_PATH) ? this.#pending(name) : null;
+    return pending?.type === 'http-01' && target === `${CHALLENGE_PATH}${pending.token}` ? pending.answer : null;
+  }
+
+  /** The certificate for a handshake of TLS-ALPN-01 (RFC 8737, 3). */
+  contextFor(name: string): SecureContext | null {
+    const pending = this.#pending(name);
+    if (pending?.type !== 'tls-alpn-01') return null;
+    try {
+      return process.getBuiltinModule('node:tls').createSecureContext({ cert: pending.cert, key: pending.key });
+    } catch {
+      return null;
+    }
+  }
+
+  /** A client chooses the name, so only one of a contract becomes a path. A damaged file fails only its order. */
+  #pending(name: string): PendingChallenge | null {
+    if (!this.#isManaged(name)) return null;
+    try {
+      const bytes = readPlainFileSync(acmeFiles(this.#state, name).challenge, {
+        limitBytes: LIMITS.certificateFileBytes,
+      });
+      return bytes === null ? null : challengeSchema.parse(JSON.parse(bytes.toString('utf8')));
+    } catch {
+      return null;
+    }
+  }
+}
