@@ -10,6 +10,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   secrets: 'Secrets',
   setup: 'Setting up a server',
   router: 'The built-in router',
+  certificates: 'Certificates by ACME',
   attendant: 'The attendant',
   workload: 'Workloads',
   daemon: 'The daemon and its API',

@@ -37,7 +37,7 @@ test('certificates by ACME, from the first up to the removal', { skip: NO_PEBBLE
       /Waiting for a certificate for shop\S+ from https.*\n.* has a certificate/,
     );
     assert.equal((await visit(fleet, SHOP, root)).body, 'shop');
-    assert.equal((await fleet.up('blog')).outcome.outcome, 'admitted', 'the outcome stays the last line');
+    assert.match(await succeeds('up', 'blog', '--json'), /"outcome":"admitted".*\n$/, 'it stays the last line');
     assert.equal((await visit(fleet, BLOG, root)).body, 'blog');
     const listed = certificates.parse(JSON.parse(await succeeds('certificate', 'list', '--json')));
     assert.deepEqual(

@@ -3,6 +3,7 @@ import type { SecureContext } from 'node:tls';
 import { readPlainFileSync } from '@idunn/kernel';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
+import { contextOf } from './pair.ts';
 
 /** Where the files of each host name are kept, below the directory of the router's state. */
 export const acmeDirectory = (state: string): string => join(state, 'acme', 'certificates');
@@ -46,7 +47,7 @@ export class Challenges {
     const pending = this.#pending(name);
     if (pending?.type !== 'tls-alpn-01') return null;
     try {
-      return process.getBuiltinModule('node:tls').createSecureContext({ cert: pending.cert, key: pending.key });
+      return contextOf({ cert: pending.cert, key: pending.key });
     } catch {
       return null;
     }

@@ -66,7 +66,7 @@ export function placeholderPair(): Pair {
  * A client's second greeting (RFC 8446, 4.1.4) is read under the context that its name chose. Node lets a context
  * choose a protocol only once a socket with ALPN was made of it; without one such a client would get no HTTP/2.
  */
-function contextOf(credentials: Pair['credentials']): Pair['context'] {
+export function contextOf(credentials: Pair['credentials']): Pair['context'] {
   const { createSecureContext, TLSSocket } = process.getBuiltinModule('node:tls');
   const secureContext = createSecureContext(credentials);
   new TLSSocket(new Socket(), { isServer: true, secureContext, ALPNProtocols: ['h2'] }).destroy();
