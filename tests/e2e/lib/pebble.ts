@@ -53,7 +53,8 @@ export async function startPebble(t: Pick<Scope, 'after'>, options: PebbleOption
   const children: ChildProcess[] = [];
   t.after(async () => {
     const running = children.filter((child) => child.exitCode === null && child.signalCode === null);
-    await Promise.all(running.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
+    for (const child of running) child.kill('SIGKILL');
+    await Promise.all(running.map((child) => once(child, 'exit')));
     await rm(work, { recursive: true, force: true });
   });
   const [caFile, keyFile, config] = [join(work, 'api.pem'), join(work, 'api.key'), join(work, 'pebble.json')];

@@ -32,7 +32,8 @@ export async function obtain(asked: CertificateOrder, clock: Clock, timers: Time
   for (const challenge of new Set([...(resumed === null ? [] : [resumed.open.challenge]), ...asked.challenges])) {
     const { open, order } = resumed ?? (await place(work, challenge));
     resumed = null;
-    const invalid = await validate(work, order, challenge).finally(() => unlinkIfThere(files.challenge));
+    const invalid = await validate(work, order, challenge);
+    await unlinkIfThere(files.challenge);
     if (invalid === null) {
       await collect(work, open, order);
       for (const file of [files.failure, files.order]) await unlinkIfThere(file);
