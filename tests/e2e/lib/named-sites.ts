@@ -23,7 +23,7 @@ export function addSite(fleet: Fleet, target: string, names: readonly string[], 
     health: 'kind = "http"\npath = "/"\ninterval_ms = 200\ntimeout_ms = 5_000\nfreshness_ms = 30_000',
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port: tlsPort,
-    route: `names = ${JSON.stringify(names)}\n${redirects ? `redirect = { host = "127.0.0.1", port = ${httpPort} }` : ''}`,
+    route: `names = ${JSON.stringify(names)}\n${redirects ? `redirect = { port = ${httpPort} }` : ''}`,
     binding: '\n[route.tls]\nacme = true\n',
   });
 }

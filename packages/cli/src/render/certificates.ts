@@ -26,5 +26,7 @@ export function renderCertificates({ certificates }: Certificates, style: Style)
   return [...table([head, ...rows]), ...failed];
 }
 
-export const issuedLine = ({ name, issued }: CertificateAnswer, style: Style): string =>
-  `${style.good(signsOf(style).yes)} ${name} has a certificate${issued === null ? '' : ` until ${dateTimeOf(issued.expiresAt)}`}`;
+export function issuedLine({ name, issued }: CertificateAnswer, style: Style): string {
+  const until = issued === null ? '' : ` until ${dateTimeOf(issued.expiresAt)}`;
+  return `${style.good(signsOf(style).yes)} ${name} has a certificate${until}`;
+}

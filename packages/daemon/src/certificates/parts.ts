@@ -118,7 +118,8 @@ const ADDRESSES_SHOWN = 6;
 function whereIs({ listen, redirect }: RouteContract): string {
   const places = [listen, ...(redirect === null ? [] : [redirect])].map(({ host, port }) => `${host}:${port}`);
   const own = ownAddresses().slice(0, ADDRESSES_SHOWN);
-  return `The route listens on ${places.join(' and ')}${own.length === 0 ? '' : `; this machine has ${own.join(', ')}`}.`;
+  const machine = own.length === 0 ? '' : `; this machine has ${own.join(', ')}`;
+  return `The route listens on ${places.join(' and ')}${machine}.`;
 }
 
 /** None under a service manager that forbids netlink sockets. */

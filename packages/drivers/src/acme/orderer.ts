@@ -1,4 +1,3 @@
-import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { systemClock, systemTimers } from '@idunn/kernel';
 import { messageOf } from '../errors.ts';
@@ -32,5 +31,4 @@ const answer = await obtain(asked, systemClock(), systemTimers).then(
   (): OrderAnswer => ({ kind: 'issued' }),
   (error: unknown): OrderAnswer => ({ kind: 'fault', ...faultOf(error) }),
 );
-writeSync(1, `${JSON.stringify(answer)}\n`);
-process.exit(0);
+process.stdout.write(`${JSON.stringify(answer)}\n`, () => process.exit(0));
