@@ -16,6 +16,7 @@ const DEAREST_FIRST = [
   'rollback',
   'web-worker',
   'secrets',
+  'ci',
   'gone',
   'shared-server',
   'hostile-repo',

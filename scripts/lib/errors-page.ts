@@ -14,6 +14,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   attendant: 'The attendant',
   workload: 'Workloads',
   daemon: 'The daemon and its API',
+  remote: 'Servers over ssh, and restricted keys',
   ladder: 'The ladder',
 };
 

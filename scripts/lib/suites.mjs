@@ -139,5 +139,6 @@ export const DEBIAN_PACKAGES = [
   { package: 'nginx', program: 'nginx', because: 'a guide puts it in front of a route' },
   { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
+  { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];

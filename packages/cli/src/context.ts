@@ -12,6 +12,7 @@ import {
 } from '@idunn/client';
 import type { Environment } from './edge/environment.ts';
 import { exitOfRefusal } from './exit.ts';
+import type { SshTunnel } from './remote/tunnel.ts';
 import { printJson, printLines } from './render/print.ts';
 import { renderRefusal } from './render/refusal.ts';
 import { type Style, styleOf } from './render/style.ts';
@@ -31,9 +32,37 @@ export interface Context {
   readonly located: Located;
   readonly directories: FleetDirectories;
   readonly client: Client;
+  /** With `--host`. The fleet's files are then not on this machine. */
+  readonly server?: SshTunnel;
+}
+
+const servers = new WeakMap<Environment, SshTunnel>();
+
+/** From now on, every context of this command is about the server's fleet. */
+export const useServer = (environment: Environment, server: SshTunnel): void => void servers.set(environment, server);
+
+export const leaveServer = (environment: Environment): void => servers.get(environment)?.close();
+
+async function openRemote(environment: Environment, json: boolean, server: SshTunnel): Promise<Answer<Context>> {
+  const located = await server.locate();
+  if (!located.ok) return located;
+  const context: Context = {
+    environment,
+    json,
+    style: styleOf(environment, environment.out),
+    located: { directory: server.name + located.value.directory, by: `${located.value.by} on ${server.name}` },
+    get directories(): never {
+      throw new TypeError('a command that needs the fleet’s directories must not be listed in remote/reach.ts');
+    },
+    client: createClient(server),
+    server,
+  };
+  return { ok: true, value: context };
 }
 
 export async function openContext(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
+  const server = servers.get(environment);
+  if (server !== undefined) return openRemote(environment, options.json ?? false, server);
   const { directory, home } = environment;
   const variable = (name: string): string | undefined => environment.variable(name);
   const located = await locateFleet({ option: options.fleet, directory, home, variable });

@@ -23,6 +23,7 @@ import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { type Finish, reason, withTransactionOptions } from './program-options.ts';
 import { releaseCommands } from './program-release.ts';
+import { accessCommands } from './program-remote.ts';
 import { secretCommands } from './program-secret.ts';
 
 const EXAMPLES = `
@@ -228,6 +229,7 @@ export function program(environment: Environment, finish: Finish): Command {
   jobCommands(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
+  accessCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);
   completionCommands(idunn, environment, finish);
   return idunn;

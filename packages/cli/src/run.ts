@@ -1,17 +1,20 @@
 import type { RefusalAnswer } from '@idunn/client';
 import { refusal } from '@idunn/kernel';
 import { type Command, CommanderError } from 'commander';
-import { refuse } from './context.ts';
+import { leaveServer, refuse } from './context.ts';
 import type { Environment } from './edge/environment.ts';
 import { EXIT } from './exit.ts';
 import { program } from './program.ts';
+import { ANSWERED, hostOption } from './program-remote.ts';
 
 /** Runs the words of the command line; answers the exit code. Nothing is done before all of them are checked (F6). */
 export async function run(environment: Environment): Promise<number> {
   let code: number = EXIT.done;
-  const idunn = program(environment, (result) => {
+  const finish = (result: number): void => {
     code = result;
-  });
+  };
+  const idunn = program(environment, finish);
+  hostOption(idunn, environment, finish);
   const json = environment.argv.includes('--json');
   let wrong = '';
   const output = {
@@ -32,9 +35,12 @@ export async function run(environment: Environment): Promise<number> {
   } catch (error) {
     if (error instanceof Error && 'syscall' in error) return refuse(environment, json, unusable(error));
     if (!(error instanceof CommanderError)) throw error;
+    if (error.code === ANSWERED) return code;
     if (error.exitCode === 0) return EXIT.done;
     if (json) refuse(environment, json, wrongWords(error, wrong));
     return EXIT.usage;
+  } finally {
+    leaveServer(environment);
   }
 }
 

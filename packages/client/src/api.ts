@@ -4,6 +4,9 @@ export const API_VERSION = 1;
 /** The header that every answer carries. */
 export const API_HEADER = 'idunn-api';
 
+/** The header in which the bridge of `--host` names the restricted ssh key that asks. */
+export const KEY_HEADER = 'idunn-key';
+
 /** File name of the operator's socket in the runtime directory. */
 export const OPERATOR_SOCKET = 'operator.sock';
 

@@ -35,6 +35,7 @@ import type { Status } from './schemas/status.ts';
 import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
 import { askJson, askText, open, readAnswer } from './transport/request.ts';
+import { type DaemonAddress, nameOfAddress } from './transport/tunnel.ts';
 
 export type LogQuery = {
   readonly activation?: string;
@@ -49,6 +50,7 @@ export type LogQuery = {
 
 /** The daemon's API. Every answer is a value or a refusal; nothing here throws for what a person can meet. */
 export interface Client {
+  /** The path of the socket, or the name of the tunnel. */
   readonly socket: string;
   version(): Promise<Answer<Version>>;
   fleet(): Promise<Answer<FleetAnswer>>;
@@ -115,12 +117,12 @@ export interface Client {
 }
 
 /** A client of the daemon that listens on `socket`. Opens nothing until it is asked something. */
-export function createClient(socket: string): Client {
+export function createClient(socket: DaemonAddress): Client {
   const get = <T>(path: string): Promise<Answer<T>> => askJson<T>({ socket, method: 'GET', path });
   const post = <T>(path: string, body: unknown): Promise<Answer<T>> =>
     askJson<T>({ socket, method: 'POST', path, body });
   return {
-    socket,
+    socket: nameOfAddress(socket),
     version: () => get('/v1/version'),
     fleet: () => get('/v1/fleet'),
     status: () => get('/v1/status'),
@@ -182,7 +184,11 @@ async function* parsed<T>(lines: AsyncIterable<string>): AsyncGenerator<T> {
   for await (const line of lines) yield JSON.parse(line) as T;
 }
 
-async function streamLines(socket: string, path: string, signal: AbortSignal): Promise<Answer<AsyncIterable<string>>> {
+async function streamLines(
+  socket: DaemonAddress,
+  path: string,
+  signal: AbortSignal,
+): Promise<Answer<AsyncIterable<string>>> {
   const opened = await open({ socket, method: 'GET', path, signal });
   if (!opened.ok) return opened;
   if (opened.value.statusCode === 200) return { ok: true, value: linesOf(opened.value, signal) };
@@ -195,7 +201,7 @@ async function streamLines(socket: string, path: string, signal: AbortSignal): P
   };
 }
 
-async function execEvents(socket: string, body: ExecRequest): Promise<Answer<AsyncIterable<ExecEvent>>> {
+async function execEvents(socket: DaemonAddress, body: ExecRequest): Promise<Answer<AsyncIterable<ExecEvent>>> {
   const ask = { socket, method: 'POST', path: '/v1/execs', body } as const;
   const opened = await open(ask);
   if (!opened.ok) return opened;

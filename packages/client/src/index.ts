@@ -1,5 +1,5 @@
 export { type Answer, answered, type DeepReadonly, declined } from './answer.ts';
-export { API_HEADER, API_VERSION, OPERATOR_SOCKET, SOCKET_PATH_LIMIT_BYTES } from './api.ts';
+export { API_HEADER, API_VERSION, KEY_HEADER, OPERATOR_SOCKET, SOCKET_PATH_LIMIT_BYTES } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';
 export {
   type Account,
@@ -23,4 +23,6 @@ export { targetHealthOf } from './health.ts';
 export type * from './schemas/index.ts';
 export { EventStreamParser, type StreamMessage } from './transport/event-stream.ts';
 export { type Followed, type FollowRequest, follow } from './transport/follow.ts';
+export { daemonUnreachable } from './transport/request.ts';
+export type { DaemonAddress, Tunnel } from './transport/tunnel.ts';
 export { upload } from './transport/upload.ts';

@@ -95,6 +95,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     rule: 'write',
     because: 'creates stores for the owner of their root',
   },
+  { path: `${cli}/edge/authorized-keys-file.ts`, rule: 'write', because: 'makes the directory of authorized_keys' },
   { path: `${cli}/edge/daemon-process.ts`, rule: 'write', because: 'opens the log of the daemon that it starts' },
   { path: `${cli}/edge/daemon-process.ts`, rule: 'environment', because: 'hands its own on to a foreground daemon' },
   { path: `${cli}/edge/fleet-files.ts`, rule: 'write', because: 'deletes the files of a fleet that has ended' },

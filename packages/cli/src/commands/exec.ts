@@ -45,6 +45,8 @@ export async function execute(
   }
   const ended = await relay(opened.value, events.value, terminal !== null);
   if (ended === null) {
+    const down = opened.value.server?.whyDown();
+    if (down) return refuse(environment, json, { ...down, remedy: 'That ends the command; run it again.' });
     return refuse(environment, json, refusal('daemon-unreachable', 'The daemon is gone, which ends the command.'));
   }
   if (ended.refusal === null) return ended.exitCode ?? EXIT.failed;

@@ -51,11 +51,12 @@ export async function followTransaction(
       ? () => undefined
       : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
   const reporter = reporterFor(kind, environment, target, transaction, taken.request.kind);
+  const giveUp = (): void => leaveFor(context.server?.whyDown() ? 'server-gone' : 'daemon-gone');
   let endGiveUp: (() => void) | null = null;
   try {
     for await (const followed of client.events({ transaction, signal: stop.signal })) {
       reporter.told(followed);
-      if (followed.kind === 'lost') endGiveUp ??= environment.after(GIVE_UP_MS, () => leaveFor('daemon-gone'));
+      if (followed.kind === 'lost') endGiveUp ??= environment.after(GIVE_UP_MS, giveUp);
       else {
         endGiveUp?.();
         endGiveUp = null;
@@ -74,21 +75,22 @@ export async function followTransaction(
 const ended = ({ progress }: Reporter, followed: Followed): OutcomeEvent | null =>
   followed.kind === 'lost' ? null : progress.outcome;
 
-type Leaving = 'detached' | 'interrupted' | 'timeout' | 'daemon-gone';
+type Leaving = 'detached' | 'interrupted' | 'timeout' | 'daemon-gone' | 'server-gone';
 
 function leave(
-  { environment, json }: Context,
+  { environment, json, server }: Context,
   { request, target, transaction }: Taken,
   because: Leaving,
 ): OutcomeNameAnswer {
   const about = 'target' in request ? target : transaction;
+  const idunn = server?.idunn ?? 'idunn';
   if (json) printJson(environment, stillGoing(target, transaction, environment.nowMs()));
   else {
     environment.err.write(
       `${sentenceOf(because)} ${target} continues in ${transaction}.\n` +
         (because === 'daemon-gone' ? '  start it:    idunn daemon --detach\n' : '') +
-        `  look again:  idunn ${request.kind} ${about}${choiceOf(request)} --operation-id ${request.operationId}\n` +
-        '  or:          idunn status --watch\n',
+        `  look again:  ${idunn} ${request.kind} ${about}${choiceOf(request)} --operation-id ${request.operationId}\n` +
+        `  or:          ${idunn} status --watch\n`,
     );
   }
   return 'waiting';
@@ -116,6 +118,8 @@ function sentenceOf(because: Leaving): string {
       return 'Timed out while following; nothing was stopped.';
     case 'daemon-gone':
       return `The daemon has not answered for ${duration(GIVE_UP_MS)}; the next one resumes the work.`;
+    case 'server-gone':
+      return `The server has not been reached for ${duration(GIVE_UP_MS)}; nothing was stopped.`;
   }
 }
 

@@ -44,6 +44,8 @@ export async function logs(environment: Environment, target: string, options: Lo
     return EXIT.done;
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ECONNRESET')) throw error;
+    const down = opened.value.server?.whyDown();
+    if (down) return refuse(environment, json, { ...down, remedy: 'Run the command again.' });
     const remedy = 'Run the command again once the daemon runs; the programs go on writing their logs.';
     return refuse(environment, json, { code: 'daemon-unreachable', reason: 'the daemon broke off the log', remedy });
   } finally {

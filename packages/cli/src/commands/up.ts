@@ -80,8 +80,8 @@ function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
 }
 
 /** Git never runs as root. */
-async function uncommittedOf({ located, environment }: Context, target: string): Promise<readonly string[]> {
-  if (environment.root) return [];
+async function uncommittedOf({ located, environment, server }: Context, target: string): Promise<readonly string[]> {
+  if (environment.root || server !== undefined) return [];
   const source = await boundSource(located.directory, target);
   return source === null ? [] : uncommitted(source);
 }
@@ -105,14 +105,18 @@ async function submit(
 ): Promise<Answer<OperationReceiptAnswer>> {
   const first = await client.command(request);
   if (first.ok || !isLost(first.refusal)) return first;
-  environment.err.write('The daemon disconnected before it answered; retrying for up to a minute.\n');
-  for (let asked = 0; asked < ASK_AGAIN_TIMES; asked++) {
+  const isDaemon = first.refusal.code === 'daemon-unreachable';
+  const who = isDaemon ? 'daemon' : 'server';
+  environment.err.write(`The ${who} disconnected before it answered; retrying for up to a minute.\n`);
+  const untilMs = environment.nowMs() + ASK_AGAIN_TIMES * ASK_AGAIN_MS;
+  for (let asked = 0; asked < ASK_AGAIN_TIMES && environment.nowMs() < untilMs; asked++) {
     await new Promise<void>((resolve) => void environment.after(ASK_AGAIN_MS, resolve));
     const answer = await client.command(request);
-    if (answer.ok || answer.refusal.code !== 'daemon-unreachable') return answer;
+    if (answer.ok || !/^(?:daemon-unreachable$|host-)/.test(answer.refusal.code)) return answer;
   }
   const words = `the command with --operation-id ${request.operationId}`;
-  const remedy = `Run idunn daemon --detach, then ${words}: it is never run twice.`;
+  const before = isDaemon ? 'Run idunn daemon --detach, then' : 'Once the server answers, run';
+  const remedy = `${before} ${words}: it is never run twice.`;
   return { ok: false, refusal: { ...first.refusal, remedy } };
 }
 
@@ -120,7 +124,7 @@ const ASK_AGAIN_MS = 250;
 const ASK_AGAIN_TIMES = 240;
 
 const isLost = ({ code, reason }: RefusalAnswer): boolean =>
-  code === 'daemon-unreachable' && reason.includes('hang up');
+  code === 'host-lost' || (code === 'daemon-unreachable' && reason.includes('hang up'));
 
 /** The last line of `up --json` when nothing was begun. */
 const rejection = (target: string | null, refusal: RefusalAnswer, nowMs: number): OutcomeLine =>

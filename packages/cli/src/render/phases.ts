@@ -53,9 +53,8 @@ export function renderWait({ wait, lost }: Pick<TransactionProgress, 'wait' | 'l
     lines.push(`      ${style.note('waiting')} ${waitText(wait)}`);
   }
   if (lost !== null) {
-    lines.push(
-      `      ${style.note(lost.reason)}; asking again. ${lost.remedy} The next daemon resumes the recorded work.`,
-    );
+    const next = lost.code.startsWith('host-') ? '' : ' The next daemon resumes the recorded work.';
+    lines.push(`      ${style.note(lost.reason)}; asking again. ${lost.remedy}${next}`);
   }
   return lines;
 }

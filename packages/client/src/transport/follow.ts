@@ -4,6 +4,7 @@ import type { TransactionAnswer } from '../schemas/transaction.ts';
 import { EventStreamParser } from './event-stream.ts';
 import { pause } from './pause.ts';
 import { open, readAnswer } from './request.ts';
+import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 
 /** What a follower is told. `snapshot` stands for everything that went before it. */
 export type Followed =
@@ -16,7 +17,7 @@ const FIRST_RETRY_MS = 50;
 const LAST_RETRY_MS = 2_000;
 
 export interface FollowRequest {
-  readonly socket: string;
+  readonly socket: DaemonAddress;
   /** Narrow to one transaction, which also sends its snapshot first, or to one target. */
   readonly transaction?: string;
   readonly target?: string;
@@ -61,7 +62,7 @@ export async function* follow(request: FollowRequest): AsyncGenerator<Followed> 
       if (!answer.ok) refusal = answer.refusal;
     }
     if (request.signal.aborted) return;
-    yield { kind: 'lost', refusal, retryMs };
+    yield { kind: 'lost', refusal: whyTunnelIsDown(request.socket) ?? refusal, retryMs };
     await pause(retryMs, request.signal);
     retryMs = Math.min(retryMs * 2, LAST_RETRY_MS);
   }
@@ -79,8 +80,8 @@ const read = (event: string, data: string): Followed =>
     ? { kind: 'snapshot', transaction: JSON.parse(data) as TransactionAnswer }
     : { kind: 'event', event: JSON.parse(data) as EventAnswer };
 
-const lostRefusal = (socket: string): RefusalAnswer => ({
+const lostRefusal = (socket: DaemonAddress): RefusalAnswer => ({
   code: 'daemon-unreachable',
-  reason: `the daemon closed the connection on ${socket}`,
+  reason: `the daemon closed the connection on ${nameOfAddress(socket)}`,
   remedy: 'Run idunn daemon --detach.',
 });

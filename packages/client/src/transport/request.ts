@@ -1,6 +1,8 @@
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { type Answer, answered, declined } from '../answer.ts';
 import { API_HEADER, API_VERSION } from '../api.ts';
+import type { RefusalAnswer } from '../schemas/common.ts';
+import { type DaemonAddress, nameOfAddress, whyTunnelIsDown } from './tunnel.ts';
 import { whileAlive } from './while-alive.ts';
 
 // Not imported: a module that imports node:http loads fetch and WebSocket with it, 15 ms and 13 MB.
@@ -10,7 +12,7 @@ const { request } = process.getBuiltinModule('node:http');
 const ANSWER_LIMIT_BYTES = 64 * 1024 * 1024;
 
 export interface ApiRequest {
-  readonly socket: string;
+  readonly socket: DaemonAddress;
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly body?: unknown;
@@ -21,12 +23,18 @@ export interface ApiRequest {
 }
 
 /** Opens one request over the daemon's Unix socket; refused when nobody answers or another API version does. */
-export function open(ask: ApiRequest): Promise<Answer<IncomingMessage>> {
+export async function open(ask: ApiRequest): Promise<Answer<IncomingMessage>> {
+  if (typeof ask.socket === 'string') return send(ask, { socketPath: ask.socket });
+  const connection = await ask.socket.connect(ask.signal);
+  return connection.ok ? send(ask, { createConnection: () => connection.value }) : connection;
+}
+
+function send(ask: ApiRequest, way: RequestOptions): Promise<Answer<IncomingMessage>> {
   return new Promise((resolve) => {
     const body = ask.body === undefined ? undefined : JSON.stringify(ask.body);
     const outgoing = request(
       {
-        socketPath: ask.socket,
+        ...way,
         method: ask.method,
         path: ask.path,
         headers: {
@@ -139,15 +147,21 @@ function parse(text: string): unknown {
 const unexpected = (path: string, what: string): Answer<never> =>
   declined('daemon-answer-unexpected', `${path} answered ${what}`, 'Run idunn doctor, and look at the daemon log.');
 
-const silent = (socket: string, silentMs: number): Answer<never> =>
+const silent = (socket: DaemonAddress, silentMs: number): Answer<never> =>
   declined(
     'daemon-silent',
-    `the daemon takes connections on ${socket} and has answered nothing for ${silentMs / 1_000} s`,
+    `the daemon takes connections on ${nameOfAddress(socket)} and has answered nothing for ${silentMs / 1_000} s`,
     'Wait if the machine is busy. If its process is stopped, send it SIGCONT; if it hangs, end it with SIGKILL and ' +
       'run idunn daemon --detach: services keep running.',
   );
 
-function unreachable(socket: string, error: unknown): Answer<never> {
+const unreachable = (socket: DaemonAddress, error: unknown): Answer<never> => ({
+  ok: false,
+  refusal: whyTunnelIsDown(socket) ?? daemonUnreachable(nameOfAddress(socket), error),
+});
+
+/** The refusal for an error of the connection to a daemon. */
+export function daemonUnreachable(socket: string, error: unknown): RefusalAnswer {
   const code = (error as NodeJS.ErrnoException).code;
   const why =
     code === 'ENOENT'
@@ -157,9 +171,9 @@ function unreachable(socket: string, error: unknown): Answer<never> {
         : code === 'EACCES'
           ? 'it belongs to another user'
           : (error as Error).message;
-  return declined(
-    'daemon-unreachable',
-    `the daemon does not answer on ${socket}: ${why}`,
-    code === 'EACCES' ? 'Run the command as the user that runs the daemon.' : 'Run idunn daemon --detach.',
-  );
+  return {
+    code: 'daemon-unreachable',
+    reason: `the daemon does not answer on ${socket}: ${why}`,
+    remedy: code === 'EACCES' ? 'Run the command as the user that runs the daemon.' : 'Run idunn daemon --detach.',
+  };
 }

@@ -1,11 +1,16 @@
 import { type Answer, declined } from '../answer.ts';
 import { askJson } from './request.ts';
+import type { DaemonAddress } from './tunnel.ts';
 
 /**
  * Sends a stream of bytes and answers the route's JSON. `bytes` is read only as fast as the daemon takes it, and no
  * further once the daemon has answered. If it throws, the daemon sees an upload that broke off, never a shorter one.
  */
-export async function upload<T>(socket: string, path: string, bytes: AsyncIterable<Uint8Array>): Promise<Answer<T>> {
+export async function upload<T>(
+  socket: DaemonAddress,
+  path: string,
+  bytes: AsyncIterable<Uint8Array>,
+): Promise<Answer<T>> {
   const failures: unknown[] = [];
   async function* watched(): AsyncGenerator<Uint8Array> {
     try {

@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Requester } from '@idunn/authority';
+import { KEY_HEADER } from '@idunn/client';
 import type { Evidence } from '@idunn/kernel';
 import type { PeerCredentials } from '@idunn/kernel/ownership';
 
@@ -16,10 +18,21 @@ export const OPERATOR = 'operator';
  */
 export async function whoAsks(
   parts: { requester(socket: Socket): Promise<string> },
-  { socket, body }: { readonly socket: Socket; readonly body: unknown },
+  {
+    socket,
+    body,
+    headers,
+  }: { readonly socket: Socket; readonly body: unknown; readonly headers?: IncomingHttpHeaders },
 ): Promise<Requester> {
   const reason = (body as { readonly reason?: unknown } | null | undefined)?.reason;
-  return { actor: await parts.requester(socket), tenant: 'local', ...(typeof reason === 'string' ? { reason } : {}) };
+  // The bridge takes the name from the key's line in authorized_keys. It adds to what is proven, and replaces nothing.
+  const key = headers?.[KEY_HEADER];
+  const through = typeof key === 'string' && /^[a-z0-9-]{1,63}$/.test(key) ? `/key:${key}` : '';
+  return {
+    actor: (await parts.requester(socket)) + through,
+    tenant: 'local',
+    ...(typeof reason === 'string' ? { reason } : {}),
+  };
 }
 
 export interface RequesterOptions {

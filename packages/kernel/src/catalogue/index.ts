@@ -9,6 +9,7 @@ import { kernelErrors } from './kernel.ts';
 import { ladderErrors } from './ladder.ts';
 import { readinessErrors } from './readiness.ts';
 import { releaseErrors } from './release.ts';
+import { remoteErrors } from './remote.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
 import { setupErrors } from './setup.ts';
@@ -29,6 +30,7 @@ export const catalogueByRoom = {
   workload: workloadErrors,
   daemon: daemonErrors,
   setup: setupErrors,
+  remote: remoteErrors,
   ladder: ladderErrors,
 } as const;
 
@@ -46,6 +48,7 @@ const parts = {
   ...workloadErrors,
   ...daemonErrors,
   ...setupErrors,
+  ...remoteErrors,
   ...ladderErrors,
 };
 

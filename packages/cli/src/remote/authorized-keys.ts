@@ -1,0 +1,87 @@
+import { createHash } from 'node:crypto';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { shellLine } from './host.ts';
+import type { Restriction } from './permit.ts';
+
+export interface SshPublicKey {
+  readonly type: string;
+  readonly base64: string;
+}
+
+/** A line of `authorized_keys` that Idunn wrote. */
+export interface RestrictedKey extends Restriction {
+  readonly fleet: string;
+  /** As `ssh-keygen -l` prints it. */
+  readonly fingerprint: string;
+}
+
+const KEY = /^((?:sk-)?(?:ssh|ecdsa)-[\w@.-]+)[ \t]+([A-Za-z0-9+/]+={0,2})(?:[ \t].*)?$/;
+const RESTRICTED = /^restrict,command=".*? --fleet (.+) bridge --key (\S+) --target (\S+)" \S+ (\S+)/;
+
+/** The key in the text of a `.pub` file. The text is never shown: it may be a private key. */
+export function publicKeyOf(text: string): Outcome<SshPublicKey> {
+  const invalid = (reason: string): Outcome<never> => refused(refusal('access-key-invalid', reason));
+  if (text.includes('PRIVATE KEY')) return invalid('This is a private key; the server needs only its public half.');
+  const [, type, base64] = KEY.exec(text.trim()) ?? [];
+  if (type === undefined || base64 === undefined) return invalid('Expected one line such as ssh-ed25519 AAAA….');
+  const [inner, ...fields] = fieldsOf(Buffer.from(base64, 'base64')) ?? [];
+  if (inner?.toString() !== type || fields.length === 0) return invalid('The key is damaged or cut short.');
+  return ok({ type, base64 });
+}
+
+/** A key is a list of fields, each after its length (RFC 4253, section 6.6). */
+function fieldsOf(blob: Buffer): Buffer[] | null {
+  const fields: Buffer[] = [];
+  let at = 0;
+  while (at + 4 <= blob.length) {
+    const end = at + 4 + blob.readUInt32BE(at);
+    fields.push(blob.subarray(at + 4, end));
+    at = end;
+  }
+  return at === blob.length ? fields : null;
+}
+
+/** `restrict` turns off terminals and all forwarding. The command runs in place of whatever the client asks for. */
+export function restrictedLine(
+  program: readonly string[],
+  { fleet, name, target }: Omit<RestrictedKey, 'fingerprint'>,
+  { type, base64 }: SshPublicKey,
+): Outcome<string> {
+  const command = shellLine([...program, '--fleet', fleet, 'bridge', '--key', name, '--target', target]);
+  if (/\p{Cc}/u.test(command)) {
+    return refused(refusal('files-unusable', 'The path of Idunn or of the fleet has a control character.'));
+  }
+  return ok(`restrict,command="${command.replaceAll('"', '\\"')}" ${type} ${base64} idunn:${name}`);
+}
+
+function restrictedKeyOf(line: string): RestrictedKey | null {
+  const [found, quoted = '', name = '', target = '', base64 = ''] = RESTRICTED.exec(line.trim()) ?? [];
+  if (found === undefined) return null;
+  const fleet = quoted
+    .replaceAll('\\"', '"')
+    .replace(/^'(.*)'$/, '$1')
+    .replaceAll("'\\''", "'");
+  const digest = createHash('sha256').update(Buffer.from(base64, 'base64')).digest('base64');
+  return { name, target, fleet, fingerprint: `SHA256:${digest.replace(/=+$/, '')}` };
+}
+
+export const restrictedKeysIn = (file: string): RestrictedKey[] =>
+  file.split('\n').flatMap((line) => restrictedKeyOf(line) ?? []);
+
+/** The file with one more line. sshd takes the first line of a key, so a key that is there already gets no second. */
+export function withLine(file: string, line: string, name: string, { base64 }: SshPublicKey): Outcome<string> {
+  const lines = file.split('\n').map((one) => one.trim());
+  const same = lines.findIndex((one) => !one.startsWith('#') && one.split(/\s+/).includes(base64));
+  if (lines[same] === line) return ok(file);
+  if (same !== -1) return refused(refusal('access-key-exists', `Line ${same + 1} has this key, with other rights.`));
+  if (restrictedKeysIn(file).some((key) => key.name === name)) {
+    return refused(refusal('access-key-exists', `Another key is named ${name}.`));
+  }
+  return ok(`${file}${file === '' || file.endsWith('\n') ? '' : '\n'}${line}\n`);
+}
+
+export function withoutKey(file: string, name: string): Outcome<string> {
+  const rest = file.split('\n').filter((line) => restrictedKeyOf(line)?.name !== name);
+  const text = rest.join('\n');
+  return text === file ? refused(refusal('access-key-unknown', `No restricted key is named ${name}.`)) : ok(text);
+}

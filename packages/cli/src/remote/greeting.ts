@@ -1,0 +1,70 @@
+import { Duplex, type Readable, type Writable } from 'node:stream';
+import type { Answer, Located } from '@idunn/client';
+
+/*
+ * How the command talks to the bridge, over the standard streams of one ssh. The command sends one line of JSON, a
+ * `BridgeWish`. The bridge answers one line: `idunn-bridge/VERSION` and a `BridgeGreeting`. From then on both speak
+ * HTTP/2, whose streams each carry one connection to the API. HTTP/2 is there only to share the pipe fairly.
+ */
+
+/** The only words that the server's shell sees. Nothing of the user's is among them. */
+export const BRIDGE_COMMAND = `sh -c 'PATH="$PATH:$HOME/.local/bin" exec idunn bridge'`;
+
+export const BRIDGE_VERSION = 1;
+
+export interface BridgeWish {
+  readonly fleet: string | null;
+}
+
+export type BridgeGreeting = Answer<Located>;
+
+export const greetingLine = (greeting: BridgeGreeting): string =>
+  `idunn-bridge/${BRIDGE_VERSION} ${JSON.stringify(greeting)}\n`;
+
+/** Not anchored: what a login script printed before it may lack a line end. */
+export const GREETING = /idunn-bridge\/(\d+) (.*)\n/;
+
+/** How many bytes may be under way, so that a distant server takes an upload at the speed of the line. */
+export const WINDOW_BYTES = 1024 * 1024;
+
+/** More than any login script has reason to print. */
+export const CHATTER_LIMIT_BYTES = 64 * 1024;
+
+/**
+ * Reads up to the end of the first match, and leaves the rest in the stream. Without a match it answers what came
+ * before the stream's end or the limit.
+ */
+export function readThrough(input: Readable, pattern: RegExp): Promise<{ found: string[] | null; text: string }> {
+  const { promise, resolve } = Promise.withResolvers<{ found: string[] | null; text: string }>();
+  let bytes = Buffer.alloc(0);
+  const finish = (found: string[] | null): void => {
+    input.off('readable', read).off('close', ended).off('end', ended);
+    resolve({ found, text: bytes.toString('utf8') });
+  };
+  const ended = (): void => finish(null);
+  const read = (): void => {
+    for (let chunk: unknown = input.read(); chunk instanceof Buffer; chunk = input.read()) {
+      bytes = Buffer.concat([bytes, chunk]);
+      // One character a byte, so that the match tells where the rest begins.
+      const match = pattern.exec(bytes.toString('latin1'));
+      if (match === null && bytes.length <= CHATTER_LIMIT_BYTES) continue;
+      finish(match?.map((part) => Buffer.from(part, 'latin1').toString('utf8')) ?? null);
+      if (match !== null) input.unshift(bytes.subarray(match.index + match[0].length));
+      return;
+    }
+  };
+  input.on('readable', read).on('close', ended).on('end', ended);
+  return promise;
+}
+
+/** Node takes a pair of its own streams here; its types know only those of the web. */
+export const joined = (readable: Readable, writable: Writable): Duplex => Duplex.from({ readable, writable } as never);
+
+/** `undefined` for what is no JSON. */
+export function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text) as unknown;
+  } catch {
+    return undefined;
+  }
+}

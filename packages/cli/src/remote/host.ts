@@ -1,0 +1,32 @@
+/** A server, as `--host` names it. */
+export interface SshHost {
+  readonly url: string;
+  readonly user: string | null;
+  /** A host name, an address, or an alias of the user's ssh configuration. */
+  readonly name: string;
+  readonly port: string | null;
+}
+
+/** Nothing that ssh could take for an option, or that a `ProxyCommand` would hand to a shell. */
+const HOST_URL = /^ssh:\/\/(?:(\w[\w.@-]*)@)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::([1-9]\d{0,4}))?\/?$/i;
+
+export const HOST_FORM = 'Expected ssh://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
+
+export function hostOf(url: string): SshHost | null {
+  const [found, user = null, name, address, port = null] = HOST_URL.exec(url.trim()) ?? [];
+  if (found === undefined || Number(port) > 65_535) return null;
+  return { url: found.replace(/\/$/, ''), user, name: name ?? address ?? '', port };
+}
+
+/** The arguments of ssh that lead to the server. */
+export const destinationOf = ({ user, name, port }: SshHost, configuration: string | null): string[] => [
+  ...(configuration === null ? [] : ['-F', configuration]),
+  ...(port === null ? [] : ['-p', port]),
+  user === null ? name : `${user}@${name}`,
+];
+
+/** A line of which a POSIX shell makes exactly these words. */
+export const shellLine = (words: readonly string[]): string =>
+  words
+    .map((word) => (/^[\w@:,./+-][\w@:,./+=-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
+    .join(' ');

@@ -1,0 +1,46 @@
+import type { RefusalAnswer } from '@idunn/client';
+import { type Code, refusal } from '@idunn/kernel';
+
+/** How an ssh ended that brought no greeting. */
+export interface SshEnd {
+  /** `null`: a signal ended it. `'given-up'`: we did. */
+  readonly exitCode: number | null | 'given-up';
+  readonly out: string;
+  readonly err: string;
+}
+
+/** What ssh itself exits with; any other code is that of the server's shell. */
+const SSH_FAILED = 255;
+const NOT_FOUND = 127;
+const SAID_LINES = 8;
+const SAID_CHARACTERS = 300;
+
+/** Why there is no bridge, with the last that ssh and the server said. */
+export function whyNoGreeting(url: string, end: SshEnd): RefusalAnswer {
+  const [code, reason] = causeOf(url, end);
+  const lines = `${end.out}\n${end.err}`.split(/\r?\n/).filter((line) => line.trim() !== '');
+  const said = lines.slice(-SAID_LINES).map((line) => line.slice(0, SAID_CHARACTERS));
+  return { ...remoteRefusal(code, reason), ...(said.length === 0 ? {} : { detail: { ssh: said } }) };
+}
+
+export const remoteRefusal = (code: Code, reason: string): RefusalAnswer => ({
+  code,
+  reason,
+  remedy: refusal(code, reason).remedy,
+});
+
+function causeOf(url: string, { exitCode, err }: SshEnd): [Code, string] {
+  if (exitCode === SSH_FAILED && /Host key verification failed/.test(err)) {
+    const has = /HOST IDENTIFICATION HAS CHANGED/.test(err) ? 'differs from the known one' : 'is not known';
+    return ['host-key-untrusted', `the host key of ${url} ${has}`];
+  }
+  if (exitCode === SSH_FAILED && /Permission denied \(|Too many authentication failures/.test(err)) {
+    return ['host-login-refused', `${url} refused the login`];
+  }
+  if (exitCode === SSH_FAILED || exitCode === null) return ['host-unreachable', `ssh did not reach ${url}`];
+  if (exitCode === NOT_FOUND) return ['host-idunn-missing', `idunn is not on the PATH of ${url}`];
+  if (/unknown command 'bridge'/.test(err))
+    return ['host-version-mismatch', `the Idunn of ${url} is too old for --host`];
+  if (exitCode === 'given-up') return ['host-answer-unexpected', `${url} stayed silent, or printed without end`];
+  return ['host-answer-unexpected', `the shell of ${url} exited with ${exitCode} before Idunn answered`];
+}

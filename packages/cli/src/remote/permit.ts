@@ -1,0 +1,85 @@
+import { jsonOf } from './greeting.ts';
+
+/** What the line in `authorized_keys` says of a key. Its holder has no say in it. */
+export interface Restriction {
+  readonly name: string;
+  readonly target: string;
+}
+
+export interface Asking {
+  readonly method: string;
+  readonly url: string;
+  /** The body, which is read only where it is judged; `null` if it is too long. */
+  text(): Promise<string | null>;
+  /** The target of a transaction; `null` if there is no such transaction. */
+  targetOf(transaction: string): Promise<string | null>;
+  readonly nowMs: number;
+}
+
+/** A request as it goes on to the daemon. It is written anew from what was judged, so the two cannot differ. */
+export type Permitted =
+  | { readonly path: string; readonly body: 'none' | 'bytes' | { readonly json: unknown } }
+  | { readonly denied: string };
+
+/** What `up` asks under `/v1/targets/TARGET/`, each with the parameters that it may have. */
+const OF_THE_TARGET: Readonly<Record<string, readonly string[]>> = {
+  'GET pushes': [],
+  'POST pushes': ['commit'],
+  'POST artifacts': ['sha256'],
+  'GET certificates': [],
+};
+
+const UP_FIELDS: ReadonlySet<string> = new Set([
+  'kind',
+  'operationId',
+  'target',
+  'ref',
+  'reason',
+  'artifacts',
+  'noCache',
+]);
+
+/** How far a pipeline's clock may be ahead of the server's. */
+const AHEAD_MS = 10 * 60_000;
+
+/** What a restricted key may ask: `up` of its target, and how that goes. Every other route and field is denied. */
+export async function permit({ name, target }: Restriction, asking: Asking): Promise<Permitted> {
+  const denied = { denied: `the key ${name} may only run idunn up ${target}` };
+  const [, path = '', search = ''] = /^([^?]*)\??(.*)$/.exec(asking.url) ?? [];
+  const query = new URLSearchParams(search);
+  const hasOnly = (names: readonly string[]): boolean =>
+    [...query.keys()].every((key) => names.includes(key) && query.getAll(key).length === 1);
+  const anew = query.size === 0 ? path : `${path}?${query.toString()}`;
+  const route = `${asking.method} ${path}`;
+  // The command asks for it to tell a daemon at work from one that hangs.
+  if (route === 'GET /v1/version' && hasOnly([])) return { path, body: 'none' };
+  if (route === 'GET /v1/events' && hasOnly(['transaction'])) {
+    const transaction = query.get('transaction') ?? '';
+    const isOwn = /^tx-[\w-]{1,64}$/.test(transaction) && (await asking.targetOf(transaction)) === target;
+    return isOwn ? { path: anew, body: 'none' } : denied;
+  }
+  if (route === 'POST /v1/commands' && hasOnly([])) {
+    const json = jsonOf((await asking.text()) ?? '');
+    if (!isUpOf(target, json)) return denied;
+    if (isOwnId(json['operationId'], asking.nowMs)) return { path, body: { json } };
+    return { denied: `the key ${name} may only use an operation id that Idunn made, by a clock that is not ahead` };
+  }
+  const own = Object.entries(OF_THE_TARGET).find(([one]) => route === one.replace(' ', ` /v1/targets/${target}/`));
+  if (own === undefined || !hasOnly(own[1])) return denied;
+  return { path: anew, body: asking.method === 'GET' ? 'none' : 'bytes' };
+}
+
+function isUpOf(target: string, json: unknown): json is Readonly<Record<string, unknown>> {
+  if (typeof json !== 'object' || json === null) return false;
+  const { kind, target: asked } = json as { readonly kind?: unknown; readonly target?: unknown };
+  return kind === 'up' && asked === target && Object.keys(json).every((field) => UP_FIELDS.has(field));
+}
+
+/**
+ * A target keeps the greatest operation ids and refuses those below them (I12). A key that could choose its ids could
+ * shut the operator's commands out.
+ */
+function isOwnId(id: unknown, nowMs: number): boolean {
+  const [, madeMs] = (typeof id === 'string' ? /^op-([\da-f]{12})-[\da-f]{32}$/.exec(id) : null) ?? [];
+  return madeMs !== undefined && Number.parseInt(madeMs, 16) <= nowMs + AHEAD_MS;
+}

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { readdir } from 'node:fs/promises';
+import { test } from 'node:test';
+import { run } from '../run.ts';
+import { stage } from '../testing/stage.ts';
+import { worksRemotely } from './reach.ts';
+
+const HOST = 'ssh://ada@server.invalid:2222';
+const withHost = (host: string): { variable: (name: string) => string | undefined } => ({
+  variable: (name) => (name === 'IDUNN_HOST' ? host : undefined),
+});
+
+test('a command or an option that is not listed does not work remotely', () => {
+  assert.ok(worksRemotely('backup', ['list']));
+  assert.ok(!worksRemotely('backup', ['to']));
+  assert.ok(!worksRemotely('remove', ['confirm', 'backupTo']));
+  assert.ok(!worksRemotely('added-later', []));
+});
+
+test('a command for the server’s files is refused with its ssh line, and touches none here', async (t) => {
+  const { environment, err, asked, fleet } = await stage(t, {});
+  const before = await readdir(fleet);
+  const words = ['freeze', 'engage', 'ghostlight', '--reason', 'release day'];
+  const there = `idunn freeze engage ghostlight --reason 'release day' --fleet ${fleet}`;
+  const line = `ssh -t -p 2222 ada@server.invalid "${there}"`;
+  for (const typed of [
+    environment(['--host', HOST, ...words]),
+    environment([...words, `--host=${HOST}`]),
+    environment(words, withHost(HOST)),
+  ]) {
+    assert.equal(await run(typed), 3);
+    assert.ok(err.splice(0).join('').endsWith(`${line}\n`));
+  }
+  assert.deepEqual([await readdir(fleet), asked], [before, []]);
+});
+
+test('a host that cannot be read is a usage error, never this machine', async (t) => {
+  const { environment, asked } = await stage(t, {});
+  assert.equal(await run(environment(['status'], withHost('server'))), 2);
+  assert.equal(await run(environment(['--host', '', 'status'])), 2);
+  assert.deepEqual(asked, []);
+});
+
+test('completion offers none of this machine’s targets for a server', async (t) => {
+  const { environment, out } = await stage(t, {});
+  assert.equal(await run(environment(['__targets'], withHost(HOST))), 0);
+  assert.deepEqual(out, []);
+});

@@ -1,0 +1,52 @@
+import type { RefusalAnswer } from '@idunn/client';
+import { destinationOf, type SshHost, shellLine } from './host.ts';
+
+/** Commands that need only the daemon's API, or a person's own files. Whatever is not listed is refused. */
+const REMOTE: ReadonlySet<string> = new Set(
+  [
+    ['up', 'plan', 'rollback', 'release list', 'restart', 'down', 'remove', 'takeover', 'cancel', 'expire'],
+    ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup'],
+    ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
+    ['certificate list', 'certificate renew'],
+    ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'completion'],
+  ].flat(),
+);
+
+/** The options that are carried, of commands whose other options name files of the server. */
+const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
+  backup: ['list', 'reason'],
+  remove: ['confirm', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
+};
+
+/** Whether a command, with the names of the options that it was given, works through `--host`. */
+export const worksRemotely = (command: string, options: readonly string[]): boolean =>
+  REMOTE.has(command) && options.every((option) => ONLY_WITH[command]?.includes(option) ?? true);
+
+export interface TypedCommand {
+  readonly command: string;
+  readonly argv: readonly string[];
+  readonly host: SshHost;
+  readonly configuration: string | null;
+  /** What IDUNN_FLEET says, where `--fleet` says nothing. */
+  readonly fleet: string | null;
+}
+
+/** The refusal of a command that does not work through `--host`, with the line that runs it on the server. */
+export function notRemote({ command, argv, host, configuration, fleet }: TypedCommand): RefusalAnswer {
+  const own = argv.includes('--') ? argv.indexOf('--') : argv.length;
+  const isHost = (word: string, at: number): boolean =>
+    at < own && (/^--host=ssh:/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
+  const words = argv.filter((word, at) => !isHost(word, at));
+  const there = shellLine(['idunn', ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
+  // Double quotes read better around single ones, where nothing else in them is special.
+  const quoted = /^[^"$`\\!]*$/.test(there) ? `"${there}"` : shellLine([there]);
+  const here = words.length === argv.length ? ' For this machine, unset IDUNN_HOST.' : '';
+  return {
+    code: 'command-not-remote',
+    reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${here}`,
+    remedy: `Run it on the server: ${shellLine(['ssh', '-t', ...destinationOf(host, configuration)])} ${quoted}`,
+  };
+}
+
+const isHostFlag = (argv: readonly string[], at: number): boolean =>
+  argv[at] === '--host' && /^ssh:/i.test(argv[at + 1] ?? '');

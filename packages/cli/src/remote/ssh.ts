@@ -1,0 +1,112 @@
+import { spawn } from 'node:child_process';
+import { type ClientHttp2Session, connect } from 'node:http2';
+import { type Answer, answered, type Located } from '@idunn/client';
+import type { Environment } from '../edge/environment.ts';
+import {
+  BRIDGE_COMMAND,
+  BRIDGE_VERSION,
+  type BridgeGreeting,
+  type BridgeWish,
+  CHATTER_LIMIT_BYTES,
+  GREETING,
+  joined,
+  jsonOf,
+  readThrough,
+  WINDOW_BYTES,
+} from './greeting.ts';
+import { destinationOf, type SshHost } from './host.ts';
+import { remoteRefusal, whyNoGreeting } from './no-greeting.ts';
+
+/** Which fleet of which server. */
+export interface Destination extends BridgeWish {
+  readonly host: SshHost;
+  /** A file for ssh to read in place of the user's configuration. */
+  readonly configuration: string | null;
+}
+
+export interface Bridged {
+  readonly session: ClientHttp2Session;
+  readonly located: Located;
+}
+
+/** As scp does, it sets aside what is configured for a person's login. A dead line is noticed within a minute. */
+const OPTIONS = [
+  'RequestTTY=no',
+  'RemoteCommand=none',
+  'ClearAllForwardings=yes',
+  'ForwardAgent=no',
+  'ForwardX11=no',
+  'PermitLocalCommand=no',
+  'ConnectTimeout=30',
+  'ServerAliveInterval=10',
+  'ServerAliveCountMax=3',
+];
+
+/** Long enough for a person to type a passphrase. */
+const GREETING_MS = 120_000;
+/** A master connection that ssh left behind may keep its standard error open. */
+const LAST_WORDS_MS = 500;
+
+/** Starts one ssh and the bridge behind it. Both end with the session, or when `signal` aborts. */
+export async function dial(
+  environment: Pick<Environment, 'after'>,
+  { host, configuration, fleet }: Destination,
+  { mayAsk, signal }: { readonly mayAsk: boolean; readonly signal: AbortSignal },
+): Promise<Answer<Bridged>> {
+  const options = [...OPTIONS, ...(mayAsk ? [] : ['BatchMode=yes'])].flatMap((option) => ['-o', option]);
+  const ssh = spawn('ssh', [...options, ...destinationOf(host, configuration), BRIDGE_COMMAND]);
+  const exited = new Promise<number | null | Error>((resolve) => ssh.on('exit', resolve).on('error', resolve));
+  const saidAll = new Promise((resolve) => ssh.stderr.on('close', resolve));
+  let err = '';
+  ssh.stderr.setEncoding('utf8').on('data', (text: string) => (err = (err + text).slice(-CHATTER_LIMIT_BYTES)));
+  let isGivenUp = false;
+  const end = (): void => {
+    isGivenUp = ssh.exitCode === null && ssh.signalCode === null;
+    signal.removeEventListener('abort', end);
+    if (ssh.pid !== undefined) ssh.kill();
+    for (const stream of [ssh.stdin, ssh.stdout, ssh.stderr]) stream.destroy();
+  };
+  signal.addEventListener('abort', end);
+  const cancelDeadline = environment.after(GREETING_MS, end);
+  // How ssh ends tells why it took no input.
+  ssh.stdin.on('error', () => undefined).write(`${JSON.stringify({ fleet })}\n`);
+  const { found, text } = await readThrough(ssh.stdout, GREETING);
+  if (found === null) {
+    if (Buffer.byteLength(text) > CHATTER_LIMIT_BYTES) end();
+    const exit = await exited;
+    cancelDeadline();
+    const exitCode = isGivenUp ? 'given-up' : exit;
+    const cancelLastWords = environment.after(LAST_WORDS_MS, end);
+    await saidAll;
+    cancelLastWords();
+    end();
+    if (exitCode instanceof Error) return { ok: false, refusal: remoteRefusal('ssh-missing', exitCode.message) };
+    return { ok: false, refusal: whyNoGreeting(host.url, { exitCode, out: text, err }) };
+  }
+  cancelDeadline();
+  const greeting = greetingOf(host, found);
+  if (!greeting.ok) {
+    end();
+    return greeting;
+  }
+  const session = connect('http://idunn', {
+    createConnection: () => joined(ssh.stdout, ssh.stdin),
+    settings: { initialWindowSize: WINDOW_BYTES },
+  });
+  session.on('connect', () => session.setLocalWindowSize(4 * WINDOW_BYTES));
+  session.on('error', end).on('close', end);
+  return answered({ session, located: greeting.value });
+}
+
+function greetingOf({ url }: SshHost, [, version, json = '']: readonly string[]): BridgeGreeting {
+  if (Number(version) !== BRIDGE_VERSION) {
+    const reason = `the Idunn of ${url} speaks version ${version} of the bridge, this one speaks ${BRIDGE_VERSION}`;
+    return { ok: false, refusal: remoteRefusal('host-version-mismatch', reason) };
+  }
+  const greeting = jsonOf(json) as BridgeGreeting | null | undefined;
+  if (greeting?.ok === true) return greeting;
+  if (greeting?.ok === false) {
+    return { ok: false, refusal: { ...greeting.refusal, reason: `on ${url}: ${greeting.refusal.reason}` } };
+  }
+  return { ok: false, refusal: remoteRefusal('host-answer-unexpected', `the greeting of ${url} cannot be read`) };
+}

@@ -1,0 +1,92 @@
+import { addAbortListener } from 'node:events';
+import type { Duplex } from 'node:stream';
+import { type Answer, answered, type Located, type RefusalAnswer, type Tunnel } from '@idunn/client';
+import type { Environment } from '../edge/environment.ts';
+import { shellLine } from './host.ts';
+import { remoteRefusal } from './no-greeting.ts';
+import { type Bridged, type Destination, dial } from './ssh.ts';
+
+/** Pauses after attempts that failed. A firewall may shut out whoever knocks more often. */
+const FIRST_PAUSE_MS = 1_000;
+const LAST_PAUSE_MS = 10_000;
+
+/** Trying these again would only count as failed logins. */
+const FINAL: ReadonlySet<string> = new Set(['host-login-refused', 'host-key-untrusted']);
+
+/** One ssh for all requests of a command. Where it is lost, the next request starts another. */
+export class SshTunnel implements Tunnel {
+  readonly name: string;
+  /** The start of a command line that reaches the same fleet. */
+  readonly idunn: string;
+  readonly #environment: Environment;
+  readonly #destination: Destination;
+  readonly #closed = new AbortController();
+  #last: Answer<Bridged> | null = null;
+  #dialling: Promise<Answer<Bridged>> | null = null;
+  #notBeforeMs = 0;
+  #pauseMs = FIRST_PAUSE_MS;
+
+  constructor(environment: Environment, destination: Destination) {
+    this.name = destination.host.url;
+    const fleet = destination.fleet === null ? [] : ['--fleet', destination.fleet];
+    this.idunn = shellLine(['idunn', '--host', this.name, ...fleet]);
+    this.#environment = environment;
+    this.#destination = destination;
+  }
+
+  /** The fleet that the server found. */
+  async locate(): Promise<Answer<Located>> {
+    const bridged = await this.#bridged();
+    return bridged.ok ? answered(bridged.value.located) : bridged;
+  }
+
+  async connect(signal?: AbortSignal): Promise<Answer<Duplex>> {
+    if (signal?.aborted === true) return { ok: false, refusal: this.#lost() };
+    const { promise: left, resolve } = Promise.withResolvers<null>();
+    const listening = signal === undefined ? null : addAbortListener(signal, () => resolve(null));
+    const bridged = await Promise.race([this.#bridged(), left]);
+    listening?.[Symbol.dispose]();
+    if (bridged === null) return { ok: false, refusal: this.#lost() };
+    if (!bridged.ok) return bridged;
+    const refusal = this.whyDown();
+    if (refusal !== null) return { ok: false, refusal };
+    const stream = bridged.value.session.request({ ':method': 'CONNECT', ':authority': 'idunn' });
+    // Whoever reads from it sees it close.
+    return answered(stream.on('error', () => undefined));
+  }
+
+  whyDown(): RefusalAnswer | null {
+    if (this.#last === null) return null;
+    if (!this.#last.ok) return this.#last.refusal;
+    const { destroyed, closed } = this.#last.value.session;
+    return destroyed || closed ? this.#lost() : null;
+  }
+
+  #lost(): RefusalAnswer {
+    return remoteRefusal('host-lost', `the connection to ${this.name} broke`);
+  }
+
+  close(): void {
+    if (this.#last?.ok === true) this.#last.value.session.destroy();
+    this.#closed.abort();
+  }
+
+  async #bridged(): Promise<Answer<Bridged>> {
+    const isEarly = this.#closed.signal.aborted || this.#environment.nowMs() < this.#notBeforeMs;
+    if (this.#last !== null && (isEarly || this.whyDown() === null)) return this.#last;
+    this.#dialling ??= this.#dial();
+    return this.#dialling;
+  }
+
+  async #dial(): Promise<Answer<Bridged>> {
+    // A question in the middle of a command's output would not be seen.
+    const mayAsk = this.#last === null;
+    const bridged = await dial(this.#environment, this.#destination, { mayAsk, signal: this.#closed.signal });
+    const isFinal = !bridged.ok && FINAL.has(bridged.refusal.code);
+    this.#pauseMs = bridged.ok ? FIRST_PAUSE_MS : Math.min(2 * this.#pauseMs, LAST_PAUSE_MS);
+    this.#notBeforeMs = isFinal ? Number.POSITIVE_INFINITY : this.#environment.nowMs() + this.#pauseMs;
+    this.#last = bridged;
+    this.#dialling = null;
+    return bridged;
+  }
+}
