@@ -140,5 +140,7 @@ export const DEBIAN_PACKAGES = [
   { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
   { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh' },
+  { package: 'sudo', program: 'sudo', because: 'an ordinary user sets a server up' },
+  { package: 'libpam-systemd', program: 'loginctl', because: 'a user of a booted server has a systemd of its own' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];

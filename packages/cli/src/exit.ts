@@ -64,6 +64,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'ladder-operation-failed',
   'scale-not-reached',
   'ssh-missing',
+  'setup-failed',
   'stop-not-durable',
   'unit-failed',
 ]);

@@ -25,9 +25,11 @@ import { type Finish, reason, withTransactionOptions } from './program-options.t
 import { releaseCommands } from './program-release.ts';
 import { accessCommands } from './program-remote.ts';
 import { secretCommands } from './program-secret.ts';
+import { setupCommand } from './program-setup.ts';
 
 const EXAMPLES = `
 First steps:
+  idunn setup                on a server: create the fleet, and have systemd run its daemon
   idunn init --fleet DIR     write a recipe and a binding for this directory; creates the fleet if needed
   idunn daemon --detach      start the daemon of the fleet
   idunn plan TARGET          preview the deployment
@@ -80,6 +82,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .command('daemon')
     .description('run the daemon of the fleet')
     .option('--detach', 'start it in the background and return when it answers')
+    .addOption(new Option('--systemd', 'be the main process of the unit that idunn setup writes').hideHelp())
     .action(async (_options, command: Command) => {
       const { daemon } = await import('./commands/daemon.ts');
       finish(await daemon(environment, command.optsWithGlobals()));
@@ -205,6 +208,7 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
     });
   }
+  setupCommand(idunn, environment, finish);
   downCommands(idunn, environment, finish);
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
   idunn

@@ -12,3 +12,6 @@ export const OPERATOR_SOCKET = 'operator.sock';
 
 /** Linux keeps a socket's path in 108 bytes, the closing zero included. */
 export const SOCKET_PATH_LIMIT_BYTES = 107;
+
+/** How a daemon under systemd exits after `idunn fleet down`, so that its unit does not start it again. */
+export const FLEET_ENDED_STATUS = 79;

@@ -1,8 +1,16 @@
 export { type Answer, answered, type DeepReadonly, declined } from './answer.ts';
-export { API_HEADER, API_VERSION, KEY_HEADER, OPERATOR_SOCKET, SOCKET_PATH_LIMIT_BYTES } from './api.ts';
+export {
+  API_HEADER,
+  API_VERSION,
+  FLEET_ENDED_STATUS,
+  KEY_HEADER,
+  OPERATOR_SOCKET,
+  SOCKET_PATH_LIMIT_BYTES,
+} from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';
 export {
   type Account,
+  defaultDirectories,
   type FleetDirectories,
   fleetDirectories,
   fleetIdIn,
@@ -16,6 +24,7 @@ export {
   locateFleet,
   POINTER_FILE,
 } from './fleet/locate.ts';
+export { type BoundNeeds, boundNeeds } from './fleet/needs.ts';
 export { profileNames } from './fleet/profiles.ts';
 export { type BoundInterpreter, boundInterpreters } from './fleet/programs.ts';
 export { type BoundSource, boundSource } from './fleet/source.ts';

@@ -2,6 +2,7 @@ import { closeSync, writeSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { FLEET_ENDED_STATUS } from '@idunn/client';
 import {
   type Outcome,
   ok,
@@ -21,17 +22,22 @@ import { ending } from './ending.ts';
 import { fileLog } from './file-log.ts';
 import { type DaemonHost, openGround } from './ground.ts';
 import { MACHINE } from './machine.ts';
+import { notifyReady } from './systemd.ts';
 
-const USAGE = 'usage: main.js --fleet DIRECTORY [--ready-descriptor NUMBER]\n';
+const USAGE = 'usage: main.js --fleet DIRECTORY [--ready-descriptor NUMBER | --systemd]\n';
 
 const { values } = parseArgs({
-  options: { fleet: { type: 'string' }, 'ready-descriptor': { type: 'string' } },
+  options: { fleet: { type: 'string' }, 'ready-descriptor': { type: 'string' }, systemd: { type: 'boolean' } },
 });
 if (values.fleet === undefined) {
   process.stderr.write(USAGE);
   process.exit(2);
 }
 const readyDescriptor = values['ready-descriptor'] === undefined ? null : Number(values['ready-descriptor']);
+
+// No program that the daemon starts is to speak to systemd in its name.
+const notifySocket = process.env['NOTIFY_SOCKET'];
+delete process.env['NOTIFY_SOCKET'];
 
 /** Tells the starter how it went, once; a starter that has gone is nobody's loss. */
 function tellStarter(text: string): void {
@@ -77,7 +83,11 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   const ground = await openGround(directory, machine, fileLog);
   if (!ground.ok) return ground;
   const { log, fleet, operatorSocket } = ground.value;
-  const daemon = await compose(ground.value, () => end());
+  let status = 0;
+  const daemon = await compose(ground.value, () => {
+    if (values.systemd === true) status = FLEET_ENDED_STATUS;
+    end();
+  });
   if (!daemon.ok) {
     await ground.value.store.close();
     return daemon;
@@ -90,7 +100,7 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
     },
     ended: () => {
       log.info('stopped');
-      process.exit(0);
+      process.exit(status);
     },
     force: (afterMs) => {
       log.fatal({ afterMs }, 'shutdown is stuck; the daemon exits anyway');
@@ -113,6 +123,9 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   log.info({ fleet: fleet.last.fleet.id, socket: operatorSocket }, 'serving');
   if (readyDescriptor === null) process.stdout.write(`serving ${fleet.last.fleet.id} on ${operatorSocket}\n`);
   tellStarter('ready');
+  if (values.systemd === true) {
+    await notifyReady(notifySocket).catch((err: unknown) => log.error({ err }, 'systemd was not told of the start'));
+  }
   return ok('serving');
 }
 

@@ -8,7 +8,8 @@ import type { DaemonHost } from './ground.ts';
 const PATIENCE_MS = 10_000;
 /** The default reader of a machine that has no account for it alone. */
 const SHARED = 'nobody';
-const OWN_ACCOUNT = 'Run useradd --system --shell /usr/sbin/nologin idunn-reader, and start the daemon again.';
+const OWN_ACCOUNT =
+  'Run idunn setup, or useradd --system --shell /usr/sbin/nologin idunn-reader and restart the daemon.';
 
 type Git = Pick<GitSource, 'reader' | 'readable'>;
 

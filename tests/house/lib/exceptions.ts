@@ -100,6 +100,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${cli}/edge/daemon-process.ts`, rule: 'environment', because: 'hands its own on to a foreground daemon' },
   { path: `${cli}/edge/fleet-files.ts`, rule: 'write', because: 'deletes the files of a fleet that has ended' },
   { path: `${cli}/upgrade/versions.ts`, rule: 'write', because: 'keeps the versions of Idunn that a fleet runs' },
+  { path: `${cli}/setup/apply.ts`, rule: 'write', because: 'writes and deletes the files of idunn setup' },
   { path: `${cli}/ladder/scratch.ts`, rule: 'write', because: 'makes the directory of a copy under way' },
   { path: `${cli}/edge/environment.ts`, rule: 'environment', because: 'is the environment of the command' },
   { path: `${cli}/edge/environment.ts`, rule: 'timers', because: 'is the timers of the command' },

@@ -1,5 +1,5 @@
 import { type CommonOptions, openContext, refuse } from '../context.ts';
-import { startForeground } from '../edge/daemon-process.ts';
+import { becomeDaemon, startForeground } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
@@ -8,6 +8,7 @@ import { daemonStarter } from '../upgrade/versions.ts';
 
 export interface DaemonOptions extends CommonOptions {
   readonly detach?: boolean;
+  readonly systemd?: boolean;
 }
 
 /** `idunn daemon`: in the foreground until it is ended, or with --detach in the background once it answers. */
@@ -26,6 +27,7 @@ export async function daemon(environment: Environment, options: DaemonOptions): 
     }
     return report(environment, json, running.value, 'runs already');
   }
+  if (options.systemd === true) becomeDaemon(located.directory);
   if (options.detach !== true) return startForeground(located.directory, await daemonStarter(opened.value));
   const started = await startDaemon(opened.value);
   if (!started.ok) return refuse(environment, json, started.refusal);

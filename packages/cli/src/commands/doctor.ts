@@ -4,8 +4,10 @@ import { note } from '../doctor/check.ts';
 import { diskSpace, keyPermissions, linger, socketPaths } from '../doctor/files.ts';
 import { fleetFiles } from '../doctor/fleet-files.ts';
 import { controlGroups, git, nodeVersion, separation } from '../doctor/programs.ts';
+import { setupChecks } from '../doctor/setup.ts';
 import { stepPrograms } from '../doctor/step-programs.ts';
 import type { Environment } from '../edge/environment.ts';
+import { installedUnit } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { renderDoctor } from '../render/doctor.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -18,7 +20,7 @@ export async function doctor(environment: Environment, options: CommonOptions): 
   const checks: DoctorCheck[] = [
     nodeVersion(process.versions.node),
     await git(),
-    await controlGroups(),
+    await controlGroups(await installedUnit(environment, opened.value.located.directory)),
     socketPaths(directories),
     await linger(directories, environment.user),
     await diskSpace('state', directories.state),
@@ -26,6 +28,7 @@ export async function doctor(environment: Environment, options: CommonOptions): 
     await diskSpace('logs', directories.logs),
     await diskSpace('runtime', directories.runtime),
     await keyPermissions(directories),
+    ...(await setupChecks(opened.value)),
     ...(await daemonChecks(opened.value)),
   ];
   const answer: Doctor = { schema: 'idunn.doctor/v1', checks };

@@ -3,10 +3,14 @@ import { type CommonOptions, type Context, openContext, refuse } from '../contex
 import type { Environment } from '../edge/environment.ts';
 import { isRunning, removeFleetFiles } from '../edge/fleet-files.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
+import { installedUnit } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { OBSERVER } from '../observer-target.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { type Leftover, renderLeftovers } from '../render/removal.ts';
+import { applyChanges } from '../setup/apply.ts';
+import { unitState } from '../setup/look.ts';
+import { removeUnit } from '../setup/removal.ts';
 import { confirmName } from './confirm.ts';
 import type { FollowOptions } from './follow.ts';
 import { run } from './up.ts';
@@ -96,6 +100,14 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   }
   const ended = await stopPrograms(context, true, options);
   if (typeof ended === 'number') return ended;
+  // The unit starts a copy of Idunn that is deleted next.
+  const unit = await installedUnit(environment, located.directory);
+  if (unit !== null) {
+    const changes = removeUnit({ unit, written: '', state: await unitState(unit) });
+    const removed = await applyChanges({ ...context, unit }, changes);
+    if (!removed.ok) return refuse(environment, json, removed.refusal);
+    environment.err.write(`Deleted ${unit.file}; idunn setup --remove undoes the rest of the setup.\n`);
+  }
   const rest = (await removeFleetFiles(directories)).filter((path) => !kept.some((one) => one.path === path));
   const leaves = [...kept, ...rest.map((path) => leftoverAt(context, path))];
   const head = `The fleet ${ended.fleet} is removed: ${exited(ended)}. Left on this machine:`;

@@ -1,6 +1,7 @@
 import { join, resolve } from 'node:path';
 import { type Answer, answered, createClient, declined, fleetDirectories, operatorSocket } from '@idunn/client';
 import { type CommonOptions, refuse } from '../context.ts';
+import { controlGroups } from '../doctor/programs.ts';
 import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readFacts } from '../edge/repository.ts';
@@ -8,7 +9,7 @@ import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { domainDoubts } from '../init/domains.ts';
 import type { Facts } from '../init/facts.ts';
-import type { Proposal, Store, Wishes } from '../init/model.ts';
+import type { Guess, Proposal, Store, Wishes } from '../init/model.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
 import { propose } from '../init/propose.ts';
 import { bindingText } from '../init/write/binding.ts';
@@ -16,6 +17,7 @@ import { RECIPE, recipeText } from '../init/write/recipe.ts';
 import { type InitReport, renderInit } from '../render/init.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
+import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
 
 export interface InitOptions extends CommonOptions {
   readonly repository?: string;
@@ -48,7 +50,10 @@ async function initialise(
   const directory = resolve(environment.directory, options.repository ?? '.');
   const facts = await readFacts(directory, (name) => environment.variable(name), words[0]);
   if (!facts.ok) return facts;
-  const proposed = await proposeOrAsk(environment, facts.value, wishesOf(words, options));
+  const site = await setUpFleet(environment, options);
+  // Under systemd the daemon has control groups, though this shell may have none.
+  const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
+  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups }, wishesOf(words, options));
   if (!proposed.ok) return proposed;
   const proposal = proposed.value;
   const { domain: domains = [] } = options;
@@ -58,7 +63,10 @@ async function initialise(
     proposal.target,
   );
   if (!fleet.ok) return fleet;
-  const { text: binding, missing } = bindingText(proposal, facts.value, { ...options, ...fleet.value });
+  const overlaps = proposal.health.kind === 'idunn' || proposal.stores.length === 0;
+  const users = await chooseUsers(site, proposal.target, overlaps);
+  const resources = { ...options, ...fleet.value };
+  const { text: binding, missing } = bindingText(proposal, facts.value, { ...resources, users });
   const recipe = recipeText(proposal, facts.value.prefix);
   const recipeFile = join(directory, RECIPE);
   const bindingFile = join(fleet.value.directory, 'bindings', `${proposal.target}.toml`);
@@ -68,13 +76,17 @@ async function initialise(
     ...proposal.files.map(({ path, text }) => ({ path: join(directory, path), text })),
     { path: bindingFile, text: binding },
   ];
+  const written = options.print === true ? answered(false) : await write(files, proposal, fleet.value);
+  if (!written.ok) return written;
+  const created = site !== null && written.value ? await createUsers(site, proposal.target) : written;
+  if (!created.ok) return created;
+  // Users that are only proposed cannot be looked up.
+  const checked = written.value ? binding : bindingText(proposal, facts.value, resources).text;
   const { faults, start, lacksAuthority } = await checkFiles({
     fleet: { directory: fleet.value.directory, text: fleet.value.text },
     recipe: { file: recipeFile, text: recipe },
-    binding: { file: bindingFile, text: binding },
+    binding: { file: bindingFile, text: checked },
   });
-  const written = options.print === true ? answered(false) : await write(files, proposal, fleet.value);
-  if (!written.ok) return written;
   const lacking = missing.map((name) => ({
     what: `${name} is not on the path`,
     remedy: `Install it, or correct its file in ${bindingFile}.`,
@@ -85,8 +97,8 @@ async function initialise(
     start,
     written: written.value,
     files,
-    guesses: proposal.guesses,
     doubts: [...proposal.doubts, ...lacking, ...domainDoubts(domains, lacksAuthority === true, fleet.value.directory)],
+    guesses: [...proposal.guesses, ...(users.length === 0 ? [] : [runsAs(users)])],
     faults,
     state: proposal.stores.length === 0 ? null : fleet.value.stateRoot,
     next: await nextWords(
@@ -98,6 +110,11 @@ async function initialise(
     ),
   });
 }
+
+const runsAs = (users: readonly string[]): Guess => ({
+  what: `it runs as ${users.join(' and ')}${users.length > 1 ? ' in turns' : ''}, created for it`,
+  because: 'the daemon runs as root, and no service should',
+});
 
 const wishesOf = (words: readonly string[], { target, health, tcp, state, embedded }: InitOptions): Wishes => ({
   target: target ?? null,

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { access, constants, readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { DoctorCheck } from '@idunn/client';
+import type { Unit } from '../edge/unit.ts';
 import { bad, good, note, unknown, why } from './check.ts';
 
 const run = promisify(execFile);
@@ -23,11 +24,12 @@ export async function git(): Promise<DoctorCheck> {
 }
 
 /** Where a control group can be made, the end of a whole process tree can be proven (`tree-empty`). */
-export async function controlGroups(): Promise<DoctorCheck> {
+export async function controlGroups(unit: Unit | null = null): Promise<DoctorCheck> {
   try {
     const own = /^0::(.*)$/m.exec(await readFile('/proc/self/cgroup', 'utf8'))?.[1];
     const mount = /^\S+ (\S+) cgroup2 /m.exec(await readFile('/proc/mounts', 'utf8'))?.[1];
     if (own === undefined || mount === undefined) return noGroups('this machine has no unified control groups');
+    if (unit !== null) return good('control groups', `systemd delegates them to ${unit.name}`);
     const directory = `${mount}${own === '/' ? '' : own}`;
     const writable = await access(directory, constants.W_OK).then(
       () => true,
@@ -45,7 +47,7 @@ const noGroups = (because: string): DoctorCheck =>
   note(
     'control groups',
     `${because}; the end of a process tree is proven only for a binding that declares a single process`,
-    'Run the daemon in a delegated control group (systemd: Delegate=yes).',
+    'Run idunn setup, or start the daemon in another delegated control group.',
   );
 
 export const separation = (): DoctorCheck =>

@@ -42,7 +42,11 @@ export async function placeInFleet(
     if (!located.ok) {
       const { code, reason } = located.refusal;
       if (code === 'fleet-untrusted') return located;
-      return declined(code, reason, 'Run idunn init --fleet DIRECTORY: a fleet is made there when there is none.');
+      return declined(
+        code,
+        reason,
+        'On a server, run idunn setup first. Elsewhere run idunn init --fleet DIRECTORY, which makes a fleet there.',
+      );
     }
     directory = located.value.directory;
   }
@@ -58,7 +62,7 @@ export async function placeInFleet(
   });
 }
 
-function idOf(directory: string): string {
+export function idOf(directory: string): string {
   const name = basename(directory)
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, '-')

@@ -20,12 +20,12 @@ export interface FleetPlace {
 }
 
 /** Among the releases, because programs with users of their own start through Idunn's launcher. */
-export const versionsOf = async ({ located, directories }: FleetPlace): Promise<string> =>
-  join(directories.releases, '.idunn', (await fleetIdIn(located.directory)) ?? '');
+export const versionsOf = async ({ located, directories }: FleetPlace, id?: string): Promise<string> =>
+  join(directories.releases, '.idunn', id ?? (await fleetIdIn(located.directory)) ?? '');
 
 /** The command of the version that the fleet runs. The path stays the same over upgrades; it need not exist yet. */
-export const currentCommand = async (fleet: FleetPlace): Promise<string> =>
-  commandOf(await versionsOf(fleet), 'current');
+export const currentCommand = async (fleet: FleetPlace, id?: string): Promise<string> =>
+  commandOf(await versionsOf(fleet, id), 'current');
 
 /** Makes this command's version the fleet's, unless the fleet has one. Answers `currentCommand`. */
 export async function ensureCurrent(fleet: FleetPlace): Promise<string> {

@@ -53,7 +53,7 @@ export async function fleetIdIn(directory: string): Promise<string | null> {
 export const operatorSocket = ({ runtime }: Pick<FleetDirectories, 'runtime'>): string =>
   join(runtime, OPERATOR_SOCKET);
 
-function defaultDirectories(id: string, account: Account): FleetDirectories {
+export function defaultDirectories(id: string, account: Account): FleetDirectories {
   if (account.root) {
     return {
       state: `/var/lib/idunn/${id}/state`,

@@ -46,6 +46,8 @@ export interface AttendantDriverOptions {
   readonly controlSocket: string;
   readonly stateFile: string;
   readonly logFile: string;
+  /** Told the process id of each attendant that is started. */
+  readonly onSpawn?: (pid: number) => void;
   readonly activationDirectory: (activation: string) => string;
   /** The activation as this authority minted it. */
   readonly activation: (activation: string) => Promise<Outcome<Activation>>;
@@ -130,6 +132,7 @@ class Attendants implements AttendantDriver {
         files: [controlSocket, stateFile],
         logFile,
         failed: 'attendant-start-failed',
+        onSpawn: options.onSpawn,
       },
       codes: { unreachable: 'attendant-unreachable', alreadyRunning: 'attendant-already-running' },
       replace: (hello) => this.#replace(hello),

@@ -11,6 +11,8 @@ import { enter, type Hierarchy, makeGroup, ownGroup, parseHierarchies, standingI
 const SUBGROUP = 'idunn-daemon';
 /** Where the keeper of a scope stands: a group with limits below it may hold no process itself. */
 const KEEPER = 'keeper';
+/** Where the router and the attendant stand in a scope. */
+const HELPERS = 'helpers';
 /** How long systemd may take to answer, in milliseconds. */
 const ANSWER_MS = 5_000;
 
@@ -20,15 +22,31 @@ const ANSWER_MS = 5_000;
  * one below: what shares controllers out holds no process itself.
  */
 export async function delegatedGroup(fleet: string, timers: Timers): Promise<string | null> {
-  const hierarchy = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8')).find(
-    ({ name }) => name === 'unified',
-  );
+  const hierarchy = unifiedHierarchy();
   if (hierarchy === undefined) return null;
   const own = ownGroup(hierarchy) ?? '/';
   if (basename(own) === SUBGROUP) return dirname(own);
   // As sd_booted(3) tells it.
   const scope = existsSync('/run/systemd/system') ? await scopeOf(fleet, hierarchy, timers).catch(() => null) : null;
   return scope ?? standBelow(hierarchy, own);
+}
+
+const unifiedHierarchy = (): Hierarchy | undefined =>
+  parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8')).find(({ name }) => name === 'unified');
+
+/**
+ * Moves a helper out of the daemon's unit into the fleet's scope, where there is one. Left behind in a stopped unit, it
+ * would get no SIGTERM at shutdown.
+ */
+export function moveToScope(delegated: string | null, pid: number): void {
+  const hierarchy = unifiedHierarchy();
+  if (hierarchy === undefined || delegated?.endsWith('.scope') !== true) return;
+  try {
+    makeGroup(hierarchy, join(delegated, HELPERS));
+    enter(hierarchy, join(delegated, HELPERS), pid);
+  } catch {
+    // It serves as well where it is.
+  }
 }
 
 /**
@@ -57,7 +75,10 @@ async function scopeOf(fleet: string, hierarchy: Hierarchy, timers: Timers): Pro
   const words = [manager, 'show', '--property=ControlGroup', '--value', unit];
   const { stdout } = await promisify(execFile)('systemctl', words, { timeout: ANSWER_MS });
   const standing = stdout.trim();
-  const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, '--property=Delegate=yes', 'cat'];
+  // At shutdown the daemon stops first, or it would restart what systemd ends; disks and network go last.
+  const properties = ['Delegate=yes', `Before=idunn-${fleet}.service`, 'After=basic.target network.target'];
+  const set = properties.map((property) => `--property=${property}`);
+  const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, ...set, 'cat'];
   const [program, args] = standing === '' ? ['systemd-run', scope] : ['cat', []];
   // It ends with this daemon, whose end closes its input.
   const keeper = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });

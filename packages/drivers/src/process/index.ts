@@ -1,4 +1,4 @@
-export { delegatedGroup } from './delegated-group.ts';
+export { delegatedGroup, moveToScope } from './delegated-group.ts';
 export { createProcessDriver, type ProcessDriver } from './driver.ts';
 export { fencingJoined } from './join/fence.ts';
 export type { ProcessDriverOptions } from './options.ts';

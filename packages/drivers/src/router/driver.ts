@@ -35,6 +35,8 @@ export interface RouterDriverOptions {
   readonly controlSocket: string;
   readonly stateFile: string;
   readonly logFile: string;
+  /** Told the process id of each router that is started. */
+  readonly onSpawn?: (pid: number) => void;
   /** Digest of the installed bytes, to tell when the running router was started from others. */
   readonly build?: string;
   /** Takes an activation's secrets out of a text that goes into messages and history (F30). */
@@ -119,6 +121,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       files: [controlSocket, stateFile],
       logFile,
       failed: 'router-start-failed',
+      onSpawn: options.onSpawn,
     },
     codes: { unreachable: 'router-unreachable', alreadyRunning: 'router-already-running' },
     async replace(hello) {

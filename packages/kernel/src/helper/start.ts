@@ -16,6 +16,8 @@ export interface HelperLaunch {
   readonly files: readonly string[];
   readonly logFile: string;
   readonly failed: Code;
+  /** Told its process id at once. */
+  readonly onSpawn?: ((pid: number) => void) | undefined;
   /** Given the child, which has a channel to its starter then, while it comes up. */
   readonly speak?: (child: ChildProcess) => void;
 }
@@ -40,6 +42,7 @@ export async function startHelper(launch: HelperLaunch, timers: Timers): Promise
   } catch (error) {
     return failed(launch, String(error), null);
   }
+  if (child.pid !== undefined) launch.onSpawn?.(child.pid);
   launch.speak?.(child);
   const line = await firstLine(child, timers);
   child.unref();

@@ -15,6 +15,8 @@ export interface BindingResources {
   readonly stripPrefix?: boolean;
   /** Host names that are served to the world, with certificates by ACME. */
   readonly domain?: readonly string[];
+  /** Under a root daemon: the program's user, and the one that takes turns with it. */
+  readonly users?: readonly string[];
 }
 
 /** The binding of a proposal. Answers also the programs that it needs and that were not found. */
@@ -92,14 +94,7 @@ export function bindingText(
               ]),
           ...open.map(({ name, where: read }) => `# ${name} = ""  (${read})`),
         ].join('\n'),
-    proposal.singleProcess
-      ? [
-          '# Declares that the program never starts another process. This replaces a control group, which this',
-          '# machine does not let Idunn create. Remove it if it is not true.',
-          '[workload]',
-          'single_process = true',
-        ].join('\n')
-      : null,
+    workloadText(proposal, place),
     '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
     [
       '# The stable address that clients connect to.',
@@ -121,4 +116,19 @@ export function bindingText(
       : '# Each name gets a certificate from the authority under [acme] of fleet.toml.\n[route.tls]\nacme = true',
   ]);
   return { text, missing: [...missing] };
+}
+
+function workloadText({ singleProcess }: Proposal, { users: [user, alternate] = [] }: BindingResources): string | null {
+  const lines = [
+    ...(user === undefined ? [] : ['# Whom the program runs as: docs/root-mode.md.', `user = ${quoted(user)}`]),
+    ...(alternate === undefined ? [] : [`alternate_user = ${quoted(alternate)}`]),
+    ...(singleProcess
+      ? [
+          '# Declares that the program never starts another process. This replaces a control group, which this',
+          '# machine does not let Idunn create. Remove it if it is not true.',
+          'single_process = true',
+        ]
+      : []),
+  ];
+  return lines.length === 0 ? null : ['[workload]', ...lines].join('\n');
 }

@@ -119,8 +119,8 @@ export const configurationErrors = entries({
   'port-forbidden': {
     reason: 'The user that Idunn runs as may not listen on the port of the route.',
     remedy:
-      'Name a port from 1024 on under [route] of the binding, or allow the port to every user: ' +
-      'sysctl net.ipv4.ip_unprivileged_port_start=PORT.',
+      'Run idunn setup, which allows the port to every user through sudo (sysctl ' +
+      'net.ipv4.ip_unprivileged_port_start=PORT), or name a port from 1024 on under [route] of the binding.',
     blame: 'user',
     retry: 'retryable',
   },

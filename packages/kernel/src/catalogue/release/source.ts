@@ -119,7 +119,8 @@ export const sourceErrors = entries({
   },
   'workload-user-unusable': {
     reason: 'The program cannot run as the user or group that the binding names.',
-    remedy: 'Create the user with useradd --system, give each target its own, run the daemon as root, or leave it out.',
+    remedy:
+      'Create the user (idunn setup or useradd --system), give each target its own, run the daemon as root, or leave it out.',
     blame: 'user',
     retry: 'retryable',
   },

@@ -1,0 +1,44 @@
+import { type Answer, answered, boundNeeds, fleetIdIn } from '@idunn/client';
+import { openContext } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { installedUnit } from '../edge/unit.ts';
+import { accountsOf, createAccount, namesFor, withAccounts } from './accounts.ts';
+import { applyChanges, type SetupSite } from './apply.ts';
+import { existingAccounts, readRecord, recordFileOf } from './look.ts';
+import { NOTHING_MADE, writeRecord } from './model.ts';
+
+/** The fleet that a command is about, if `idunn setup` has set it up. */
+export async function setUpFleet(environment: Environment, options: { fleet?: string }): Promise<SetupSite | null> {
+  const opened = await openContext(environment, options);
+  const unit = opened.ok ? await installedUnit(environment, opened.value.located.directory) : null;
+  return opened.ok && unit !== null ? { ...opened.value, unit } : null;
+}
+
+/** Users for a new target that nobody else has; none unless the daemon is root. Builds that overlap get two. */
+export async function chooseUsers(
+  site: SetupSite | null,
+  target: string,
+  overlaps: boolean,
+): Promise<readonly string[]> {
+  if (site?.unit.manager !== 'system') return [];
+  const { directory } = site.located;
+  const pairs = namesFor(directory, target);
+  const named = (await boundNeeds(directory)).flatMap(({ users }) => users);
+  const taken = new Set([...named, ...(await existingAccounts(pairs.flat()))]);
+  const pair = pairs.find((names) => !names.some((name) => taken.has(name))) ?? pairs.at(-1) ?? [];
+  return pair.slice(0, overlaps ? 2 : 1);
+}
+
+/** Creates the missing users of one binding, as `idunn setup` does for all. */
+export async function createUsers(site: SetupSite, target: string): Promise<Answer<unknown>> {
+  const { directory } = site.located;
+  const wanted = (await boundNeeds(directory)).filter((one) => one.target === target).flatMap(accountsOf);
+  if (wanted.length === 0) return answered('none');
+  const existing = await existingAccounts(wanted.map(({ name }) => name));
+  const missing = wanted.filter(({ name }) => !existing.has(name));
+  const file = recordFileOf(site.environment, (await fleetIdIn(directory)) ?? '');
+  const record = await readRecord(file);
+  if (!record.ok) return record;
+  const actions = [writeRecord(file, withAccounts(record.value ?? NOTHING_MADE, missing))];
+  return applyChanges(site, [{ what: 'record the users', actions }, ...missing.map(createAccount)]);
+}

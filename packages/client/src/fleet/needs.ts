@@ -1,0 +1,39 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { readToml } from './toml.ts';
+
+/** What one binding asks of the machine. */
+export interface BoundNeeds {
+  readonly target: string;
+  /** `workload.user`, then `workload.alternate_user`. */
+  readonly users: readonly string[];
+  readonly group: string | null;
+  readonly stateRoot: string | null;
+  /** The ports that its route listens on. */
+  readonly ports: readonly number[];
+}
+
+/** Read leniently: what has the wrong type is left out, and the daemon refuses it by name. */
+export async function boundNeeds(fleet: string): Promise<readonly BoundNeeds[]> {
+  const files = await readdir(join(fleet, 'bindings')).catch(() => []);
+  const needs = files
+    .filter((file) => file.endsWith('.toml'))
+    .toSorted()
+    .map(async (file): Promise<BoundNeeds> => {
+      const { workload, state, route } = (await readToml(join(fleet, 'bindings', file))).value;
+      const ports = ['listen', 'redirect'].map((name) => field(field(route, name), 'port'));
+      return {
+        target: file.slice(0, -'.toml'.length),
+        users: ['user', 'alternate_user'].flatMap((name) => text(field(workload, name)) ?? []),
+        group: text(field(workload, 'group')),
+        stateRoot: text(field(state, 'root')),
+        ports: ports.filter((port): port is number => Number.isInteger(port) && Number(port) > 0),
+      };
+    });
+  return Promise.all(needs);
+}
+
+const field = (table: unknown, name: string): unknown =>
+  typeof table === 'object' && table !== null ? (table as Record<string, unknown>)[name] : undefined;
+
+const text = (value: unknown): string | null => (typeof value === 'string' ? value : null);
