@@ -66,6 +66,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'ssh-missing',
   'setup-failed',
   'stop-not-durable',
+  'upload-incomplete',
   'unit-failed',
 ]);
 

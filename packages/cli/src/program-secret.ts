@@ -44,6 +44,17 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
       finish(await (await commands()).setSecret(environment, target, name, command.optsWithGlobals()));
     });
   secret
+    .command('keygen')
+    .description('store a new deploy key for an ssh origin, and print its public half')
+    .argument('<target>', 'a target', targetName)
+    .argument('[name]', 'the name of the secret', 'deploy-key')
+    .option('--replace', 'replace a stored secret of this name')
+    .addOption(reason)
+    .action(async (target: string, name: string, _options, command: Command) => {
+      checkName(command, name);
+      finish(await (await commands()).generateDeployKey(environment, target, name, command.optsWithGlobals()));
+    });
+  secret
     .command('import')
     .description('store every variable of an env file')
     .argument('<target>', 'a target', targetName)

@@ -73,6 +73,7 @@ export function program(environment: Environment, finish: Finish): Command {
       ]),
     )
     .option('--embedded', 'the program embeds @idunn/workload')
+    .option('--push', 'name no origin: commits are pushed from a clone with up --from')
     .option('--print', 'print the files instead of writing them')
     .action(async (words: string[], _options, command: Command) => {
       const { init } = await import('./commands/init.ts');
@@ -93,7 +94,8 @@ export function program(environment: Environment, finish: Finish): Command {
       .description('deploy the newest commit that the binding admits, for a target or a profile')
       .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
       .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
-      .option('--no-cache', 'run cached steps again, and replace their results'),
+      .option('--no-cache', 'run cached steps again, and replace their results')
+      .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref'),
   ).action(async (target: string, _options, command: Command) => {
     const { up } = await import('./commands/up.ts');
     finish(await up(environment, target, command.optsWithGlobals()));
@@ -103,6 +105,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
     .argument('<target>', 'a target', targetName)
     .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
+    .addOption(new Option('--from <directory>', 'plan a commit of this clone, as up does').conflicts(['rollback', 'to']))
     .addOption(new Option('--rollback', 'preview a rollback instead').conflicts('ref'))
     .addOption(
       new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),

@@ -20,6 +20,7 @@ import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { JobRun, Jobs } from './schemas/job.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
+import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
 import type { Verify } from './schemas/sealed.ts';
@@ -36,6 +37,7 @@ import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transa
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
 import { askJson, askText, open, readAnswer } from './transport/request.ts';
 import { type DaemonAddress, nameOfAddress } from './transport/tunnel.ts';
+import { upload } from './transport/upload.ts';
 
 export type LogQuery = {
   readonly activation?: string;
@@ -56,6 +58,9 @@ export interface Client {
   fleet(): Promise<Answer<FleetAnswer>>;
   status(): Promise<Answer<Status>>;
   plan(target: string, ref: string | null): Promise<Answer<PlanAnswer>>;
+  pushes(target: string): Promise<Answer<Pushes>>;
+  /** Sends a Git pack with what the daemon lacks of a commit, which `plan` and `up` then take as their `ref`. */
+  push(target: string, of: { commit: string; preview?: boolean }, pack: AsyncIterable<Uint8Array>): Promise<Answer<PushAnswer>>;
   /** The plan that a rollback would run under. */
   rollbackPlan(target: string, to: string | null): Promise<Answer<PlanAnswer>>;
   /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
@@ -127,6 +132,8 @@ export function createClient(socket: DaemonAddress): Client {
     fleet: () => get('/v1/fleet'),
     status: () => get('/v1/status'),
     plan: (target, ref) => post('/v1/plan', { target, ref }),
+    pushes: (target) => get(`/v1/targets/${encodeURIComponent(target)}/pushes`),
+    push: (target, of, pack) => upload(socket, `/v1/targets/${encodeURIComponent(target)}/pushes${query(of)}`, pack),
     rollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),
     releases: (target) => get(`/v1/targets/${encodeURIComponent(target)}/releases`),
     command: (request) => post('/v1/commands', request),

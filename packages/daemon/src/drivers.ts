@@ -32,15 +32,18 @@ import {
   type ProcessDriver,
   type Reading,
   type RouterDriver,
+  readSecret,
   routerBuild,
   type SandboxAbilities,
   type SqliteLease,
   trySandbox,
 } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP, seen, unknown } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import {
   type AuthorizationBook,
   type BuildShelf,
+  accessTo,
   createAuthorizationBook,
   createBuildShelf,
   createDigestMemo,
@@ -107,6 +110,9 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
 
   const secrets = { secretStore: ground.secrets, home: machine.account.home, timers };
   const reading = (): Reading => ({ uid: machine.user.uid, ...fleet.last.fleet.source });
+  const deployKeys = join(directories.runtime, 'deploy-keys');
+  // A daemon that died during a fetch left its key.
+  await removeTree(deployKeys);
   const source = createGitSource({
     git,
     bubblewrap,
@@ -114,6 +120,15 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     stages,
     clock,
     reading,
+    pushes: join(directories.state, 'pushes'),
+    privateOrigins: {
+      access(target, origin) {
+        const bound = fleet.last.fleet.bindings.get(target);
+        return bound === undefined ? null : accessTo(bound.binding, origin);
+      },
+      readSecret: (secret) => readSecret(secret, secrets),
+      ssh: { find: (program) => findProgram(program, path), keys: deployKeys },
+    },
   });
   const authorizations = createAuthorizationBook({ store: ground.store, clock, fleet: id });
 

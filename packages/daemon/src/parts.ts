@@ -20,6 +20,7 @@ import { type DaemonHost, type Ground, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
 import { logReader } from './logs/log-reader.ts';
+import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
 import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
@@ -135,6 +136,7 @@ export function apiParts(
       onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
     secrets: secretParts(ground),
+    pushes: pushParts(ground, drivers.source),
     attended: () => attendedByTarget(drivers.attendant, machine.clock),
     certificates,
     doctor: async () => [...(await doctorChecks(ground, drivers)), ...(await certificates.doctor())],

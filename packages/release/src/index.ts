@@ -70,7 +70,9 @@ export { createLocalReleaseService, type LocalReleaseOptions, stagesDirectory } 
 export type { ReleaseServicePorts } from './service/ports.ts';
 export { removeBuilds } from './service/remove-target.ts';
 export { createReleaseService } from './service/service.ts';
+export { accessTo, type OriginAccess } from './source/access.ts';
 export { staysInside } from './source/links.ts';
+export { hostKeyOf, isSameServer, PUSHED_ORIGIN, PUSHED_REF, parseOrigin, type SshOrigin } from './source/origin.ts';
 export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';
 export { foldedName, unsafePath } from './source/tree-path.ts';
 

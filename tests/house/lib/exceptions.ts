@@ -135,6 +135,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'gives the daemon’s sockets their mode, and removes dead ones',
   },
   { path: `${drivers}/git/checkout.ts`, rule: 'write', because: 'copies a tree into a stage' },
+  { path: `${drivers}/git/push-store.ts`, rule: 'write', because: 'keeps the packs of pushed commits' },
+  { path: `${drivers}/git/ssh.ts`, rule: 'write', because: 'makes the directory of a deploy key for one fetch' },
   { path: `${drivers}/git/cache.ts`, rule: 'write', because: 'makes the directories of fetched objects' },
   {
     path: 'packages/router/src/control/server.ts',

@@ -30,6 +30,7 @@ export interface InitOptions extends CommonOptions {
   readonly health?: string;
   readonly tcp?: boolean;
   readonly embedded?: boolean;
+  readonly push?: boolean;
   readonly print?: boolean;
 }
 
@@ -107,6 +108,7 @@ async function initialise(
       files.map(({ path }) => path),
       proposal,
       fleet.value,
+      options.push === true,
     ),
   });
 }
@@ -176,18 +178,20 @@ async function nextWords(
   paths: readonly string[],
   { target }: Proposal,
   fleet: FleetPlacement,
+  push: boolean,
 ): Promise<string[]> {
   const inTree = paths.filter((path) => path.startsWith(`${directory}/`) && !path.startsWith(`${fleet.directory}/`));
   const named = inTree.map((path) => pasted(path.slice(directory.length + 1))).join(' ');
   const at = directory === environment.directory ? '' : ` -C ${pasted(directory)}`;
+  const from = push ? ` --from ${directory === environment.directory ? '.' : pasted(directory)}` : '';
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
   return [
     `git${at} add ${named}`,
     `git${at} commit -m "Say how ${target} is deployed"`,
     ...(serves ? [] : [`idunn${flag} daemon --detach`]),
-    `idunn${flag} plan ${target}`,
-    `idunn${flag} up ${target}`,
+    `idunn${flag} plan ${target}${from}`,
+    `idunn${flag} up ${target}${from}`,
   ];
 }
 

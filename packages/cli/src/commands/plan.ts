@@ -2,9 +2,11 @@ import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { renderDifference } from '../render/difference.ts';
 import { renderPlan } from '../render/plan.ts';
+import { push } from './push.ts';
 
 export interface PlanOptions extends CommonOptions {
   readonly ref?: string;
+  readonly from?: string;
   readonly rollback?: boolean;
   readonly to?: string;
 }
@@ -14,7 +16,10 @@ export async function plan(environment: Environment, target: string, options: Pl
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, style } = opened.value;
-  const { ref = null, rollback = false, to = null } = options;
+  const { from, rollback = false, to = null } = options;
+  const pushed = from === undefined ? null : await push(opened.value, target, { ...options, from, preview: true });
+  if (pushed?.ok === false) return show(opened.value, Promise.resolve(pushed), () => []);
+  const ref = pushed?.value ?? options.ref ?? null;
   const planned = rollback || to !== null ? client.rollbackPlan(target, to) : client.plan(target, ref);
   return show(opened.value, planned, (value) => [...renderPlan(value, style), ...renderDifference(value, style)]);
 }

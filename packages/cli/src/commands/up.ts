@@ -12,13 +12,15 @@ import type { Environment } from '../edge/environment.ts';
 import { uncommitted } from '../edge/uncommitted.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
 import { printable, printJson } from '../render/print.ts';
-import { nearest, plural } from '../render/words.ts';
+import { nearest, someFiles } from '../render/words.ts';
 import { awaitCertificates } from './certificate.ts';
 import { type FollowOptions, followTransaction } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
+import { push } from './push.ts';
 
 export interface UpOptions extends CommonOptions, FollowOptions {
   readonly ref?: string;
+  readonly from?: string;
   readonly operationId?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
@@ -39,13 +41,28 @@ export async function up(environment: Environment, subject: string, options: UpO
     ref: options.ref ?? null,
     ...(options.cache === false ? { noCache: true } : {}),
   });
-  if (!subject.startsWith(PROFILE)) return run(context, request(subject, operationId), options);
+  if (!subject.startsWith(PROFILE)) return deploy(context, request(subject, operationId), options);
   const targets = await profileTargets(context.client, subject.slice(PROFILE.length));
   if (!targets.ok) return refuse(environment, context.json, targets.refusal);
   const ends: number[] = [];
   for (const target of targets.value)
-    ends.push(await run(context, request(target, `${operationId}:${target}`), options));
+    ends.push(await deploy(context, request(target, `${operationId}:${target}`), options));
   return ends.find((end) => end === EXIT.failed) ?? Math.max(EXIT.done, ...ends);
+}
+
+/** With `--from`, the command names the commit that was pushed: another push meanwhile changes nothing. */
+async function deploy(context: Context, request: CommandRequest, options: UpOptions): Promise<number> {
+  const { from } = options;
+  if (from === undefined || request.kind !== 'up') return run(context, request, options);
+  const pushed = await push(context, request.target, { ...options, from });
+  return pushed.ok ? run(context, { ...request, ref: pushed.value }, options) : reject(context, request, pushed.refusal);
+}
+
+function reject({ environment, json }: Context, request: CommandRequest, why: RefusalAnswer): number {
+  const refusal = withSuggestion(why);
+  if (!json) return refuse(environment, json, refusal);
+  printJson(environment, rejection('target' in request ? request.target : null, refusal, environment.nowMs()));
+  return exitOfRefusal(refusal);
 }
 
 /** Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24). */
@@ -56,13 +73,7 @@ export async function run(context: Context, request: CommandRequest, options: Fo
     context,
     options.reason === undefined ? request : { ...request, reason: options.reason },
   );
-  if (!receipt.ok) {
-    const refusal = withSuggestion(receipt.refusal);
-    if (!json) return refuse(environment, json, refusal);
-    const target = 'target' in request ? request.target : null;
-    printJson(environment, rejection(target, refusal, environment.nowMs()));
-    return exitOfRefusal(refusal);
-  }
+  if (!receipt.ok) return reject(context, request, receipt.refusal);
   const { transaction, target, asSealed } = receipt.value;
   if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
   environment.err.write(behind(receipt.value) + leftOut(await left));
@@ -86,13 +97,10 @@ async function uncommittedOf({ located, environment, server }: Context, target: 
   return source === null ? [] : uncommitted(source);
 }
 
-const FILES_SHOWN = 3;
-
 /** Only commits are built: what a person has just changed and not committed is easily missed. */
 function leftOut(files: readonly string[]): string {
   if (files.length === 0) return '';
-  const more = files.length > FILES_SHOWN ? ` and ${plural(files.length - FILES_SHOWN, 'more file')}` : '';
-  return `Not committed, so no part of this build: ${files.slice(0, FILES_SHOWN).map(printable).join(', ')}${more}.\n`;
+  return `Not committed, so no part of this build: ${printable(someFiles(files))}.\n`;
 }
 
 /**

@@ -12,9 +12,9 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['cache', /^(?:git|stages|builds|exports|inputs|steps|prebuilt|installed)$/],
   ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies|\.idunn)$/],
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
-  ['runtime', /^(?:a|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
+  ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
-  ['state', /^(?:acme|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
+  ['state', /^(?:acme|pushes|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];
 
 /**

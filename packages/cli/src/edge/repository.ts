@@ -89,7 +89,7 @@ export async function readFacts(
     ...(workspace === null ? {} : { workspace }),
     commit,
     ref,
-    remote: remote?.startsWith('https://') === true && !remote.includes('@') ? remote : null,
+    remote: remote === null ? null : withoutPassword(remote),
     tracked,
     untracked: await listed('--others', '--exclude=node_modules', '--', ...DATABASES),
     texts: [
@@ -112,6 +112,12 @@ const sharedFiles = ({ needed }: Workspace, prefix: string, everything: readonly
     .filter(({ atRunTime }) => atRunTime)
     .flatMap(({ path }) => everything.filter((file) => file.startsWith(`${posix.join(prefix, path)}/`)))
     .map((file) => posix.relative(`/${prefix}`, `/${file}`));
+
+/** A token in the address belongs into no file of the fleet. */
+function withoutPassword(remote: string): string | null {
+  if (remote.startsWith('https://')) return remote.replace(/^https:\/\/.*@/, 'https://');
+  return /^(?:ssh:\/\/(?:[\w.+-]+@)?[^@]+|[\w.+-]+@[\w.-]+:[^@]+)$/.test(remote) ? remote : null;
+}
 
 async function readTexts(
   directory: string,

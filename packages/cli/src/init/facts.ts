@@ -16,7 +16,7 @@ export interface Facts {
   readonly commit: string;
   /** Fully qualified, e.g. `refs/heads/main`. */
   readonly ref: string;
-  /** An https origin of the repository, for the comment beside ours; `null` without one. */
+  /** The https or ssh origin of the repository, without a password, for the comment beside ours; or `null`. */
   readonly remote: string | null;
   /** Paths that Git tracks, from the directory that is looked at. */
   readonly tracked: readonly string[];

@@ -2,6 +2,8 @@ import type { DossierAnswer, PlanAnswer, SealedReleaseAnswer } from '@idunn/clie
 import { programOf, startOf, wordOf } from './plan.ts';
 import { secretOf } from './secrets.ts';
 import { type Style, signsOf } from './style.ts';
+import { PUSHED } from './plan.ts';
+import { credentialOf } from './secrets.ts';
 import { table } from './table.ts';
 import { bytes, duration, plural } from './words.ts';
 
@@ -24,8 +26,9 @@ export const section = (name: string, rows: readonly Row[], style: Style): strin
 
 function sourceRows({ source }: PlanAnswer): Row[] {
   return [
-    ['origin', source.origin],
-    ['ref', `${source.ref} (${source.selection})`],
+    ['origin', source.origin === PUSHED ? `pushed from a clone (${source.selection})` : source.origin],
+    ...(source.origin === PUSHED ? [] : [['ref', `${source.ref} (${source.selection})`] satisfies Row]),
+    ...(source.credentials ?? []).map((secret): Row => ['read with', credentialOf(secret)]),
     ['commit', source.commit],
     ['tree', source.tree],
     ['recipe', `${source.recipePath}  ${source.recipeDigest}`],

@@ -1,14 +1,18 @@
 import type { PlanAnswer } from '@idunn/client';
-import { secretOf } from './secrets.ts';
+import { credentialOf, secretOf } from './secrets.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { bytes, duration, plural, short } from './words.ts';
+
+/** The origin of a commit that `--from` brought. */
+export const PUSHED = 'idunn:pushed';
 
 /** The plan for a person: what would run, on which grants, and how it would be moved. */
 export function renderPlan(plan: PlanAnswer, style: Style): string[] {
   const { source, launch, state, route, deadlines } = plan;
   const rows: [string, string][] = [
-    ['source', `${short(source.commit)} of ${source.ref} from ${source.origin}`],
+    ['source', `${short(source.commit)}${source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`}`],
+    ...(source.credentials ?? []).map((secret): [string, string] => ['read with', credentialOf(secret)]),
     ['recipe', `${source.recipePath} ${short(source.recipeDigest)}`],
     ...plan.inputs.map((input): [string, string] => ['input', `${input.id} ${short(input.sha256)} ${input.url}`]),
     ...plan.steps.map((step): [string, string] => [

@@ -1,4 +1,4 @@
-import type { PlanAnswer, SecretChanges, SecretList } from '@idunn/client';
+import type { DeployKey, PlanAnswer, SecretChanges, SecretList } from '@idunn/client';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 
@@ -10,6 +10,16 @@ export function secretOf(secret: Granted): string {
   if ('file' in secret) return given;
   return `${given}, ${'command' in secret ? `from ${secret.command[0]}` : 'stored'}`;
 }
+
+/** A deploy key or token of an origin, and where it comes from. */
+export const credentialOf = (secret: Granted): string =>
+  `${secret.name}, ${'file' in secret ? `from ${secret.file}` : 'command' in secret ? `from ${secret.command[0]}` : 'stored'}`;
+
+export const renderDeployKey = ({ target, name, publicKey, bound }: DeployKey): string[] => [
+  `Stored the private half as ${name} of ${target}. Add the public half to the repository as a read-only deploy key:`,
+  publicKey,
+  ...(bound ? [] : [`Then add to [source] of the binding: deploy_key = { secret = "${name}" }`]),
+];
 
 export function renderSecrets({ secrets }: SecretList, style: Style): string[] {
   if (secrets.length === 0) return ['No secrets. idunn secret set TARGET NAME stores one.'];

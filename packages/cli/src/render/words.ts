@@ -63,3 +63,11 @@ function editDistance(a: string, b: string): number {
   }
   return row[b.length] ?? 0;
 }
+
+const FILES_SHOWN = 3;
+
+/** The first few of some files, and how many more there are. */
+export function someFiles(files: readonly string[]): string {
+  const more = files.length > FILES_SHOWN ? ` and ${plural(files.length - FILES_SHOWN, 'more file')}` : '';
+  return `${files.slice(0, FILES_SHOWN).join(', ')}${more}`;
+}

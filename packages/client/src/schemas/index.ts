@@ -11,6 +11,7 @@ export * from './history.ts';
 export * from './incidents.ts';
 export * from './job.ts';
 export * from './plan.ts';
+export * from './push.ts';
 export * from './releases.ts';
 export * from './removal.ts';
 export * from './sealed.ts';

@@ -211,6 +211,8 @@ export const plan = z.object({
       })
       .nullable(),
     minimumRevision: z.string(),
+    /** Names and sources of the deploy keys and tokens that its origins were read with; never a value (F30). */
+    credentials: z.exactOptional(z.array(secret)),
   }),
   bindingDigest: digest,
   inputs: z.array(z.object({ id: z.string(), url: z.string(), sha256: digest, maxBytes: z.number() })),

@@ -61,3 +61,13 @@ export type SecretChanges = z.infer<typeof secretChanges>;
 
 export const secretKeyRotated = z.object({ schema: z.literal('idunn.secret-key/v1'), reencrypted: z.int() });
 export type SecretKeyRotated = z.infer<typeof secretKeyRotated>;
+
+/** What `idunn secret keygen` prints. `bound`: the binding names the secret already. */
+export const deployKey = z.object({
+  schema: z.literal('idunn.deploy-key/v1'),
+  target: z.string(),
+  name: z.string(),
+  publicKey: z.string(),
+  bound: z.boolean(),
+});
+export type DeployKey = z.infer<typeof deployKey>;

@@ -30,6 +30,7 @@ import type { Plan, SealedRelease } from '@idunn/release';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { EndingParts } from './ending-parts.ts';
+import type { PushParts } from './push-routes.ts';
 
 /** The log of one process of one launch. The main process is called `main`. */
 export interface LogName {
@@ -110,6 +111,7 @@ export interface ApiParts {
   readonly logs: LogReader;
   readonly execs: ExecService;
   readonly secrets: SecretParts;
+  readonly pushes: PushParts;
   readonly ending: EndingParts;
   /** What was read last of the programs that are attended, by target. */
   attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;

@@ -22,6 +22,7 @@ import { jobsRoutes } from './jobs-route.ts';
 import { logsRoutes } from './logs-route.ts';
 import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
+import { pushRoutes } from './push-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { secretsRoutes } from './secrets-route.ts';
@@ -184,6 +185,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   backupRoutes(server, parts, knows);
   certificateRoutes(server, parts, knows);
   planRoutes(server, parts, knows);
+  pushRoutes(server, parts.pushes, knows);
   jobsRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);
   execRoutes(server, parts, knows);

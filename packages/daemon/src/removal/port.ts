@@ -41,6 +41,7 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       const caches = await gitCaches(join(directories.cache, 'git'), target);
       for (const path of [join(directories.logs, target), ...stops, ...caches]) await removeTree(path);
       await removeCertificates(store, drivers.acme, target);
+      await removeTree(join(directories.state, 'pushes', target));
       await keyring.remove(target);
       await ground.secrets.removeAll(target, by);
       for (const kind of DAEMON_KINDS) {
@@ -69,5 +70,5 @@ export async function removeBuildsOf(ground: Ground, { runner }: RemovalDrivers,
 /** Each user that has read repositories has object caches of its own. */
 async function gitCaches(root: string, target: string): Promise<readonly string[]> {
   const readers = (await readdir(root).catch(() => [])).filter((name) => /^reader-\d+$/.test(name));
-  return ['.', ...readers].flatMap((reader) => ['git', 'modules'].map((end) => join(root, reader, `${target}.${end}`)));
+  return ['.', ...readers].flatMap((reader) => ['git', 'modules', 'pushed'].map((end) => join(root, reader, `${target}.${end}`)));
 }

@@ -141,6 +141,10 @@ export function fakeParts(engine: EngineApi): ApiParts {
     engine,
     clock,
     secrets: { list: noSecrets, set: noSecrets, remove: noSecrets, rotateKey: noSecrets },
+    pushes: {
+      known: () => Promise.resolve(ok([])),
+      take: () => Promise.resolve(refused(refusal('push-not-admitted', 'no pushes here'))),
+    },
     runsAs: () => Promise.resolve({}),
     version: () =>
       Promise.resolve({

@@ -1,5 +1,6 @@
-/** How git is always called: nothing of the user's or the system's configuration, no hooks, no filters, no prompt. */
+import { parseOrigin } from '@idunn/release';
 
+/** How git is always called: nothing of the user's or the system's configuration, no hooks, no filters, no prompt. */
 const CONFIGURATION = [
   'core.autocrlf=false',
   'core.eol=lf',
@@ -23,8 +24,12 @@ const CONFIGURATION = [
   'protocol.allow=never',
 ] as const;
 
-/** The transports that an origin may use: https, or a local directory. */
-export const transportOf = (origin: string): 'https' | 'file' => (origin.startsWith('https://') ? 'https' : 'file');
+/** Git's names for the ways to an origin; `ext` is the ssh that Idunn itself names. */
+export type Transport = 'https' | 'ext' | 'file';
+
+/** The one transport that git may use for an origin. */
+export const transportOf = (origin: string): Transport =>
+  origin.startsWith('https://') ? 'https' : parseOrigin(origin)?.transport === 'ssh' ? 'ext' : 'file';
 
 /**
  * The words before a git subcommand. `gitDirectory` is a bare repository, or `null` outside one; `certificates` a PEM
@@ -32,7 +37,7 @@ export const transportOf = (origin: string): 'https' | 'file' => (origin.startsW
  */
 export function gitArguments(
   gitDirectory: string | null,
-  transport: 'https' | 'file' | null,
+  transport: Transport | null,
   certificates: string | null,
 ): readonly string[] {
   const allowed = transport === null ? [] : [`protocol.${transport}.allow=always`];
@@ -62,3 +67,13 @@ export const GIT_ENVIRONMENT: Readonly<Record<string, string>> = {
   GIT_GRAFT_FILE: '/nonexistent/grafts',
   GIT_PROTOCOL_FROM_USER: '0',
 };
+
+/** Settings as variables of git's environment. */
+export const settingVariables = (settings: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+  Object.fromEntries([
+    ['GIT_CONFIG_COUNT', String(Object.keys(settings).length)],
+    ...Object.entries(settings).flatMap(([key, value], at): [string, string][] => [
+      [`GIT_CONFIG_KEY_${at}`, key],
+      [`GIT_CONFIG_VALUE_${at}`, value],
+    ]),
+  ]);

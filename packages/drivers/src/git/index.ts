@@ -1,2 +1,3 @@
 export type { Reader, ReaderAccount, Reading } from './reader.ts';
 export * from './source.ts';
+export type { Push } from './pushes.ts';

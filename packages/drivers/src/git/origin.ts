@@ -18,12 +18,16 @@ export interface Origin {
   readonly ref: string;
 }
 
-/** Brings the ref's history into a bare object cache; nothing is transferred when it is there already. */
+/**
+ * Brings the ref's history into a bare object cache; nothing is transferred when it is there already. `url` is the
+ * origin as git is told it.
+ */
 export async function fetchHead(
   git: Git,
   directory: string,
   { origin, ref }: Origin,
   signal: AbortSignal,
+  url = origin,
 ): Promise<Outcome<'fetched'>> {
   const words = [
     'fetch',
@@ -34,7 +38,7 @@ export async function fetchHead(
     '--no-recurse-submodules',
     '--no-auto-maintenance',
     '--end-of-options',
-    origin,
+    url,
     `+${ref}:${HEAD}`,
   ];
   const found = await wayTo(git, origin, signal);
@@ -48,7 +52,7 @@ export async function fetchHead(
     if (again.exit === 0) return ok('fetched');
   }
   // Before the first fetch, and whenever one failed, the origin's own word says how it stands.
-  const head = await remoteHead(git, { origin, ref }, way, signal);
+  const head = await remoteHead(git, { origin, ref, url }, way, signal);
   if (!head.ok) return head;
   await makeCache(directory, git.reader.account);
   const format = formatOf(head.value);
@@ -73,8 +77,8 @@ export async function readable(git: Git, origin: string, signal: AbortSignal): P
 }
 
 /** What the origin says the ref is; asked before anything is fetched (F1). */
-async function remoteHead(git: Git, { origin, ref }: Origin, way: Way, signal: AbortSignal): Promise<Outcome<string>> {
-  const words = ['ls-remote', '--quiet', '--end-of-options', origin, ref];
+async function remoteHead(git: Git, { origin, ref, url }: Origin & { readonly url: string }, way: Way, signal: AbortSignal): Promise<Outcome<string>> {
+  const words = ['ls-remote', '--quiet', '--end-of-options', url, ref];
   const call = { directory: '/nonexistent', transport: transportOf(origin), way, words, signal };
   const { exit, stdout, stderr } = await git.run(call, REFS_LIMIT_BYTES);
   if (exit !== 0) return unread(git, origin, way, stderr, signal);
@@ -122,7 +126,7 @@ const isForeign = (stderr: string): boolean => /detected dubious ownership/.test
 export function unreachable(origin: string, stderr: string, signal: AbortSignal, reader?: string): Outcome<never> {
   if (signal.aborted) return withdrawn(origin);
   if (isForeign(stderr)) return foreign(origin, stderr);
-  const [first = 'git gave no reason'] = stderr.split('\n');
+  const [first = 'git gave no reason'] = stderr.split(/\r?\n/);
   const by = reader === undefined ? '' : ` as ${reader}`;
   return refused(refusal('source-unreachable', `${origin} could not be read${by}: ${first}`, { detail: { stderr } }));
 }

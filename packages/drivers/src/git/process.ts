@@ -1,20 +1,23 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
-import { PassThrough, Readable, type Writable } from 'node:stream';
-import { GIT_ENVIRONMENT, gitArguments } from './command.ts';
+import { PassThrough, pipeline, Readable, type Writable } from 'node:stream';
+import { GIT_ENVIRONMENT, gitArguments, settingVariables, type Transport } from './command.ts';
 import { type Opening, openingWords, type Way } from './opening.ts';
 import type { Reader } from './reader.ts';
+import type { Connection } from './remote.ts';
 
 /** Standard error is kept for people; more than this is cut. */
 const STDERR_LIMIT_BYTES = 16_384;
 
 export interface GitCall {
+  /** Another program that the reader runs in place of git, absolute. */
+  readonly program?: string;
   readonly directory: string | null;
-  readonly transport?: 'https' | 'file';
+  readonly transport?: Transport;
   /** To the origin; left out where git reads an object cache alone. */
   readonly way?: Way;
   readonly words: readonly string[];
-  /** Lines for standard input. */
-  readonly input?: Iterable<string> | AsyncIterable<string>;
+  /** Lines or bytes for standard input. */
+  readonly input?: Iterable<string> | AsyncIterable<string | Buffer>;
   readonly signal: AbortSignal;
 }
 
@@ -44,6 +47,7 @@ export interface GitProgram {
   readonly opening: Opening | null;
   /** The configuration that git has for a trusted origin. */
   readonly trusting: string;
+  readonly connection?: Connection;
 }
 
 /** Runs git by argv and hands its output over as it comes. An abort kills the whole process group. */
@@ -65,6 +69,11 @@ export class Git {
   /** The same one, with nothing opened to it. */
   get alone(): Git {
     return new Git({ ...this.#program, opening: null });
+  }
+
+  /** The same one, for one server. */
+  connected(connection: Connection): Git {
+    return new Git({ ...this.#program, connection });
   }
 
   /** Runs to the end and keeps the output, up to the limit. */
@@ -117,30 +126,42 @@ export class Git {
       await ended;
       call.signal.removeEventListener('abort', kill);
     }
+    for (const secret of this.#program.connection?.hidden ?? []) stderr = stderr.replaceAll(secret, '[redacted]');
     return { exit: await ended, stderr: stderr.trim() };
   }
 
-  #start({ directory, transport, way, words, input }: GitCall): ChildProcessByStdio<Writable, Readable, Readable> {
+  #start(call: GitCall): ChildProcessByStdio<Writable, Readable, Readable> {
+    const { directory, transport = null, way, words, input } = call;
     const { program, certificates, trusting } = this.#program;
-    const called = [program, ...gitArguments(directory, transport ?? null, certificates), ...words];
-    const { argv, as } = this.#asReader(called, way);
+    const { settings, environment, directory: cwd = '/' } = (transport === null ? null : this.#program.connection) ?? {};
+    const first = call.program === undefined ? [program, ...gitArguments(directory, transport, certificates)] : [call.program];
+    const { argv, as } = this.#asReader([...first, ...words], way, cwd);
     const child = spawn(argv[0] ?? program, argv.slice(1), {
-      cwd: '/',
-      env: way?.trusted === true ? { ...GIT_ENVIRONMENT, GIT_CONFIG_GLOBAL: trusting } : GIT_ENVIRONMENT,
+      // Node goes there before it becomes the reader.
+      cwd,
+      env: {
+        ...GIT_ENVIRONMENT,
+        ...(way?.trusted === true ? { GIT_CONFIG_GLOBAL: trusting } : {}),
+        ...(settings === undefined ? {} : settingVariables(settings)),
+        ...environment,
+      },
       ...as,
       detached: true,
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     // A git that ends early closes its input; its exit status says why.
     child.stdin.on('error', () => undefined);
-    Readable.from(input ?? []).pipe(child.stdin);
+    // A file that is its input is closed when git ends, and git's input when the file cannot be read.
+    pipeline(Readable.from(input ?? []), child.stdin, () => undefined);
     return child;
   }
 
-  #asReader(called: readonly string[], way: Way | undefined): { argv: readonly string[]; as: SpawnAs } {
+  #asReader(called: readonly string[], way: Way | undefined, cwd: string): { argv: readonly string[]; as: SpawnAs } {
     const { bubblewrap, reader } = this.#program;
     if (reader.account === null) return { argv: called, as: {} };
     const openings = [this.#program.opening, way?.opening ?? null].filter((opening) => opening !== null);
+    const covering = openings.find(({ closed }) => cwd.startsWith(`${closed}/`));
+    if (covering !== undefined) openings.push({ closed: covering.closed, shown: cwd, writable: false });
     if (bubblewrap !== null && openings.length > 0) {
       return { argv: [...openingWords(bubblewrap, openings, reader.account), ...called], as: {} };
     }

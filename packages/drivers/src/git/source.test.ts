@@ -126,13 +126,13 @@ test('what is missing is named: origin, ref, recipe, git itself', async (context
   assert.match(JSON.stringify(without), /source-unreachable.*ENOENT/);
 });
 
-test('no transport but https and a local directory is ever used', async (context) => {
+test('no transport but those of a binding’s origins is ever used', async (context) => {
   const { resolve } = await bench(context);
   for (const origin of [
     'ext::sh -c true',
     'git://127.0.0.1:1/app',
     'http://127.0.0.1:1/app',
-    'ssh://127.0.0.1:1/app',
+    'ssh://-x/app',
   ]) {
     assert.match(JSON.stringify(await resolve({ origin })), /transport '\w+' not allowed/, origin);
   }
@@ -195,7 +195,7 @@ test('an abort ends git and is answered as withdrawn', async (context) => {
   assert.equal(codeOf(await answer), 'work-aborted');
 });
 
-test('an https origin: certificates are checked, redirects not followed, the tree is the same', async (context) => {
+test('an https origin: certificates are checked, a redirect on its server is followed, the tree is the same', async (context) => {
   const { root, repository, first, request, stage, resolve } = await bench(context);
   const bare = join(root, 'served', 'app.git');
   await repository.git('clone', '--quiet', '--bare', repository.path, bare);
@@ -213,7 +213,7 @@ test('an https origin: certificates are checked, redirects not followed, the tre
   assert.equal(valueOf(await resolve()).fetchMs, 0);
   valueOf(await stage(resolved));
   const moved = await over(`${url}/moved/app.git`);
-  assert.match(JSON.stringify(moved), /source-unreachable.*(redirect|302)/);
+  assert.equal(valueOf(moved).facts.tree, resolved.facts.tree);
   const count = requests.length;
   const doubting = createGitSource({ ...options, cache: join(root, 'no-cache') });
   assert.match(JSON.stringify(await doubting.resolve(request({ origin: `${url}/app.git` }), never())), /certificate/);

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { type Clock, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type Gitlink,
+  PUSHED_ORIGIN,
+  PUSHED_REF,
   type ResolvedSource,
   type SourceFacts,
   type SourcePort,
@@ -20,7 +22,9 @@ import { transportOf } from './command.ts';
 import { Descent } from './descent.ts';
 import { ENTRIES_LIMIT, type Listing, listTree } from './listing.ts';
 import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
-import { fetchHead, HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
+import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
+import { createPushes, notPushed, type PushPort } from './push-port.ts';
+import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
 import { type Reader, type Reading, readerFor } from './reader.ts';
 import { resolveSubmodules } from './submodules.ts';
@@ -45,9 +49,13 @@ export interface GitSourceOptions {
   readonly bubblewrap?: Bubblewrap;
   /** A PEM file of certificates that https origins are trusted by in place of the system's. */
   readonly certificates?: string;
+  /** Without it, no origin gets a credential, and none is read over ssh. */
+  readonly privateOrigins?: PrivateOrigins;
+  /** Where pushed commits are kept, in a directory for each target. It is no cache. Without it none are taken. */
+  readonly pushes?: string;
 }
 
-export interface GitSource extends SourcePort {
+export interface GitSource extends SourcePort, PushPort {
   /** Who reads now, seen to get to the object caches. */
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
   /** Whether a local origin can be read now; nothing is fetched, and the network is not asked. */
@@ -92,29 +100,36 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       submodule === null
         ? join(directory, `${target}.git`)
         : join(directory, `${target}.modules`, `${digestBytes(submodule).slice('sha256:'.length)}.git`);
-    const now = { git, directoryOf };
+    const now = { git, directoryOf, caches: directory };
     // What nobody waited for proves nothing.
     if (!signal.aborted) last = { asked, trusting, opened: now };
     return ok(now);
   }
 
+  const pushes = createPushes(options.pushes ?? null, open);
+
+  /** `pushed`: the cache that holds the commit already, and the pushed commit that leads to it. */
   async function resolve(
     { git, directoryOf }: Opened,
     request: SourceRequest,
+    pushed: { readonly directory: string; readonly head: string } | null,
     signal: AbortSignal,
   ): Promise<Outcome<ResolvedSource>> {
-    const { target, origin, ref, selection, minimumRevision, recipePath, collidingNames, lfsPointers } = request;
+    const { target, minimumRevision, recipePath, collidingNames, lfsPointers } = request;
+    const { origin, ref } = pushed === null ? request : { origin: PUSHED_ORIGIN, ref: PUSHED_REF };
+    // One pushed commit has one plan, whether it is asked for by its id or as the newest.
+    const selection = pushed !== null && request.selection === 'ref-head' ? 'pinned-object' : request.selection;
     let fetchMs = 0;
     const fetch = async (directory: string, from: Origin): Promise<Outcome<'fetched'>> => {
       const askedMs = clock.monotonicMs();
-      const fetched = await fetchHead(git, directory, from, signal);
+      const fetched = await fetchOrigin(git, { ...from, target, directory }, options.privateOrigins, signal);
       if (transportOf(from.origin) !== 'file') fetchMs += clock.monotonicMs() - askedMs;
       return fetched;
     };
-    const fetched = await fetch(directoryOf(target), request);
+    const fetched = pushed === null ? await fetch(directoryOf(target), request) : ok(null);
     if (!fetched.ok) return fetched;
-    const repository = { git, directory: directoryOf(target), signal };
-    const asked = { head: HEAD, commit: request.commit, minimumRevision, recipePath };
+    const repository = { git, directory: pushed?.directory ?? directoryOf(target), signal };
+    const asked = { head: pushed?.head ?? HEAD, commit: request.commit, minimumRevision, recipePath };
     const { tip, commit, recipe, further } = await inspectCommit(repository, asked, (found, tree, contents) =>
       Promise.all([
         found.commit !== null && found.tip !== null && isAncestor(repository, found.commit.id, found.tip),
@@ -124,12 +139,13 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     );
     if (signal.aborted) return withdrawn(origin);
     if (tip === null) return refused(refusal('source-commit-missing', `${ref} of ${origin} leads to no commit.`));
-    const missing = `${ref} of ${origin} does not contain the commit ${request.commit ?? ref}.`;
-    if (commit === null) return refused(refusal('source-commit-missing', missing));
+    const absent = `${ref} of ${origin} does not contain the commit ${request.commit ?? ref}.`;
+    const missing = pushed === null ? refused(refusal('source-commit-missing', absent)) : notPushed(request);
+    if (commit === null) return missing;
     if (commit.tree === null || further === null) return malformed(commit.id);
     const format = formatOf(commit.id);
     const [contained, descends, listed] = further;
-    if (!contained) return refused(refusal('source-commit-missing', missing));
+    if (!contained) return missing;
     if (!descends) {
       const reason = `The commit ${commit.id} of ${ref} does not descend from the minimum revision ${minimumRevision}.`;
       return refused(refusal('minimum-revision-unproven', reason));
@@ -180,8 +196,9 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     { directoryOf }: Opened,
     target: string,
     { origin, ref, tree, gitlinks }: SourceFacts,
+    directory = directoryOf(target),
   ): readonly Part[] => [
-    { origin, ref, tree, base: '', directory: directoryOf(target) },
+    { origin, ref, tree, base: '', directory },
     ...gitlinks.map((link: Gitlink) => ({ ...link, base: `${link.path}/`, directory: directoryOf(target, link.path) })),
   ];
 
@@ -234,17 +251,20 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     return copied.ok && exit !== 0 ? unreachable(origin, stderr, signal) : copied;
   }
 
-  async function stage(opened: Opened, target: string, facts: SourceFacts, stageName: string, signal: AbortSignal) {
-    const { git } = opened;
+  async function stage(
+    { git }: Opened,
+    { target, facts, parts }: { readonly target: string; readonly facts: SourceFacts; readonly parts: readonly Part[] },
+    stageName: string,
+    signal: AbortSignal,
+  ) {
     const { tree } = stagePaths(stages, stageName);
-    const parts = partsOf(opened, target, facts);
     const copy = () => asOutcome(facts.origin, () => copyParts(git, parts, facts, tree, signal));
     let copied = await copy();
     if (!copied.ok && copied.refusal.code === 'source-unreachable' && (await readdir(tree)).length === 0) {
       // A cache can be thrown away at any time; what the plan froze is fetched again.
       lastListings = null;
-      for (const part of parts) {
-        const fetched = await fetchHead(git, part.directory, part, signal);
+      for (const part of parts.filter(({ origin }) => origin !== PUSHED_ORIGIN)) {
+        const fetched = await fetchOrigin(git, { ...part, target }, options.privateOrigins, signal);
         if (!fetched.ok) return fetched;
       }
       copied = await copy();
@@ -275,14 +295,23 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       return now.ok ? ok(now.value.git.reader) : now;
     },
     readable: (origin, signal) => opened(origin, signal, ({ git }) => readable(git, origin, signal)),
-    resolve: (request, signal) => opened(request.origin, signal, (now) => resolve(now, request, signal)),
+    ...pushes.port,
+    resolve: (request, signal) =>
+      opened(request.origin, signal, (now) =>
+        pushes.reading(request, signal, (pushed) => resolve(now, request, pushed, signal)),
+      ),
     stage: (target, facts, stageName, signal) =>
-      opened(facts.origin, signal, (now) => stage(now, target, facts, stageName, signal)),
+      opened(facts.origin, signal, (now) =>
+        pushes.reading({ ...facts, target }, signal, (pushed) =>
+          stage(now, { target, facts, parts: partsOf(now, target, facts, pushed?.directory) }, stageName, signal),
+        ),
+      ),
   };
 }
 
 interface Opened {
   readonly git: Git;
+  readonly caches: string;
   readonly directoryOf: (target: string, submodule?: string | null) => string;
 }
 

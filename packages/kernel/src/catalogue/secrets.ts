@@ -26,6 +26,12 @@ export const secretsErrors = entries({
     blame: 'user',
     retry: 'retryable',
   },
+  'secret-exists': {
+    reason: 'A new deploy key would replace a stored secret.',
+    remedy: 'Choose another name, or add --replace and give the Git server the new public half.',
+    blame: 'user',
+    retry: 'final',
+  },
   'secret-in-use': {
     reason: 'The admitted release needs the secret for its next start.',
     remedy: 'Take the secret out of the recipe and the binding, run idunn up TARGET, and remove it then.',

@@ -22,7 +22,7 @@ test('all faults come at once, each with its line', () => {
     'schema = "idunn.binding/v1"',
     'target = "app"',
     '[source]',
-    'origin = "git@example.org:app.git"',
+    'origin = "git://example.org/app.git"',
     'ref = "main"',
     'minimum_revision = "abc"',
     '[runner.build]',
@@ -35,7 +35,8 @@ test('all faults come at once, each with its line', () => {
     'shell = true',
   ].join('\n');
   assert.deepEqual(faults(text), [
-    '4:1 invalid-value source.origin: an https URL without user and password, or an absolute path',
+    '4:1 invalid-value source.origin: ' +
+      'an https URL without user and password, ssh://USER@HOST/PATH, USER@HOST:PATH, or an absolute path',
     '5:1 invalid-value source.ref: a full ref such as refs/heads/main, as git check-ref-format accepts it',
     '6:1 invalid-value source.minimum_revision: a full git object id: 40 or 64 lower-case hexadecimal digits',
     '9:22 invalid-value runner.build.allowed_programs.node: ' +

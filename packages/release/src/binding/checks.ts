@@ -1,6 +1,7 @@
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
+import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import type { BindingShape } from './schema.ts';
 import { checkSecretTables } from './secrets.ts';
@@ -8,6 +9,8 @@ import { checkSecretTables } from './secrets.ts';
 /** What must hold between fields of a binding. A field that is itself faulty is left out. */
 export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   return [
+    ...checkOrigin(document),
+    ...checkAccess(document, binding.source),
     ...checkSelection(document, binding),
     ...checkRunners(document, binding),
     ...checkInterpreters(document, binding),

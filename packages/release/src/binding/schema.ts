@@ -19,6 +19,8 @@ import {
   timeZone,
   word,
 } from '../configuration/fields.ts';
+import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
+import { accessShape, origin } from './access.ts';
 import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
 
 const LIST_LIMIT = 256;
@@ -40,13 +42,14 @@ const pathPrefix = z
     'a path such as "/api", of letters, digits and "-._~", without a last slash; for "/", leave prefixes out',
   );
 
-const origin = z.string().max(4_096).refine(isOrigin, 'an https URL without user and password, or an absolute path');
-
 const publicKey = z.string().refine(isPublicKey, 'a raw Ed25519 public key: 32 bytes in base64');
 
 const source = z.strictObject({
-  origin,
-  ref,
+  origin: origin.default(PUSHED_ORIGIN),
+  ref: ref.default(PUSHED_REF),
+  ...accessShape,
+  /** Whether commits may be pushed from a clone. */
+  push: z.boolean().optional(),
   minimum_revision: objectId,
   selection: z.enum(['ref-head', 'pinned-object', 'signed-authorization']).default('ref-head'),
   /** With `pinned-object`: the commit that is deployed. */
@@ -57,7 +60,7 @@ const source = z.strictObject({
   builders: list(publicKey),
   recipe: relativePath.default('deployment/idunn/recipe.toml'),
   /** The submodules that are admitted; one that is not named here is refused. */
-  submodule: list(z.strictObject({ path: relativePath, origin, ref })),
+  submodule: list(z.strictObject({ path: relativePath, origin, ref, ...accessShape })),
   lfs_pointers: z.enum(['refuse', 'keep']).default('refuse'),
   colliding_names: z.enum(['refuse', 'keep']).default('refuse'),
 });
@@ -271,13 +274,6 @@ export const bindingShape = {
 
 export type BindingShape = typeof bindingShape;
 export type Binding = { readonly [K in keyof BindingShape]: z.infer<BindingShape[K]> };
-
-function isOrigin(text: string): boolean {
-  if (absolutePath.safeParse(text).success) return true;
-  if (!URL.canParse(text)) return false;
-  const url = new URL(text);
-  return url.protocol === 'https:' && url.username === '' && url.password === '';
-}
 
 function isPublicKey(text: string): boolean {
   const bytes = Buffer.from(text, 'base64');

@@ -1,8 +1,9 @@
 import type { Digest, Envelope } from '@idunn/kernel';
+import type { SecretGrant } from './secret.ts';
 
 /** What git plumbing proved about the selected source. Object ids are git's own, in the repository's object format. */
 export interface SourceFacts {
-  /** The canonical origin, as the binding writes it. */
+  /** The canonical origin, as the binding writes it; `idunn:pushed` for a commit that was pushed from a clone. */
   readonly origin: string;
   /** The admitted ref, fully qualified, e.g. `refs/heads/main`. */
   readonly ref: string;
@@ -22,6 +23,8 @@ export interface SourceFacts {
   readonly authorization: FrozenAuthorization | null;
   /** The binding's minimum revision, proven to be the commit itself or an ancestor of it. */
   readonly minimumRevision: string;
+  /** Where the deploy keys and tokens came from that its origins were read with. Absent: none. */
+  readonly credentials?: readonly SecretGrant[];
 }
 
 export type ObjectFormat = 'sha1' | 'sha256';

@@ -46,7 +46,9 @@ function sourceOf(binding: Binding, name: string): SecretGrant {
 export function boundSecrets(binding: Binding): readonly SecretGrant[] {
   const holders = [binding, ...Object.values(binding.runner), ...Object.values(binding.secret)];
   const referred = holders.flatMap(({ environment = {} }) => referredBy(environment).map(([, name]) => name));
-  return compileSecrets(binding, {}, [...new Set([...Object.keys(binding.secret), ...referred])]);
+  const origins = [binding.source, ...binding.source.submodule];
+  const credentials = origins.flatMap(({ deploy_key: key, token }) => (key ?? token)?.secret ?? []);
+  return compileSecrets(binding, {}, [...new Set([...Object.keys(binding.secret), ...referred, ...credentials])]);
 }
 
 /** Whether a binding still offers the service a secret of an earlier plan, from the same source (I11). */

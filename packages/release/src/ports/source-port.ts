@@ -5,6 +5,8 @@ export interface SourceRequest {
   readonly target: string;
   readonly origin: string;
   readonly ref: string;
+  /** Whether a wanted commit that was pushed is taken from there, and the origin not asked. */
+  readonly push?: boolean;
   readonly selection: SourceFacts['selection'];
   /** The full id of the commit that is wanted; `null` for the newest of the ref. */
   readonly commit: string | null;

@@ -6,6 +6,7 @@ import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
 import type { Planned, PlanOrder } from '../ports/release-port.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
+import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { sourceRequest } from '../source/selection.ts';
 import { changedInterpreter } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -51,8 +52,10 @@ export async function checkRetained(
 }
 
 /** The origin is asked only if the binding has moved it, its ref or its minimum revision since the plan. */
-const isProven = (facts: Plan['source'], { origin, ref, minimum_revision: minimum }: Binding['source']): boolean =>
-  facts.origin === origin && facts.ref === ref && [facts.minimumRevision, facts.commit].includes(minimum);
+function isProven(facts: Plan['source'], { origin, ref, push, minimum_revision: minimum }: Binding['source']): boolean {
+  const isAdmitted = facts.origin === PUSHED_ORIGIN ? push === true : facts.origin === origin && facts.ref === ref;
+  return isAdmitted && [facts.minimumRevision, facts.commit].includes(minimum);
+}
 
 function otherInterpreter({ launch }: Plan, host: HostFacts): Refusal | null {
   const path = changedInterpreter(launch, host.interpreters);

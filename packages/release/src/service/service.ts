@@ -9,6 +9,7 @@ import { hostQuestions } from '../plan/host-facts.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
+import { withCredentials } from '../source/access.ts';
 import { selectSource } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { createCollector } from './collect.ts';
@@ -46,7 +47,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
 
     const resolved = await sourceOf(target).resolve(request.value, signal);
     if (!resolved.ok) return resolved;
-    const { facts, recipe: bytes, fetchMs } = resolved.value;
+    const { recipe: bytes, fetchMs } = resolved.value;
+    const facts = withCredentials(bound.binding, resolved.value.facts);
     const recipe = parseRecipe(Buffer.from(bytes, 'base64'), facts.recipePath);
     if (!recipe.ok) return recipe;
     const machine = ports.machine;

@@ -2,6 +2,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Authorized } from '../authorization/book.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
+import { PUSHED_ORIGIN } from './origin.ts';
 
 /**
  * Which commit is asked for. A request may name the admitted ref, its short name, or a full commit id, which the ref
@@ -26,7 +27,9 @@ export function selectSource(
     const remedy = `Give the full id, which git rev-parse ${digits} prints.`;
     return refused(refusal('ref-not-admitted', `${digits} is not the full id of a commit.`, { remedy }));
   }
-  const admitted = only === null ? `the ref ${source.ref} and the commits that it contains` : `the commit ${only}`;
+  const any =
+    source.origin === PUSHED_ORIGIN ? 'pushed commits' : `the ref ${source.ref} and the commits that it contains`;
+  const admitted = only === null ? any : `the commit ${only}`;
   const by = authorized === null ? `The binding of ${target}` : `The authorization ${authorized.frozen.digest}`;
   return refused(refusal('ref-not-admitted', `${by} admits ${admitted}, not ${wanted.slice(0, 200)}.`));
 }
@@ -40,6 +43,7 @@ export const sourceRequest = (
   target,
   origin: source.origin,
   ref: source.ref,
+  ...(source.push === true ? { push: true } : {}),
   selection,
   commit,
   authorization: null,

@@ -17,6 +17,8 @@ export interface BindingResources {
   readonly domain?: readonly string[];
   /** Under a root daemon: the program's user, and the one that takes turns with it. */
   readonly users?: readonly string[];
+  /** Commits are pushed from a clone, and there is no origin. */
+  readonly push?: boolean;
 }
 
 /** The binding of a proposal. Answers also the programs that it needs and that were not found. */
@@ -51,12 +53,7 @@ export function bindingText(
       ...(capabilities.length === 0 ? [] : [`capabilities = ${listOf(capabilities.map(({ name }) => name))}`]),
     ].join('\n'),
     [
-      '# Where commits come from. Read only, never checked out' +
-        (facts.remote === null ? '.' : `; to deploy what was pushed: ${JSON.stringify(facts.remote)}.`),
-      '[source]',
-      `origin = ${quoted(facts.repository)}`,
-      '# The newest commit of this ref is what idunn up deploys.',
-      `ref = ${quoted(facts.ref)}`,
+      ...(place.push === true ? pushedSource(target) : originSource(target, facts)),
       '# Only this commit and what descends from it is ever deployed.',
       `minimum_revision = ${quoted(facts.commit)}`,
       `recipe = ${quoted(posix.join(facts.prefix, RECIPE))}`,
@@ -132,3 +129,29 @@ function workloadText({ singleProcess }: Proposal, { users: [user, alternate] = 
   ];
   return lines.length === 0 ? null : ['[workload]', ...lines].join('\n');
 }
+
+const pushedSource = (target: string): readonly string[] => [
+  `# There is no origin: idunn up ${target} --from . pushes the commit of a clone.`,
+  '[source]',
+  'push = true',
+];
+
+const originSource = (target: string, { repository, remote, ref }: Facts): readonly string[] => [
+  '# Where commits come from. Read only, never checked out.',
+  '[source]',
+  `origin = ${quoted(repository)}`,
+  ...(remote === null ? [] : remoteHint(target, remote)),
+  '# The newest commit of this ref is what idunn up deploys.',
+  `ref = ${quoted(ref)}`,
+];
+
+const remoteHint = (target: string, remote: string): readonly string[] => [
+  '# To deploy from the Git server, write in its place:',
+  `#   origin = ${JSON.stringify(remote)}`,
+  ...(remote.startsWith('https://')
+    ? [`#   token = { secret = "git-token" }  # if it is private; idunn secret set ${target} git-token stores one`]
+    : [
+        `#   deploy_key = { secret = "deploy-key" }  # idunn secret keygen ${target} makes it`,
+        `#   host_keys = []  # idunn plan ${target} shows the key of the server`,
+      ]),
+];

@@ -1,0 +1,69 @@
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import { type Answer, answered, declined } from '@idunn/client';
+
+const OUTPUT_BYTES = 64 * 1024 * 1024;
+/** Two letters and a space stand before each file. */
+const STATUS_LETTERS = 3;
+
+/** One commit of the user's own clone, which is read by the user's own Git. */
+export interface Clone {
+  readonly commit: string;
+  /** Tracked files that differ from it, and files that Git neither tracks nor ignores; none unless it is checked out. */
+  readonly changed: readonly string[];
+  readonly untracked: readonly string[];
+  /** A pack with the commit and its history, without what comes with the `known` commits. It throws if Git fails. */
+  pack(known: readonly string[]): AsyncIterable<Buffer>;
+}
+
+export async function openClone(directory: string, ref: string): Promise<Answer<Clone>> {
+  // A replacement would make the pack differ from what the commit's id says.
+  const own = ['--no-optional-locks', '--no-replace-objects', '-c', 'core.fsmonitor=', '-C', directory];
+  const git = (words: readonly string[], input = ''): Promise<{ out: string; failure: string | null }> =>
+    new Promise((resolve) => {
+      const child = execFile('git', [...own, ...words], { maxBuffer: OUTPUT_BYTES }, (error, out, err) =>
+        resolve({ out, failure: error === null ? null : err.trim() || error.message }),
+      );
+      child.stdin?.on('error', () => undefined).end(input);
+    });
+  const commitOf = async (name: string): Promise<string> =>
+    (await git(['rev-parse', '--quiet', '--verify', '--end-of-options', `${name}^{commit}`])).out.trim();
+  const unusable = (why: string, remedy: string): Answer<never> => declined('push-repository-unusable', why, remedy);
+
+  const tree = await git(['rev-parse', '--is-inside-work-tree']);
+  if (tree.failure?.includes('ENOENT') === true) {
+    return declined('program-missing', 'the program git is not in any directory of PATH', 'Install git.');
+  }
+  if (tree.failure !== null) return unusable(`${directory}: ${tree.failure}`, 'Name a Git clone with --from.');
+  const [commit, head] = await Promise.all([commitOf(ref), commitOf('HEAD')]);
+  if (!/^[0-9a-f]+$/.test(commit)) {
+    return unusable(`${directory} has no commit ${ref}`, 'Commit first, or name a branch, tag or commit with --ref.');
+  }
+  const looks = commit === head && tree.out.trim() === 'true';
+  const words = ['status', '--porcelain', '-z', '--untracked-files=normal', '--no-renames', '--ignore-submodules=untracked'];
+  const status = looks ? await git(words) : { out: '', failure: null };
+  if (status.failure !== null) return unusable(`${directory}: ${status.failure}`, 'Mend the clone until git status works.');
+  const entries = status.out.split('\0').filter((entry) => entry !== '');
+  const files = (untracked: boolean): readonly string[] =>
+    entries.filter((entry) => entry.startsWith('??') === untracked).map((entry) => entry.slice(STATUS_LETTERS));
+
+  async function* pack(known: readonly string[]): AsyncGenerator<Buffer> {
+    // Git refuses to leave out what it does not know itself.
+    const found = await git(['rev-list', '--no-walk', '--ignore-missing', '--stdin'], known.map((id) => `${id}\n`).join(''));
+    const shared = found.out.match(/^[0-9a-f]+$/gm) ?? [];
+    const child = spawn('git', [...own, 'pack-objects', '--quiet', '--revs', '--thin', '--delta-base-offset', '--stdout']);
+    const ended = Promise.all([once(child, 'close'), text(child.stderr)]);
+    // Whoever stops reading early does not wait for it.
+    ended.catch(() => undefined);
+    child.stdin.on('error', () => undefined).end([commit, ...shared.map((id) => `^${id}`), ''].join('\n'));
+    try {
+      yield* child.stdout as AsyncIterable<Buffer>;
+      const [[exit], complaint] = await ended;
+      if (exit !== 0) throw new Error(`git pack-objects failed in ${directory}: ${complaint.trim()}`);
+    } finally {
+      child.kill();
+    }
+  }
+  return answered({ commit, changed: files(false), untracked: files(true), pack });
+}

@@ -1,0 +1,14 @@
+import { z } from 'zod';
+
+const commit = z.string().regex(/^[0-9a-f]{40}(?:[0-9a-f]{24})?$/, 'the full id of a commit');
+
+/** The query of a push, whose body is a Git pack. A `preview` is kept for a plan; a plain `up` does not turn to it. */
+export const pushQuery = z.strictObject({ commit, preview: z.enum(['true', 'false']).default('false') });
+
+/** Commits that the daemon has with all their history, and that a push may leave out. */
+export const pushes = z.object({ schema: z.literal('idunn.pushes-view/v1'), target: z.string(), commits: z.array(commit) });
+
+export const push = z.object({ schema: z.literal('idunn.push/v1'), target: z.string(), commit, bytes: z.int() });
+
+export type Pushes = z.infer<typeof pushes>;
+export type PushAnswer = z.infer<typeof push>;

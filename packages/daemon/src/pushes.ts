@@ -1,0 +1,40 @@
+import type { GitSource } from '@idunn/drivers';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Binding } from '@idunn/release';
+import type { PushParts } from './api/push-routes.ts';
+import { admitBindings } from './fleet/admit-bindings.ts';
+import type { Ground } from './ground.ts';
+
+/** Pushed commits, for the targets whose bindings allow them now. */
+export function pushParts(ground: Ground, git: GitSource): PushParts {
+  async function sourceOf(target: string): Promise<Outcome<Binding['source']>> {
+    const reading = await admitBindings(ground, target);
+    if (!reading.ok) return reading;
+    const source = reading.value.fleet.bindings.get(target)?.binding.source;
+    if (source?.push === true) return ok(source);
+    return refused(refusal('push-not-admitted', `The binding of ${target} does not allow commits to be pushed.`));
+  }
+
+  return {
+    async known(target, signal) {
+      const source = await sourceOf(target);
+      return source.ok ? git.pushed(target, signal) : source;
+    },
+    async take(push, pack, signal) {
+      const source = await sourceOf(push.target);
+      if (!source.ok) return source;
+      const { minimum_revision: minimumRevision } = source.value;
+      if (minimumRevision.length !== push.commit.length) {
+        const reason = `${push.commit} is in another object format than the minimum revision ${minimumRevision}.`;
+        return refused(refusal('minimum-revision-unproven', reason));
+      }
+      try {
+        return await git.push({ ...push, minimumRevision }, pack, signal);
+      } catch (error) {
+        // A disk that refuses a write is an answer (F28).
+        if (!(error instanceof Error && 'syscall' in error)) throw error;
+        return refused(refusal('release-write-failed', `Keeping the pushed commit failed: ${error.message}.`));
+      }
+    },
+  };
+}

@@ -1,0 +1,37 @@
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type OriginAccess, parseOrigin, type SecretGrant } from '@idunn/release';
+import { transportOf } from './command.ts';
+import { overHttps } from './https.ts';
+import { fetchHead, type Origin } from './origin.ts';
+import type { Git } from './process.ts';
+import type { Visit } from './remote.ts';
+import { overSsh, type SshOptions } from './ssh.ts';
+
+/** What it takes to be let into origins. */
+export interface PrivateOrigins {
+  /** Asked at each fetch: a credential or host key that the binding no longer names is not used (I11). */
+  access(target: string, origin: string): OriginAccess | null;
+  readSecret(secret: SecretGrant): Promise<Outcome<Buffer>>;
+  readonly ssh: SshOptions;
+}
+
+const NONE: PrivateOrigins = {
+  access: () => null,
+  readSecret: ({ name }) => Promise.resolve(refused(refusal('secret-not-set', `${name} is not set.`))),
+  ssh: { find: () => null, keys: '/nonexistent' },
+};
+
+/** Brings a ref into the object cache in `directory`, by the way that its origin names. */
+export function fetchOrigin(
+  git: Git,
+  { target, origin, ref, directory }: Origin & { readonly target: string; readonly directory: string },
+  origins: PrivateOrigins = NONE,
+  signal: AbortSignal,
+): Promise<Outcome<'fetched'>> {
+  const fetch: Visit['fetch'] = (connected, url) => fetchHead(connected, directory, { origin, ref }, signal, url);
+  if (transportOf(origin) === 'file') return fetch(git, origin);
+  const access = origins.access(target, origin);
+  const visit: Visit = { git, target, origin, access, readSecret: (secret) => origins.readSecret(secret), fetch, signal };
+  const parsed = parseOrigin(origin);
+  return parsed?.transport === 'ssh' ? overSsh(visit, parsed, origins.ssh) : overHttps(visit);
+}

@@ -1,0 +1,115 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { PUSHED_ORIGIN } from '@idunn/release';
+import { formatOf, inspectCommit, isAncestor } from './objects.ts';
+import { withdrawn } from './origin.ts';
+import { NOTHING_PUSHED, type PushIndex, type PushStore } from './push-store.ts';
+import type { PushedCache } from './pushed-cache.ts';
+
+/** Pushed commits that are kept with their history: no fewer than a target can retain releases. */
+const COMMITS_LIMIT = 1_000;
+/** More packs than this are merged into one, without what no kept commit needs. */
+export const PACKS_LIMIT = 32;
+/** A pack of no object is a header and a checksum. */
+const EMPTY_PACK_BYTES = { sha1: 32, sha256: 44 } as const;
+
+export interface Push {
+  readonly target: string;
+  readonly commit: string;
+  readonly minimumRevision: string;
+  /** Kept for a plan only: a plain deployment does not turn to it. */
+  readonly preview: boolean;
+}
+
+/** The pushed commits of one target, while nobody else works on them. */
+export interface Pushed {
+  readonly store: PushStore;
+  readonly cache: PushedCache;
+  readonly index: PushIndex;
+}
+
+/** Commits that a sender may leave out, with all that they need. */
+export async function knownCommits({ cache, index }: Pushed): Promise<Outcome<readonly string[]>> {
+  const [newest] = index.commits;
+  if (newest === undefined) return ok([]);
+  const held = await cache.hold(index.packs, newest);
+  if (!held.ok) return held;
+  // The sender may have rewritten the pushed ones, and still has what came before them.
+  const { stdout } = await cache.walk(index.commits, [], `--max-count=${COMMITS_LIMIT}`);
+  return ok([...new Set([...index.commits, ...(stdout.toString().match(/^[0-9a-f]+$/gm) ?? [])])]);
+}
+
+/** Keeps a pack if it completes a commit that the binding admits. Nothing in it is trusted before the reader's proof. */
+export async function acceptPush(pushed: Pushed, push: Push, pack: string): Promise<Outcome<'kept'>> {
+  const { store, cache } = pushed;
+  const { commit } = push;
+  // Commits of another object format are those of another repository.
+  const index = pushed.index.commits[0]?.length === commit.length ? pushed.index : NOTHING_PUSHED;
+  const held = await cache.hold(index.packs, commit);
+  if (!held.ok) return held;
+  const { size } = await stat(join(store.directory, pack));
+  await cache.unmark();
+  const proven = await prove(cache, index, push, pack);
+  if (cache.repository.signal.aborted) return withdrawn(PUSHED_ORIGIN);
+  if (!proven.ok) return proven;
+  const next: PushIndex = {
+    ...index,
+    packs: size > EMPTY_PACK_BYTES[formatOf(commit)] ? [...index.packs, pack] : index.packs,
+    commits: [commit, ...index.commits.filter((one) => one !== commit)].filter(
+      (one, at) => at < COMMITS_LIMIT || one === index.head,
+    ),
+    head: push.preview ? index.head : commit,
+  };
+  const saved = await store.save(next);
+  if (!saved.ok) return saved;
+  await cache.mark(next.packs);
+  if (next.packs.length > PACKS_LIMIT) await merge({ store, cache, index: next }, commit);
+  return ok('kept');
+}
+
+async function prove(cache: PushedCache, index: PushIndex, push: Push, pack: string): Promise<Outcome<'proven'>> {
+  const { commit, minimumRevision } = push;
+  const invalid = (why: string): Outcome<never> =>
+    refused(refusal('push-invalid', `What was pushed for ${commit} cannot be used: ${why.split('\n')[0]}`));
+  const added = await cache.add(pack);
+  if (added.exit !== 0) return invalid(added.stderr);
+  const asked = { head: commit, commit: null, minimumRevision: null, recipePath: null };
+  const found = await inspectCommit(cache.repository, asked);
+  if (found.tip !== commit || found.commit?.tree == null) return invalid('it holds no proper commit of this id.');
+  if ((await cache.walk([commit], index.commits, '--quiet')).exit !== 0) {
+    const remedy = 'Run git fetch --unshallow in the clone. In CI, check out the whole history, as fetch-depth: 0 does.';
+    const reason = `The clone is shallow, and no earlier push brought the history of ${commit} that it lacks.`;
+    return refused(refusal('source-shallow', reason, { remedy }));
+  }
+  const whole = await cache.walk([commit], index.commits, '--quiet', '--objects');
+  if (whole.exit !== 0) return invalid(whole.stderr);
+  if (await isAncestor(cache.repository, minimumRevision, commit)) return ok('proven');
+  const reason = `The commit ${commit} does not descend from the minimum revision ${minimumRevision}.`;
+  return refused(refusal('minimum-revision-unproven', reason));
+}
+
+/** The old packs count until the new one alone has given every kept commit back. If it does not, the next push tries. */
+async function merge({ store, cache, index }: Pushed, commit: string): Promise<void> {
+  const { git, directory, signal } = cache.repository;
+  const words = ['pack-objects', '--quiet', '--revs', '--stdout', '--delta-base-offset'];
+  const input = index.commits.map((id) => `${id}\n`);
+  await git.stream({ directory, words, input, signal }, (bytes) =>
+    store.withPack(bytes, async (pack) => {
+      if (!(await cache.hold([pack], commit)).ok) return;
+      const { exit } = await cache.walk(index.commits, [], '--quiet', '--objects');
+      if (exit === 0) await store.save({ ...index, packs: [pack] });
+    }),
+  );
+}
+
+/**
+ * The pushed commit that is wanted, or whose history must contain it; `null` where none was pushed. Without a wanted
+ * one it is the newest that was pushed to be deployed.
+ */
+export async function pushedHead({ cache, index }: Pushed, wanted: string | null): Promise<Outcome<string | null>> {
+  const head = wanted !== null && index.commits.includes(wanted) ? wanted : index.head;
+  if (head === null) return ok(null);
+  const held = await cache.hold(index.packs, head);
+  return held.ok ? ok(head) : held;
+}

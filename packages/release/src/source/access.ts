@@ -1,0 +1,42 @@
+import { inherited } from '../binding/access.ts';
+import type { Binding } from '../binding/schema.ts';
+import type { SecretGrant } from '../model/secret.ts';
+import type { SourceFacts } from '../model/source-facts.ts';
+import { compileSecrets } from '../plan/secrets.ts';
+import { hostKeyOf } from './origin.ts';
+
+/** How one origin is entered. It names a secret, and never holds its value (F30). */
+export interface OriginAccess {
+  /** The deploy key of an ssh origin, or the token of an https origin. */
+  readonly credential: SecretGrant | null;
+  readonly tokenUser: string;
+  /** Each is `TYPE KEY`. */
+  readonly hostKeys: readonly string[];
+  /** A PEM file that an https origin is trusted by in place of the system's certificates. */
+  readonly caFile: string | null;
+}
+
+/** GitHub asks for this name; GitLab and Gitea take any with a personal or project token. */
+const TOKEN_USER = 'x-access-token';
+
+/** What a binding grants for an origin; `null` for one that it does not name, which gets no credential (I11). */
+export function accessTo(binding: Binding, origin: string): OriginAccess | null {
+  const { source } = binding;
+  const entry = [source, ...source.submodule].find((one) => one.origin === origin);
+  if (entry === undefined) return null;
+  const access = inherited(source, entry);
+  const name = (access.deploy_key ?? access.token)?.secret;
+  return {
+    credential: name === undefined ? null : (compileSecrets(binding, {}, [name])[0] ?? null),
+    tokenUser: access.token_user ?? TOKEN_USER,
+    hostKeys: (access.host_keys ?? []).flatMap((line) => hostKeyOf(line) ?? []),
+    caFile: access.ca_file ?? null,
+  };
+}
+
+/** The facts with where the credentials of their origins come from; as they are where there is none. */
+export function withCredentials(binding: Binding, facts: SourceFacts): SourceFacts {
+  const used = [facts, ...facts.gitlinks].flatMap(({ origin }) => accessTo(binding, origin)?.credential ?? []);
+  const credentials = [...new Map(used.map((one) => [one.name, one])).values()];
+  return credentials.length === 0 ? facts : { ...facts, credentials };
+}
