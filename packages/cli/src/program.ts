@@ -105,7 +105,9 @@ export function program(environment: Environment, finish: Finish): Command {
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
     .argument('<target>', 'a target', targetName)
     .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
-    .addOption(new Option('--from <directory>', 'plan a commit of this clone, as up does').conflicts(['rollback', 'to']))
+    .addOption(
+      new Option('--from <directory>', 'plan a commit of this clone, as up does').conflicts(['rollback', 'to']),
+    )
     .addOption(new Option('--rollback', 'preview a rollback instead').conflicts('ref'))
     .addOption(
       new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),

@@ -60,7 +60,11 @@ export interface Client {
   plan(target: string, ref: string | null): Promise<Answer<PlanAnswer>>;
   pushes(target: string): Promise<Answer<Pushes>>;
   /** Sends a Git pack with what the daemon lacks of a commit, which `plan` and `up` then take as their `ref`. */
-  push(target: string, of: { commit: string; preview?: boolean }, pack: AsyncIterable<Uint8Array>): Promise<Answer<PushAnswer>>;
+  push(
+    target: string,
+    of: { commit: string; preview?: boolean },
+    pack: AsyncIterable<Uint8Array>,
+  ): Promise<Answer<PushAnswer>>;
   /** The plan that a rollback would run under. */
   rollbackPlan(target: string, to: string | null): Promise<Answer<PlanAnswer>>;
   /** What a rollback can go to. Each release is verified, which takes as long as reading it. */

@@ -42,8 +42,8 @@ import { type Outcome, ok, refusal, refused, SMALL_HEAP, seen, unknown } from '@
 import { removeTree } from '@idunn/kernel/ownership';
 import {
   type AuthorizationBook,
-  type BuildShelf,
   accessTo,
+  type BuildShelf,
   createAuthorizationBook,
   createBuildShelf,
   createDigestMemo,

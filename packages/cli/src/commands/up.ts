@@ -55,7 +55,9 @@ async function deploy(context: Context, request: CommandRequest, options: UpOpti
   const { from } = options;
   if (from === undefined || request.kind !== 'up') return run(context, request, options);
   const pushed = await push(context, request.target, { ...options, from });
-  return pushed.ok ? run(context, { ...request, ref: pushed.value }, options) : reject(context, request, pushed.refusal);
+  return pushed.ok
+    ? run(context, { ...request, ref: pushed.value }, options)
+    : reject(context, request, pushed.refusal);
 }
 
 function reject({ environment, json }: Context, request: CommandRequest, why: RefusalAnswer): number {

@@ -10,7 +10,7 @@ const STATUS_LETTERS = 3;
 /** One commit of the user's own clone, which is read by the user's own Git. */
 export interface Clone {
   readonly commit: string;
-  /** Tracked files that differ from it, and files that Git neither tracks nor ignores; none unless it is checked out. */
+  /** Tracked files that differ from it, and those neither tracked nor ignored; none unless it is checked out. */
   readonly changed: readonly string[];
   readonly untracked: readonly string[];
   /** A pack with the commit and its history, without what comes with the `known` commits. It throws if Git fails. */
@@ -41,18 +41,37 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
     return unusable(`${directory} has no commit ${ref}`, 'Commit first, or name a branch, tag or commit with --ref.');
   }
   const looks = commit === head && tree.out.trim() === 'true';
-  const words = ['status', '--porcelain', '-z', '--untracked-files=normal', '--no-renames', '--ignore-submodules=untracked'];
+  const words = [
+    'status',
+    '--porcelain',
+    '-z',
+    '--untracked-files=normal',
+    '--no-renames',
+    '--ignore-submodules=untracked',
+  ];
   const status = looks ? await git(words) : { out: '', failure: null };
-  if (status.failure !== null) return unusable(`${directory}: ${status.failure}`, 'Mend the clone until git status works.');
+  if (status.failure !== null)
+    return unusable(`${directory}: ${status.failure}`, 'Mend the clone until git status works.');
   const entries = status.out.split('\0').filter((entry) => entry !== '');
   const files = (untracked: boolean): readonly string[] =>
     entries.filter((entry) => entry.startsWith('??') === untracked).map((entry) => entry.slice(STATUS_LETTERS));
 
   async function* pack(known: readonly string[]): AsyncGenerator<Buffer> {
     // Git refuses to leave out what it does not know itself.
-    const found = await git(['rev-list', '--no-walk', '--ignore-missing', '--stdin'], known.map((id) => `${id}\n`).join(''));
+    const found = await git(
+      ['rev-list', '--no-walk', '--ignore-missing', '--stdin'],
+      known.map((id) => `${id}\n`).join(''),
+    );
     const shared = found.out.match(/^[0-9a-f]+$/gm) ?? [];
-    const child = spawn('git', [...own, 'pack-objects', '--quiet', '--revs', '--thin', '--delta-base-offset', '--stdout']);
+    const child = spawn('git', [
+      ...own,
+      'pack-objects',
+      '--quiet',
+      '--revs',
+      '--thin',
+      '--delta-base-offset',
+      '--stdout',
+    ]);
     const ended = Promise.all([once(child, 'close'), text(child.stderr)]);
     // Whoever stops reading early does not wait for it.
     ended.catch(() => undefined);

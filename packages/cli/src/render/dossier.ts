@@ -1,9 +1,7 @@
 import type { DossierAnswer, PlanAnswer, SealedReleaseAnswer } from '@idunn/client';
-import { programOf, startOf, wordOf } from './plan.ts';
-import { secretOf } from './secrets.ts';
+import { PUSHED, programOf, startOf, wordOf } from './plan.ts';
+import { credentialOf, secretOf } from './secrets.ts';
 import { type Style, signsOf } from './style.ts';
-import { PUSHED } from './plan.ts';
-import { credentialOf } from './secrets.ts';
 import { table } from './table.ts';
 import { bytes, duration, plural } from './words.ts';
 

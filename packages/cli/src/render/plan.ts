@@ -10,8 +10,9 @@ export const PUSHED = 'idunn:pushed';
 /** The plan for a person: what would run, on which grants, and how it would be moved. */
 export function renderPlan(plan: PlanAnswer, style: Style): string[] {
   const { source, launch, state, route, deadlines } = plan;
+  const from = source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`;
   const rows: [string, string][] = [
-    ['source', `${short(source.commit)}${source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`}`],
+    ['source', `${short(source.commit)}${from}`],
     ...(source.credentials ?? []).map((secret): [string, string] => ['read with', credentialOf(secret)]),
     ['recipe', `${source.recipePath} ${short(source.recipeDigest)}`],
     ...plan.inputs.map((input): [string, string] => ['input', `${input.id} ${short(input.sha256)} ${input.url}`]),

@@ -12,8 +12,10 @@ export function secretOf(secret: Granted): string {
 }
 
 /** A deploy key or token of an origin, and where it comes from. */
-export const credentialOf = (secret: Granted): string =>
-  `${secret.name}, ${'file' in secret ? `from ${secret.file}` : 'command' in secret ? `from ${secret.command[0]}` : 'stored'}`;
+export function credentialOf(secret: Granted): string {
+  if ('storedFor' in secret) return `${secret.name}, stored`;
+  return `${secret.name}, from ${'file' in secret ? secret.file : secret.command[0]}`;
+}
 
 export const renderDeployKey = ({ target, name, publicKey, bound }: DeployKey): string[] => [
   `Stored the private half as ${name} of ${target}. Add the public half to the repository as a read-only deploy key:`,

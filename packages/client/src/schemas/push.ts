@@ -6,7 +6,11 @@ const commit = z.string().regex(/^[0-9a-f]{40}(?:[0-9a-f]{24})?$/, 'the full id 
 export const pushQuery = z.strictObject({ commit, preview: z.enum(['true', 'false']).default('false') });
 
 /** Commits that the daemon has with all their history, and that a push may leave out. */
-export const pushes = z.object({ schema: z.literal('idunn.pushes-view/v1'), target: z.string(), commits: z.array(commit) });
+export const pushes = z.object({
+  schema: z.literal('idunn.pushes-view/v1'),
+  target: z.string(),
+  commits: z.array(commit),
+});
 
 export const push = z.object({ schema: z.literal('idunn.push/v1'), target: z.string(), commit, bytes: z.int() });
 

@@ -70,5 +70,7 @@ export async function removeBuildsOf(ground: Ground, { runner }: RemovalDrivers,
 /** Each user that has read repositories has object caches of its own. */
 async function gitCaches(root: string, target: string): Promise<readonly string[]> {
   const readers = (await readdir(root).catch(() => [])).filter((name) => /^reader-\d+$/.test(name));
-  return ['.', ...readers].flatMap((reader) => ['git', 'modules', 'pushed'].map((end) => join(root, reader, `${target}.${end}`)));
+  return ['.', ...readers].flatMap((reader) =>
+    ['git', 'modules', 'pushed'].map((end) => join(root, reader, `${target}.${end}`)),
+  );
 }

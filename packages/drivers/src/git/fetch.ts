@@ -31,7 +31,15 @@ export function fetchOrigin(
   const fetch: Visit['fetch'] = (connected, url) => fetchHead(connected, directory, { origin, ref }, signal, url);
   if (transportOf(origin) === 'file') return fetch(git, origin);
   const access = origins.access(target, origin);
-  const visit: Visit = { git, target, origin, access, readSecret: (secret) => origins.readSecret(secret), fetch, signal };
+  const visit: Visit = {
+    git,
+    target,
+    origin,
+    access,
+    readSecret: (secret) => origins.readSecret(secret),
+    fetch,
+    signal,
+  };
   const parsed = parseOrigin(origin);
   return parsed?.transport === 'ssh' ? overSsh(visit, parsed, origins.ssh) : overHttps(visit);
 }

@@ -27,8 +27,9 @@ export async function overHttps(visit: Visit): Promise<Outcome<'fetched'>> {
     if (signal.aborted) return withdrawn(origin);
     if (location === null) return fetched;
     const isRepository = location.pathname.endsWith(REFS);
+    const path = isRepository ? location.pathname.slice(0, -REFS.length) : location.pathname;
     // A query or a user name could be somebody's secret.
-    url = `${location.protocol}//${location.host}${location.pathname.slice(0, isRepository ? -REFS.length : undefined)}`;
+    url = `${location.protocol}//${location.host}${path}`;
     if (!isSameServer(origin, url)) return redirected(origin, `${url}, which is another server`);
     if (!isRepository) return redirected(origin, `${url}, which is no repository`);
     if (followed === REDIRECTS_LIMIT) return redirected(origin, `${url}, after ${REDIRECTS_LIMIT} other redirects`);
@@ -70,7 +71,7 @@ function denied({ target, origin, access }: Visit, stderr: string): Outcome<neve
     name === undefined
       ? [
           `${origin} is private, or does not exist.`,
-          `Run idunn secret set ${target} git-token, and add token = { secret = "git-token" } beside this origin in the binding.`,
+          `Run idunn secret set ${target} git-token, and add to the binding: token = { secret = "git-token" }`,
         ]
       : [
           `${origin} does not accept the token ${name} with the user name ${access?.tokenUser}.`,

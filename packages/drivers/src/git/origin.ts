@@ -77,7 +77,12 @@ export async function readable(git: Git, origin: string, signal: AbortSignal): P
 }
 
 /** What the origin says the ref is; asked before anything is fetched (F1). */
-async function remoteHead(git: Git, { origin, ref, url }: Origin & { readonly url: string }, way: Way, signal: AbortSignal): Promise<Outcome<string>> {
+async function remoteHead(
+  git: Git,
+  { origin, ref, url }: Origin & { readonly url: string },
+  way: Way,
+  signal: AbortSignal,
+): Promise<Outcome<string>> {
   const words = ['ls-remote', '--quiet', '--end-of-options', url, ref];
   const call = { directory: '/nonexistent', transport: transportOf(origin), way, words, signal };
   const { exit, stdout, stderr } = await git.run(call, REFS_LIMIT_BYTES);

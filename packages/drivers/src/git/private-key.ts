@@ -27,7 +27,9 @@ export function readPrivateKey(bytes: Buffer): PrivateKey | { readonly fault: st
   const body = inner.replaceAll(/\s|\\[rn]/g, '');
   const damaged = { fault: 'its text is damaged' };
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(body)) return damaged;
-  const whole = [`-----BEGIN ${label}-----`, ...(body.match(/.{1,64}/g) ?? []), `-----END ${label}-----`, ''].join('\n');
+  const whole = [`-----BEGIN ${label}-----`, ...(body.match(/.{1,64}/g) ?? []), `-----END ${label}-----`, ''].join(
+    '\n',
+  );
   if (label !== 'OPENSSH PRIVATE KEY') return { text: whole, publicKey: null };
   // The layout is that of PROTOCOL.key in OpenSSH.
   const key = Buffer.from(body, 'base64');

@@ -19,7 +19,10 @@ const credential = { name: 'credential', storedFor: 'app' };
 /** A source whose every origin is entered with `now.access` and the secret `now.secret`. */
 async function privateBench(t: TestContext) {
   const own = await temporary(t);
-  const now = { secret: '', access: { credential, tokenUser: 'x-access-token', hostKeys: [], caFile: null } as OriginAccess };
+  const now = {
+    secret: '',
+    access: { credential, tokenUser: 'x-access-token', hostKeys: [], caFile: null } as OriginAccess,
+  };
   const keys = join(own, 'keys');
   const privateOrigins = {
     access: () => now.access,
@@ -35,17 +38,24 @@ function refusalOf(outcome: Outcome<unknown>, code: string): Refusal {
   return outcome.refusal;
 }
 
-test('ssh: the host key is pinned, the deploy key lets in, and each refusal says what to add', { skip: NO_SSHD }, async (t) => {
+test('ssh: the host key is pinned, the deploy key lets in, and each refusal says what to add', {
+  skip: NO_SSHD,
+}, async (t) => {
   const { own, root, repository, first, now, keys, grant, resolve, stage, cache, paths } = await privateBench(t);
   const server = await sshServer(t, join(own, 'sshd'));
   const [key, other] = [await keyPair(join(own, 'key')), await keyPair(join(own, 'other'))];
   const served = join(root, "it's 100% $(mine)!.git");
   await repository.git('clone', '--quiet', '--bare', repository.path, served);
   const over = () => resolve({ origin: `${server.url}${encodeURI(served)}` });
-  const fingerprint = execFileSync('ssh-keygen', ['-lf', join(own, 'sshd/host.pub')], { encoding: 'utf8' }).split(' ')[1];
+  const fingerprint = execFileSync('ssh-keygen', ['-lf', join(own, 'sshd/host.pub')], { encoding: 'utf8' }).split(
+    ' ',
+  )[1];
   now.secret = key.secret;
 
-  for (const [hostKeys, code] of [[[], 'source-host-key-unknown'], [[other.half], 'source-host-key-changed']] as const) {
+  for (const [hostKeys, code] of [
+    [[], 'source-host-key-unknown'],
+    [[other.half], 'source-host-key-changed'],
+  ] as const) {
     grant({ hostKeys });
     const { reason, remedy } = refusalOf(await over(), code);
     assert.ok(reason.endsWith(`key ${fingerprint}.`), reason);
@@ -79,7 +89,9 @@ test('ssh: a submodule is fetched with the key, also where only root can go', { 
   await repository.git('commit', '--quiet', '-m', 'a submodule');
   await chmod(root, 0o700);
   const origin = `${server.url}${repository.path}`;
-  valueOf(await stage(valueOf(await resolve({ origin, submodules: [{ path: 'lib', origin, ref: 'refs/heads/main' }] }))));
+  valueOf(
+    await stage(valueOf(await resolve({ origin, submodules: [{ path: 'lib', origin, ref: 'refs/heads/main' }] }))),
+  );
   assert.match(await readFile(join(paths.tree, 'lib/src/main.js'), 'utf8'), /console/);
 });
 
@@ -87,7 +99,9 @@ test('ssh: a submodule is fetched with the key, also where only root can go', { 
 function wordsBelow(pid = String(process.pid)): string {
   try {
     const tasks = readdirSync(`/proc/${pid}/task`);
-    const children = tasks.flatMap((task) => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').match(/\d+/g) ?? []);
+    const children = tasks.flatMap(
+      (task) => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').match(/\d+/g) ?? [],
+    );
     return [readFileSync(`/proc/${pid}/cmdline`, 'utf8'), ...children.map((child) => wordsBelow(child))].join('\n');
   } catch {
     return '';
@@ -118,7 +132,9 @@ test('https: the token goes to its server alone, and a redirect is followed ther
   assert.match(refusalOf(await over('app.git'), 'source-unreachable').reason, /certificate/);
   grant({ caFile });
   for (const name of ['app.git', 'app', 'old']) assert.equal(valueOf(await over(name)).facts.commit, first, name);
-  assert.ok(refusalOf(await over('away'), 'source-redirected').reason.includes(`to ${other}/app.git, which is another`));
+  assert.ok(
+    refusalOf(await over('away'), 'source-redirected').reason.includes(`to ${other}/app.git, which is another`),
+  );
   assert.ok(refusalOf(await over('login'), 'source-redirected').reason.includes(`to ${url}/sign_in, which is no`));
   assert.match(refusalOf(await over('loop'), 'source-redirected').reason, /after 5 other redirects/);
   assert.deepEqual(elsewhere, []);

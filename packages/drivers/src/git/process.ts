@@ -133,8 +133,13 @@ export class Git {
   #start(call: GitCall): ChildProcessByStdio<Writable, Readable, Readable> {
     const { directory, transport = null, way, words, input } = call;
     const { program, certificates, trusting } = this.#program;
-    const { settings, environment, directory: cwd = '/' } = (transport === null ? null : this.#program.connection) ?? {};
-    const first = call.program === undefined ? [program, ...gitArguments(directory, transport, certificates)] : [call.program];
+    const {
+      settings,
+      environment,
+      directory: cwd = '/',
+    } = (transport === null ? null : this.#program.connection) ?? {};
+    const first =
+      call.program === undefined ? [program, ...gitArguments(directory, transport, certificates)] : [call.program];
     const { argv, as } = this.#asReader([...first, ...words], way, cwd);
     const child = spawn(argv[0] ?? program, argv.slice(1), {
       // Node goes there before it becomes the reader.

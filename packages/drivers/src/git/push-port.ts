@@ -76,6 +76,7 @@ export function createPushes(
 
 export function notPushed({ target, commit }: Wanted): Outcome<never> {
   const what = commit === null ? 'No commit has' : `The commit ${commit} has not`;
-  const remedy = `Push it from a clone: idunn up ${target} --from DIRECTORY${commit === null ? '' : ` --ref ${commit}`}`;
+  const ref = commit === null ? '' : ` --ref ${commit}`;
+  const remedy = `Push it from a clone: idunn up ${target} --from DIRECTORY${ref}`;
   return refused(refusal('source-commit-missing', `${what} been pushed to ${target}.`, { remedy }));
 }

@@ -44,7 +44,9 @@ export class PushStore {
 
   damaged(why: string): Outcome<never> {
     const remedy = `Delete ${this.directory}, and push again. Sealed releases are not affected.`;
-    return refused(refusal('pushes-damaged', `The pushed commits in ${this.directory} are damaged: ${why}.`, { remedy }));
+    return refused(
+      refusal('pushes-damaged', `The pushed commits in ${this.directory} are damaged: ${why}.`, { remedy }),
+    );
   }
 
   /** Writes a pack to the disk and lends its name to `use`. It stays only if the index names it then. */

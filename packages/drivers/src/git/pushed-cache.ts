@@ -39,7 +39,8 @@ export class PushedCache {
       const { exit, stderr } = await this.add(pack);
       if (signal.aborted) return withdrawn(PUSHED_ORIGIN);
       // A cache that cannot be written says nothing of the packs.
-      if (exit === null || /No space left|quota exceeded/.test(stderr)) return unreachable(PUSHED_ORIGIN, stderr, signal);
+      if (exit === null || /No space left|quota exceeded/.test(stderr))
+        return unreachable(PUSHED_ORIGIN, stderr, signal);
       if (exit !== 0) return this.#store.damaged(stderr.split('\n')[0] ?? pack);
     }
     await this.mark(packs);

@@ -18,7 +18,11 @@ async function pushBench(t: TestContext, format: 'sha1' | 'sha256' = 'sha1') {
   const packOf = (lines: readonly string[], words = ['--revs', '--thin'], from = repository.path): Buffer =>
     execFileSync('git', ['-C', from, 'pack-objects', '-q', '--stdout', ...words], { input: `${lines.join('\n')}\n` });
   const send = (commit: string, pack: Buffer, more = {}) =>
-    source.push({ target: 'app', commit, minimumRevision: first, preview: false, ...more }, Readable.from([pack]), never());
+    source.push(
+      { target: 'app', commit, minimumRevision: first, preview: false, ...more },
+      Readable.from([pack]),
+      never(),
+    );
   const push = async (commit: string, more = {}) => {
     const known = valueOf(await source.pushed('app', never()));
     return send(commit, packOf([commit, ...known.map((id) => `^${id}`)]), more);
@@ -77,7 +81,10 @@ test('what is not a whole, admitted commit is refused, and nothing of it is kept
   assert.equal(codeOf(await send(tree, whole)), 'push-invalid');
   // The pack before this one had the missing tree and file: they must not count.
   assert.equal(codeOf(await send(second, packOf([second], []))), 'push-invalid');
-  assert.equal(codeOf(await push(await repository.git('commit-tree', '-m', 'unrelated', tree))), 'minimum-revision-unproven');
+  assert.equal(
+    codeOf(await push(await repository.git('commit-tree', '-m', 'unrelated', tree))),
+    'minimum-revision-unproven',
+  );
   async function* broken(): AsyncGenerator<Buffer> {
     yield whole.subarray(0, 20);
     throw new Error('broke off');
@@ -114,7 +121,10 @@ test('I6: after a death at any step the old push or the new one holds, and the n
   copy(place, join(root, 'unpacked'));
   const bytes = await readFile(join(store, pack));
   const steps: readonly (readonly [string, () => Promise<unknown>])[] = [
-    [first, () => Promise.all([writeFile(join(store, pack), bytes.subarray(0, 9)), writeFile(join(place, 'holds'), mark)])],
+    [
+      first,
+      () => Promise.all([writeFile(join(store, pack), bytes.subarray(0, 9)), writeFile(join(place, 'holds'), mark)]),
+    ],
     [first, () => writeFile(join(store, pack), bytes)],
     [first, () => rm(join(place, 'holds'))],
     [first, () => writeFile(join(store, 'index.json.next'), '{"sch')],

@@ -10,7 +10,7 @@ import type { PushedCache } from './pushed-cache.ts';
 /** Pushed commits that are kept with their history: no fewer than a target can retain releases. */
 const COMMITS_LIMIT = 1_000;
 /** More packs than this are merged into one, without what no kept commit needs. */
-export const PACKS_LIMIT = 32;
+export const PACKS_LIMIT = 16;
 /** A pack of no object is a header and a checksum. */
 const EMPTY_PACK_BYTES = { sha1: 32, sha256: 44 } as const;
 
@@ -40,7 +40,7 @@ export async function knownCommits({ cache, index }: Pushed): Promise<Outcome<re
   return ok([...new Set([...index.commits, ...(stdout.toString().match(/^[0-9a-f]+$/gm) ?? [])])]);
 }
 
-/** Keeps a pack if it completes a commit that the binding admits. Nothing in it is trusted before the reader's proof. */
+/** Keeps a pack if it completes a commit that the binding admits. Nothing in it is trusted unproven. */
 export async function acceptPush(pushed: Pushed, push: Push, pack: string): Promise<Outcome<'kept'>> {
   const { store, cache } = pushed;
   const { commit } = push;
@@ -78,7 +78,8 @@ async function prove(cache: PushedCache, index: PushIndex, push: Push, pack: str
   const found = await inspectCommit(cache.repository, asked);
   if (found.tip !== commit || found.commit?.tree == null) return invalid('it holds no proper commit of this id.');
   if ((await cache.walk([commit], index.commits, '--quiet')).exit !== 0) {
-    const remedy = 'Run git fetch --unshallow in the clone. In CI, check out the whole history, as fetch-depth: 0 does.';
+    const remedy =
+      'Run git fetch --unshallow in the clone. In CI, check out the whole history, as fetch-depth: 0 does.';
     const reason = `The clone is shallow, and no earlier push brought the history of ${commit} that it lacks.`;
     return refused(refusal('source-shallow', reason, { remedy }));
   }
@@ -89,7 +90,7 @@ async function prove(cache: PushedCache, index: PushIndex, push: Push, pack: str
   return refused(refusal('minimum-revision-unproven', reason));
 }
 
-/** The old packs count until the new one alone has given every kept commit back. If it does not, the next push tries. */
+/** The old packs count until the new one alone has given every kept commit back. If not, the next push tries. */
 async function merge({ store, cache, index }: Pushed, commit: string): Promise<void> {
   const { git, directory, signal } = cache.repository;
   const words = ['pack-objects', '--quiet', '--revs', '--stdout', '--delta-base-offset'];

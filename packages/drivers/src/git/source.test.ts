@@ -128,12 +128,7 @@ test('what is missing is named: origin, ref, recipe, git itself', async (context
 
 test('no transport but those of a binding’s origins is ever used', async (context) => {
   const { resolve } = await bench(context);
-  for (const origin of [
-    'ext::sh -c true',
-    'git://127.0.0.1:1/app',
-    'http://127.0.0.1:1/app',
-    'ssh://-x/app',
-  ]) {
+  for (const origin of ['ext::sh -c true', 'git://127.0.0.1:1/app', 'http://127.0.0.1:1/app', 'ssh://-x/app']) {
     assert.match(JSON.stringify(await resolve({ origin })), /transport '\w+' not allowed/, origin);
   }
 });
@@ -195,7 +190,7 @@ test('an abort ends git and is answered as withdrawn', async (context) => {
   assert.equal(codeOf(await answer), 'work-aborted');
 });
 
-test('an https origin: certificates are checked, a redirect on its server is followed, the tree is the same', async (context) => {
+test('an https origin: certificates are checked, and the tree is the same, also after a redirect', async (context) => {
   const { root, repository, first, request, stage, resolve } = await bench(context);
   const bare = join(root, 'served', 'app.git');
   await repository.git('clone', '--quiet', '--bare', repository.path, bare);

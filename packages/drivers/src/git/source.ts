@@ -20,12 +20,12 @@ import { cacheFor, gitThatReaches } from './cache.ts';
 import { Checkout } from './checkout.ts';
 import { transportOf } from './command.ts';
 import { Descent } from './descent.ts';
+import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
 import { ENTRIES_LIMIT, type Listing, listTree } from './listing.ts';
 import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
-import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
-import { createPushes, notPushed, type PushPort } from './push-port.ts';
 import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
+import { createPushes, notPushed, type PushPort } from './push-port.ts';
 import { type Reader, type Reading, readerFor } from './reader.ts';
 import { resolveSubmodules } from './submodules.ts';
 

@@ -125,7 +125,8 @@ const fingerprintOf = (key: string): string =>
   `SHA256:${hash('sha256', Buffer.from(key.split(' ')[1] ?? '', 'base64'), 'base64').replace(/=+$/, '')}`;
 
 function denied({ origin }: Visit, name: string, { publicKey }: PrivateKey, stderr: string): Outcome<never> {
-  const remedy = `Check the origin, and add the public half as a deploy key that may read it${publicKey === null ? '.' : `: ${publicKey}`}`;
+  const half = publicKey === null ? '.' : `: ${publicKey}`;
+  const remedy = `Check the origin, and add the public half as a deploy key that may read it${half}`;
   const reason = `${origin} does not accept the deploy key ${name}.`;
   return refused(refusal('source-access-denied', reason, { remedy, detail: { stderr } }));
 }

@@ -22,10 +22,7 @@ export type ParsedOrigin =
 // No part begins with a dash, which a program on either side could take for an option.
 const USER = String.raw`(?<user>\w[\w.+-]*)@`;
 const HOST = String.raw`(?:\[(?<address>[\da-fA-F:.]+)\]|(?<name>\w[\w.-]*))`;
-const SSH_URL = new RegExp(
-  String.raw`^ssh://(?:${USER})?${HOST}(?::(?<port>[1-9]\d{0,4}))?(?<path>/\P{Cc}+)$`,
-  'u',
-);
+const SSH_URL = new RegExp(String.raw`^ssh://(?:${USER})?${HOST}(?::(?<port>[1-9]\d{0,4}))?(?<path>/\P{Cc}+)$`, 'u');
 const SCP_LIKE = new RegExp(String.raw`^${USER}${HOST}:(?<path>(?!-)\P{Cc}+)$`, 'u');
 
 /** An origin as Git reads it; `null` for one that Idunn does not read, or that holds a password. */
@@ -58,7 +55,8 @@ export function isSameServer(one: string, other: string): boolean {
   return a.transport === b.transport && a.host === b.host && a.port === b.port;
 }
 
-const HOST_KEY = /^(?:[^\s@]\S*\s+)??(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d{3})\s+([A-Za-z0-9+/]{60,}={0,2})(?:\s.*)?$/;
+const HOST_KEY =
+  /^(?:[^\s@]\S*\s+)??(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d{3})\s+([A-Za-z0-9+/]{60,}={0,2})(?:\s.*)?$/;
 
 /** `TYPE KEY` of a line of a `.pub` file, of `known_hosts` or of `ssh-keyscan`; `null` for any other text. */
 export function hostKeyOf(line: string): string | null {

@@ -69,7 +69,8 @@ export const sourceErrors = entries({
   },
   'source-host-key-unknown': {
     reason: 'The binding pins no host key for an ssh origin.',
-    remedy: 'Compare the fingerprint with the one that the server’s owner publishes, then add host_keys to the binding.',
+    remedy:
+      'Compare the fingerprint with the one that the server’s owner publishes, then add host_keys to the binding.',
     blame: 'user',
     retry: 'final',
   },
@@ -81,7 +82,8 @@ export const sourceErrors = entries({
   },
   'source-redirected': {
     reason: 'The origin redirects to another server, or to something that is no repository.',
-    remedy: 'If you trust the new address, write it as the origin in the binding. A sign-in page means that a token is needed.',
+    remedy:
+      'If you trust the new address, write it as the origin in the binding. A sign-in page means that a token is needed.',
     blame: 'user',
     retry: 'final',
   },
