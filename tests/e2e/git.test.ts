@@ -76,7 +76,7 @@ test('one target, from a private origin and then from a clone with no origin', {
   await t.test('only what is missing travels, and a pushed commit outlives its clone and the cache', async () => {
     const earlier = git('rev-parse', 'HEAD');
     const newer = await fleet.commit({ 'notes.txt': 'tracked' });
-    assert.match(await done('plan', TARGET, '--from', repository), /pushed from a clone[^]*Pushed \d{3} B/);
+    assert.match(await done('plan', TARGET, '--from', repository), /pushed from a clone[^]*Pushed \d{3} bytes/);
     assert.equal((await fleet.up(TARGET)).outcome.outcome, 'unchanged');
     await done('up', TARGET, '--from', repository);
     for (const gone of [repository, join(work, 'cache/git')]) await rm(gone, { recursive: true });
