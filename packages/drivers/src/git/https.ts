@@ -37,8 +37,9 @@ export async function overHttps(visit: Visit): Promise<Outcome<'fetched'>> {
 }
 
 async function connectionOf({ origin, access, readSecret }: Visit): Promise<Outcome<Connection>> {
-  const environment = access?.caFile == null ? {} : { GIT_SSL_CAINFO: access.caFile };
-  if (access?.credential == null) return ok({ environment });
+  if (access === null) return ok({});
+  const environment = access.caFile === null ? {} : { GIT_SSL_CAINFO: access.caFile };
+  if (access.credential === null) return ok({ environment });
   const read = await readSecret(access.credential);
   if (!read.ok) return read;
   const decoded = decodeText(read.value);

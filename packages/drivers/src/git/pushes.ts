@@ -76,7 +76,8 @@ async function prove(cache: PushedCache, index: PushIndex, push: Push, pack: str
   if (added.exit !== 0) return invalid(added.stderr);
   const asked = { head: commit, commit: null, minimumRevision: null, recipePath: null };
   const found = await inspectCommit(cache.repository, asked);
-  if (found.tip !== commit || found.commit?.tree == null) return invalid('it holds no proper commit of this id.');
+  if (found.tip !== commit || typeof found.commit?.tree !== 'string')
+    return invalid('it holds no proper commit of this id.');
   if ((await cache.walk([commit], index.commits, '--quiet')).exit !== 0) {
     const remedy =
       'Run git fetch --unshallow in the clone. In CI, check out the whole history, as fetch-depth: 0 does.';

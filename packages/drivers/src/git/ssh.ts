@@ -46,7 +46,7 @@ export async function overSsh(visit: Visit, at: SshOrigin, options: SshOptions):
     const remedy = 'Install the OpenSSH client, for example with apt-get install openssh-client.';
     return refused(refusal('program-missing', `${origin} needs the programs ssh and ssh-keyscan.`, { remedy }));
   }
-  if (access?.credential == null) {
+  if (access === null || access.credential === null) {
     return refused(refusal('source-access-denied', `The binding of ${target} names no deploy key for ${origin}.`));
   }
   const { name } = access.credential;

@@ -60,14 +60,12 @@ test('ssh origins are read as Git reads them, and nothing in one can be an optio
 test('a submodule has the credential of the source only on the same server', () => {
   const others = ['https://example.com/lib', 'https://example.org:8443/lib', 'https://example.org.test/lib/x'];
   const binding = bound(
-    ...['origin = "https://example.org/app"', REF, 'token = { secret = "t" }'],
+    `origin = "https://example.org/app"\n${REF}\ntoken = { secret = "t" }`,
     ...['https://example.org/library', ...others].flatMap(submodule),
-    ...[
-      ...submodule('git@example.org:l'),
-      'deploy_key = { secret = "k" }',
-      `host_keys = ["[h]:22 ${HOST_KEY} root@h"]`,
-    ],
-    ...['[secret.k]', 'file = "/etc/key"'],
+    ...submodule('git@example.org:l'),
+    'deploy_key = { secret = "k" }',
+    `host_keys = ["[h]:22 ${HOST_KEY} root@h"]`,
+    '[secret.k]\nfile = "/etc/key"',
   );
   assert.deepEqual(accessTo(binding, 'https://example.org/library')?.credential, { name: 't', storedFor: 'app' });
   for (const origin of others) assert.equal(accessTo(binding, origin)?.credential, null, origin);
