@@ -34,7 +34,11 @@ export async function push(
   if (!known.ok) return known;
   if (untracked.length > 0) say(`Not tracked, so no part of this build: ${printable(someFiles(untracked))}.`);
   say(`Pushing ${short(commit)} to ${target}${known.value.commits.length === 0 ? ', with its whole history' : ''}.`);
-  const pushed = await client.push(target, { commit, preview }, clone.value.pack(known.value.commits));
+  const pushed = await client.push(
+    target,
+    preview ? { commit, preview } : { commit },
+    clone.value.pack(known.value.commits),
+  );
   if (!pushed.ok) return pushed;
   say(`Pushed ${bytes(pushed.value.bytes)}.`);
   return answered(commit);
