@@ -14,6 +14,7 @@ import {
   urlPath,
   wholeNumber,
 } from './arguments.ts';
+import { artifactOption } from './artifact-option.ts';
 import type { Environment } from './edge/environment.ts';
 import { backupCommands } from './program-backup.ts';
 import { certificateCommands } from './program-certificate.ts';
@@ -94,9 +95,13 @@ export function program(environment: Environment, finish: Finish): Command {
       .description('deploy the newest commit that the binding admits, for a target or a profile')
       .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
       .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
+      .addOption(artifactOption())
       .option('--no-cache', 'run cached steps again, and replace their results')
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref'),
   ).action(async (target: string, _options, command: Command) => {
+    if (target.startsWith('profile:') && 'artifact' in command.opts()) {
+      command.error('error: --artifact is for one target, not for a profile');
+    }
     const { up } = await import('./commands/up.ts');
     finish(await up(environment, target, command.optsWithGlobals()));
   });
@@ -108,6 +113,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .addOption(
       new Option('--from <directory>', 'plan a commit of this clone, as up does').conflicts(['rollback', 'to']),
     )
+    .addOption(artifactOption().conflicts(['rollback', 'to']))
     .addOption(new Option('--rollback', 'preview a rollback instead').conflicts('ref'))
     .addOption(
       new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),

@@ -1,9 +1,9 @@
 import type { Answer } from './answer.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
-import type { BuildAnswer, ExportedBuild } from './schemas/build.ts';
+import type { ArtifactUploaded, BuildAnswer, ExportedBuild } from './schemas/build.ts';
 import type { CertificateAnswer, Certificates } from './schemas/certificates.ts';
-import type { AuthorizationRequest, CommandRequest, JobRunRequest } from './schemas/command.ts';
+import type { AuthorizationRequest, BroughtArtifact, CommandRequest, JobRunRequest } from './schemas/command.ts';
 import type {
   Doctor,
   FleetAnswer,
@@ -57,7 +57,9 @@ export interface Client {
   version(): Promise<Answer<Version>>;
   fleet(): Promise<Answer<FleetAnswer>>;
   status(): Promise<Answer<Status>>;
-  plan(target: string, ref: string | null): Promise<Answer<PlanAnswer>>;
+  plan(target: string, ref: string | null, artifacts?: readonly BroughtArtifact[]): Promise<Answer<PlanAnswer>>;
+  /** Sends a prebuilt artifact for an `up`. `bytes` is its size, or 0 if that is not known. */
+  uploadArtifact(target: string, content: AsyncIterable<Uint8Array>, bytes: number): Promise<Answer<ArtifactUploaded>>;
   pushes(target: string): Promise<Answer<Pushes>>;
   /** Sends a Git pack with what the daemon lacks of a commit, which `plan` and `up` then take as their `ref`. */
   push(
@@ -135,7 +137,9 @@ export function createClient(socket: DaemonAddress): Client {
     version: () => get('/v1/version'),
     fleet: () => get('/v1/fleet'),
     status: () => get('/v1/status'),
-    plan: (target, ref) => post('/v1/plan', { target, ref }),
+    plan: (target, ref, artifacts) => post('/v1/plan', { target, ref, artifacts }),
+    uploadArtifact: (target, content, bytes) =>
+      upload(socket, `/v1/targets/${encodeURIComponent(target)}/artifacts${query({ bytes })}`, content),
     pushes: (target) => get(`/v1/targets/${encodeURIComponent(target)}/pushes`),
     push: (target, of, pack) => upload(socket, `/v1/targets/${encodeURIComponent(target)}/pushes${query(of)}`, pack),
     rollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),

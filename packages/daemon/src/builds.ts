@@ -2,14 +2,17 @@ import { join } from 'node:path';
 import type { RecordOf } from '@idunn/authority';
 import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { BuildShelf } from '@idunn/release';
+import { type Binding, type BuildShelf, keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import type { Ground } from './ground.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 
 /** Builds as the API speaks of them: what is sealed here, and what goes to other fleets or comes from them. */
-export function buildParts(ground: Ground, shelf: BuildShelf): Pick<ApiParts, 'build' | 'exportBuild' | 'takeBuild'> {
+export function buildParts(
+  ground: Ground,
+  shelf: BuildShelf,
+): Pick<ApiParts, 'build' | 'exportBuild' | 'takeBuild' | 'keepUpload'> {
   const { store, directories } = ground;
   const sealedHere = (build: Digest): Promise<RecordOf<'incarnation'> | null> =>
     newestIncarnation(store, ({ release }) => release.build === build);
@@ -35,17 +38,27 @@ export function buildParts(ground: Ground, shelf: BuildShelf): Pick<ApiParts, 'b
       return ok({ schema: 'idunn.exported-build/v1', build, target, commit, directory: exported.value });
     },
     async takeBuild(target, directory) {
-      const reading = await admitBindings(ground, target);
-      if (!reading.ok) return reading;
-      const { fleet } = reading.value;
-      const bound = fleet.bindings.get(target);
-      if (bound === undefined) {
-        return refused(refusal('target-unknown', `The fleet ${fleet.id} has no valid binding for ${target}.`));
-      }
-      const taken = await shelf.take(directory, bound.binding.source.builders);
+      const binding = await bindingOf(ground, target);
+      if (!binding.ok) return binding;
+      const taken = await shelf.take(directory, binding.value.source.builders);
       return taken.ok ? ok(answerOf(taken.value)) : taken;
     },
+    async keepUpload(target, content, announcedBytes) {
+      const binding = await bindingOf(ground, target);
+      if (!binding.ok) return binding;
+      const { clock, ids } = ground.machine;
+      return keepUpload({ cache: directories.cache, clock, ids }, { binding: binding.value, content, announcedBytes });
+    },
   };
+}
+
+async function bindingOf(ground: Ground, target: string): Promise<Outcome<Binding>> {
+  const reading = await admitBindings(ground, target);
+  if (!reading.ok) return reading;
+  const { fleet } = reading.value;
+  const bound = fleet.bindings.get(target);
+  if (bound !== undefined) return ok(bound.binding);
+  return refused(refusal('target-unknown', `The fleet ${fleet.id} has no valid binding for ${target}.`));
 }
 
 const answerOf = (of: Omit<BuildAnswer, 'schema'>): BuildAnswer => ({ schema: 'idunn.build-view/v1', ...of });

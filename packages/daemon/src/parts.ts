@@ -105,8 +105,8 @@ export function apiParts(
       };
       return ok(answer);
     },
-    async plan(target, ref, signal) {
-      const planned = await drivers.release.plan(ref === null ? { target } : { target, ref }, signal);
+    async plan(target, ref, signal, choices = {}) {
+      const planned = await drivers.release.plan({ target, choices, ...(ref === null ? {} : { ref }) }, signal);
       return planned.ok ? ok(planned.value.plan) : planned;
     },
     async outdatedPlan(target) {

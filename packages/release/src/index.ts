@@ -21,6 +21,7 @@ export {
 export { verifyAuthorization } from './authorization/frozen.ts';
 export { AUTHORIZATION_KIND } from './authorization/record.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
+export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export type { Binding } from './binding/schema.ts';
 export {
   type BuildShelf,
@@ -39,9 +40,11 @@ export type { NotifierFile } from './fleet/schema.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
 export type * from './model/plan.ts';
 export { startKindOf } from './model/plan.ts';
+export type * from './model/prebuilt.ts';
 export type * from './model/sealed-release.ts';
 export type * from './model/secret.ts';
 export type * from './model/source-facts.ts';
+export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
 export { type Bar, type HostFacts, type HostQuestions, hostQuestions, type Lineage } from './plan/host-facts.ts';
@@ -53,6 +56,7 @@ export type * from './ports/release-port.ts';
 export type * from './ports/runner-port.ts';
 export type * from './ports/source-port.ts';
 export type * from './ports/stage-port.ts';
+export { keepUpload, type UploadedArtifact } from './prebuilt/uploads.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';
 export { dueTime, nextTime, type Schedule } from './schedule/schedule.ts';

@@ -151,7 +151,12 @@ const endsTarget = ({ kind }: Command): boolean => kind === 'down' || kind === '
 function requestOf(command: Command): Exclude<TransactionRecord['request'], { kind: 'continuity' }> {
   switch (command.kind) {
     case 'up':
-      return { kind: 'up', ref: command.ref, ...(command.noCache === undefined ? {} : { noCache: true }) };
+      return {
+        kind: 'up',
+        ref: command.ref,
+        ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
+        ...(command.noCache === undefined ? {} : { noCache: true }),
+      };
     case 'rollback':
       return { kind: 'rollback', to: command.to };
     case 'takeover':

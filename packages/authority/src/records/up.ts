@@ -1,9 +1,13 @@
 import { z } from 'zod';
-import { nameSchema } from './words.ts';
+import { digestSchema, nameSchema } from './words.ts';
 
 export const upRequestSchema = z.strictObject({
   kind: z.literal('up'),
   ref: nameSchema.nullable(),
+  /** What somebody else built. A `url` of `null`: it was uploaded. */
+  artifacts: z.exactOptional(
+    z.array(z.strictObject({ id: nameSchema, sha256: digestSchema, url: z.string().max(2_048).nullable() })).max(256),
+  ),
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
 });

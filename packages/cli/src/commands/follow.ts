@@ -99,7 +99,15 @@ function leave(
 /** A repeat must be the same request. */
 function choiceOf(request: CommandRequest): string {
   if (request.kind === 'up') {
-    return `${request.ref === null ? '' : ` --ref ${request.ref}`}${request.noCache === true ? ' --no-cache' : ''}`;
+    const { ref, artifacts = [], noCache } = request;
+    const brought = artifacts.map(({ id, url, sha256 }) =>
+      url === null ? `${id}=${sha256}` : `'${id}=${url.replaceAll("'", "'\\''")}#${sha256.replace(':', '=')}'`,
+    );
+    return [
+      ref === null ? '' : ` --ref ${ref}`,
+      ...brought.map((word) => ` --artifact ${word}`),
+      noCache === true ? ' --no-cache' : '',
+    ].join('');
   }
   if (request.kind === 'restore') return ` --from '${request.file.replaceAll("'", "'\\''")}'`;
   if (request.kind === 'remove') {

@@ -7,12 +7,14 @@ import {
   type OutcomeLine,
   type RefusalAnswer,
 } from '@idunn/client';
+import type { ArtifactWord } from '../artifact-option.ts';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { uncommitted } from '../edge/uncommitted.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
 import { printable, printJson } from '../render/print.ts';
 import { nearest, someFiles } from '../render/words.ts';
+import { broughtArtifacts } from './artifacts.ts';
 import { awaitCertificates } from './certificate.ts';
 import { type FollowOptions, followTransaction } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
@@ -24,6 +26,7 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
+  readonly artifact?: readonly ArtifactWord[];
 }
 
 const PROFILE = 'profile:';

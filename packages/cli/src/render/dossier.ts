@@ -1,5 +1,5 @@
 import type { DossierAnswer, PlanAnswer, SealedReleaseAnswer } from '@idunn/client';
-import { PUSHED, programOf, startOf, wordOf } from './plan.ts';
+import { PUSHED, prebuiltRows, programOf, startOf, wordOf } from './plan.ts';
 import { credentialOf, secretOf } from './secrets.ts';
 import { type Style, signsOf } from './style.ts';
 import { table } from './table.ts';
@@ -12,7 +12,7 @@ export function renderDossier(dossier: DossierAnswer, style: Style): string[] {
   const { plan, release } = dossier;
   return [
     ...section('Source', sourceRows(plan), style),
-    ...section('Build', buildRows(plan, release), style),
+    ...section('Build', [...prebuiltRows(plan, String), ...buildRows(plan, release)], style),
     ...section('Seal', sealRows(dossier), style),
     ...section('Launch', launchRows(plan), style),
     ...section('Process', processRows(dossier, style), style),

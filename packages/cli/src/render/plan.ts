@@ -27,6 +27,7 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       'artifact',
       `${artifact.id}: ${artifact.kind} ${artifact.path}`,
     ]),
+    ...prebuiltRows(plan, short),
     ['program', programOf(launch)],
     ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
     ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
@@ -54,6 +55,20 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
     `plan for ${style.bold(plan.target)}; nothing was touched`,
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
   ];
+}
+
+/** Who brought each artifact of a target that is never built here. */
+export function prebuiltRows(
+  { prebuilt, artifacts }: PlanAnswer,
+  shown: (digest: string) => string,
+): [string, string][] {
+  return artifacts.flatMap(({ id, from }): [string, string][] => {
+    if (prebuilt === undefined || from !== undefined) return [];
+    const one = prebuilt.artifacts.find((brought) => brought.id === id);
+    if (one === undefined) return [['prebuilt', `${id}: not brought; idunn up needs --artifact ${id}=…`]];
+    const way = one.url === null ? `uploaded by ${one.broughtBy}` : `from ${one.url}, named by ${one.broughtBy}`;
+    return [['prebuilt', `${id}: ${shown(one.sha256)} ${way}; not built by Idunn`]];
+  });
 }
 
 const cacheOf = ({ inputs, outputs }: NonNullable<PlanAnswer['steps'][number]['cache']>): string =>

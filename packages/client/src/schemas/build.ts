@@ -22,3 +22,12 @@ export const exportedBuild = z.object({
 
 export type BuildAnswer = z.infer<typeof build>;
 export type ExportedBuild = z.infer<typeof exportedBuild>;
+
+/** A prebuilt artifact that the daemon keeps for an `up` that names its digest. */
+export const artifactUploaded = z.object({
+  schema: z.literal('idunn.uploaded-artifact/v1'),
+  target: z.string(),
+  sha256: digest,
+  bytes: z.int(),
+});
+export type ArtifactUploaded = z.infer<typeof artifactUploaded>;

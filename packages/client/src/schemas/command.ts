@@ -31,7 +31,20 @@ const retained = z
   .regex(/^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/, 'a release is named by 4 to 64 hexadecimal digits')
   .nullable();
 
+const sha256 = z.templateLiteral(['sha256:', z.string().regex(/^[0-9a-f]{64}$/)]);
+
+/** A prebuilt artifact, by the digest of its file. A `url` of `null`: it was uploaded. */
+const broughtArtifact = z.strictObject({ id: name, sha256, url: z.string().max(2_048).nullable() });
+
+const artifacts = z.exactOptional(
+  z
+    .array(broughtArtifact)
+    .max(256)
+    .refine((list) => new Set(list.map(({ id }) => id)).size === list.length, 'each artifact is named once'),
+);
+
 const choices = {
+  artifacts,
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
 };
@@ -50,7 +63,7 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),
 ]);
 
-export const planRequest = z.strictObject({ target: name, ref: z.string().min(1).max(255).nullable() });
+export const planRequest = z.strictObject({ target: name, ref: z.string().min(1).max(255).nullable(), artifacts });
 
 export const rollbackPlanRequest = z.strictObject({ target: name, to: retained });
 
@@ -67,6 +80,7 @@ export const keyRequest = z.strictObject({ target: name });
 export const rotateKeyRequest = z.strictObject({ target: name, ...reasonShape });
 
 export type CommandRequest = z.infer<typeof commandRequest>;
+export type BroughtArtifact = z.infer<typeof broughtArtifact>;
 export type PlanRequest = z.infer<typeof planRequest>;
 export type AuthorizationRequest = z.infer<typeof authorizationRequest>;
 export type JobRunRequest = z.infer<typeof jobRunRequest>;

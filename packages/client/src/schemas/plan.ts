@@ -301,6 +301,15 @@ export const plan = z.object({
   unasked: z.exactOptional(z.array(z.string())),
   /** The transaction of the last `up --no-cache`. */
   cacheClearedBy: z.exactOptional(z.string()),
+  /** The target is never built here. `artifacts` are those that were brought; a `url` of `null`: by upload. */
+  prebuilt: z.exactOptional(
+    z.object({
+      maxBytes: z.number(),
+      artifacts: z.array(
+        z.object({ id: z.string(), sha256: digest, url: z.string().nullable(), broughtBy: z.string() }),
+      ),
+    }),
+  ),
   /** How it differs from the admitted release. Only a preview has it, and it is no part of the recorded plan. */
   difference: z.exactOptional(
     z.object({

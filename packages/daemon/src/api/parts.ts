@@ -26,7 +26,7 @@ import type {
   Version,
 } from '@idunn/client';
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { BuildChoices, Plan, SealedRelease, UploadedArtifact } from '@idunn/release';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { EndingParts } from './ending-parts.ts';
@@ -90,7 +90,13 @@ export interface ApiParts {
   version(): Promise<Version>;
   /** The fleet as its files stand now. */
   fleet(): Promise<Outcome<FleetAnswer>>;
-  plan(target: string, ref: string | null, signal: AbortSignal): Promise<Outcome<Plan>>;
+  plan(target: string, ref: string | null, signal: AbortSignal, choices?: BuildChoices): Promise<Outcome<Plan>>;
+  /** Keeps a prebuilt artifact, if the target's binding admits uploads. */
+  keepUpload(
+    target: string,
+    content: AsyncIterable<Buffer>,
+    announcedBytes: number,
+  ): Promise<Outcome<UploadedArtifact>>;
   rollbackPlan(target: string, to: string | null, signal: AbortSignal): Promise<Outcome<Plan>>;
   /** The plan with its difference from the admitted one, if there is one. */
   compared(plan: Plan): Promise<DeepReadonly<PlanAnswer>>;

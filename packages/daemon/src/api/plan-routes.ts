@@ -4,6 +4,7 @@ import type { Plan } from '@idunn/release';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
+import { whoAsks } from './requester.ts';
 
 /** What a deployment or a rollback would run, and what a rollback could go to. */
 export function planRoutes(
@@ -35,8 +36,10 @@ export function planRoutes(
   server.post('/v1/plan', async (request, reply) => {
     const body = readBody(planRequest, request.body);
     if (!body.ok) return send(reply, body);
-    const { target, ref } = body.value;
-    return preview(reply, target, (signal) => parts.plan(target, ref, signal));
+    const { target, ref, artifacts = [] } = body.value;
+    const broughtBy = artifacts.length === 0 ? '' : (await whoAsks(parts, request)).actor;
+    const prebuilt = artifacts.map((artifact) => ({ ...artifact, broughtBy }));
+    return preview(reply, target, (signal) => parts.plan(target, ref, signal, { prebuilt }));
   });
   server.post('/v1/plan/rollback', async (request, reply) => {
     const body = readBody(rollbackPlanRequest, request.body);

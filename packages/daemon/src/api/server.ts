@@ -12,6 +12,7 @@ import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fast
 import { execRoutes } from '../exec/routes.ts';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { invalid, readBody, send } from './answer.ts';
+import { artifactsRoute } from './artifacts-route.ts';
 import { backupRoutes } from './backup-routes.ts';
 import { certificateRoutes } from './certificate-routes.ts';
 import { checkCommand, endingRoutes } from './ending-routes.ts';
@@ -186,6 +187,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   certificateRoutes(server, parts, knows);
   planRoutes(server, parts, knows);
   pushRoutes(server, parts.pushes, knows);
+  artifactsRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
   logsRoutes(server, parts, knows);
   execRoutes(server, parts, knows);

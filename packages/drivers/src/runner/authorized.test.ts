@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import {
   type Digest,
@@ -6,12 +8,21 @@ import {
   ok,
   openReleaseAuthorization,
   publicKeyOf,
+  randomIds,
   refusal,
   refused,
   signReleaseAuthorization,
+  systemClock,
   verificationKey,
 } from '@idunn/kernel';
-import { type Authorized, type Plan, planDigest, verifyAuthorization } from '@idunn/release';
+import {
+  type Authorized,
+  type BuildChoices,
+  keepUpload,
+  type Plan,
+  planDigest,
+  verifyAuthorization,
+} from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { appRepository, bench, bindingText, key, never, refusalOf, silent, valueOf } from './testing/fleet.ts';
 
@@ -27,7 +38,7 @@ function authorized(commit: string, build: Digest | null = null, sequence = 1): 
   return { commit, frozen: { digest, keyId: key.keyId, publicKey, sequence, build, notAfter, envelope } };
 }
 
-async function authorizing(context: TestContext) {
+async function authorizing(context: TestContext, more = '') {
   const { repository, first } = await appRepository(`${await temporary(context)}/app`);
   let says: Outcome<Authorized> = refused(refusal('authorization-missing', 'Nobody said a word.'));
   const text = bindingText(repository.path, first).replace(
@@ -35,12 +46,12 @@ async function authorizing(context: TestContext) {
     `selection = "signed-authorization"\nauthorizers = ["${publicKey}"]\nminimum_revision`,
   );
   const base = await bench(context, {
-    bindings: { app: text },
+    bindings: { app: text + more },
     authorizations: { current: () => Promise.resolve(says) },
   });
-  const plan = async (word: Outcome<Authorized>, ref?: string) => {
+  const plan = async (word: Outcome<Authorized>, ref?: string, choices: BuildChoices = {}) => {
     says = word;
-    return base.release.plan(ref === undefined ? { target: 'app' } : { target: 'app', ref }, never());
+    return base.release.plan({ target: 'app', choices, ...(ref === undefined ? {} : { ref }) }, never());
   };
   const seal = (planned: Plan) => base.release.seal(planned, never(), silent);
   return { ...base, repository, first, plan, seal };
@@ -88,6 +99,29 @@ test('I2: only the build that the word names is sealed', async (context) => {
   const [build] = /sha256:(?!0{64})[0-9a-f]{64}/.exec(other.reason) ?? [];
   const { plan: right } = valueOf(await plan(ok(authorized(first, build as Digest, 2))));
   assert.equal(valueOf(await seal(right)).build, build);
+});
+
+test('I2: prebuilt artifacts need a word for their very build', async (context) => {
+  const { plan, seal, first, fleet, repository } = await authorizing(context, '[prebuilt]\nupload = true\n');
+  const binding = fleet.bindings.get('app')?.binding;
+  assert.ok(binding);
+  const place = { cache: fleet.directories.cache, clock: systemClock(), ids: randomIds };
+  const server = execFileSync('tar', ['-C', repository.path, '-c', '--transform=s,^,bin/,', 'server.js']);
+  const sealed = async (build: Digest | null, notice: string) => {
+    const prebuilt = [];
+    for (const [id, bytes] of Object.entries({ server, notice: Buffer.from(notice) })) {
+      const kept = await keepUpload(place, { binding, content: Readable.from([bytes]), announcedBytes: 0 });
+      prebuilt.push({ id, sha256: valueOf(kept).sha256, url: null, broughtBy: 'user:ada' });
+    }
+    return seal(valueOf(await plan(ok(authorized(first, build)), undefined, { prebuilt })).plan);
+  };
+  const byCommit = refusalOf(await sealed(null, 'reviewed'));
+  assert.equal(byCommit.code, 'authorization-build-mismatch');
+  const build = /--build (\S+),/.exec(byCommit.remedy)?.[1] as Digest;
+  assert.equal(refusalOf(await sealed(build, 'other')).code, 'authorization-build-mismatch');
+  const bare = valueOf(await plan(ok(authorized(first, build)))).plan;
+  assert.equal(refusalOf(await seal(bare)).code, 'prebuilt-missing');
+  assert.equal(valueOf(await sealed(build, 'reviewed')).build, build);
 });
 
 test('I5: a plan whose word was forged, or is of another commit, is not sealed', async (context) => {

@@ -3,7 +3,7 @@ import { constants } from 'node:fs';
 import { chmod, copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PinnedInput } from '../model/plan.ts';
 import type { InputPort } from '../ports/input-port.ts';
@@ -81,6 +81,7 @@ export function createHttpsInputs({ cache, stages, ids, ca }: InputOptions): Inp
       const target = join(stagePaths(stages, stage).inputs, input.id);
       if ((await digestFile(target).catch(absentAsNull)) === input.sha256) return ok({ fetched: false });
       await rm(target, { force: true });
+      await mkdir(dirname(target), { recursive: true, mode: 0o700 });
       let fetched = false;
       // A kept file that no longer has its digest is fetched again.
       if ((await digestFile(kept(input.sha256)).catch(absentAsNull)) !== input.sha256) {
@@ -114,7 +115,8 @@ interface Download {
   readonly ca: string | undefined;
 }
 
-async function download(input: PinnedInput, path: string, options: Download): Promise<Outcome<'fetched'>> {
+/** Writes the answer to a new file, and refuses unless it has the input's digest. */
+export async function download(input: PinnedInput, path: string, options: Download): Promise<Outcome<'fetched'>> {
   const hash = createHash('sha256');
   const file = await open(path, 'wx', 0o600);
   try {

@@ -53,6 +53,12 @@ function auditSeal(record: SealedRelease, plan: Plan): AuditCheck[] {
     same('build', record.build, buildDigest(plan, record.artifacts), 'source, recipe, inputs, steps and artifacts'),
     same('launch contract', record.launchDigest, digestJson(plan.launch), 'the plan on record'),
     ...auditAuthorization(plan),
+    ...(plan.prebuilt?.artifacts ?? []).map(({ id, sha256, broughtBy }) =>
+      good(
+        `prebuilt ${id}`,
+        `sealed from ${sha256}, which ${broughtBy} brought; Idunn did not build it from the commit`,
+      ),
+    ),
   ];
 }
 

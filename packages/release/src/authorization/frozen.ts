@@ -25,8 +25,15 @@ export function verifyAuthorization({ fleet, target, source }: Plan): Outcome<'p
 }
 
 /** Whether a build is the one that the plan's authorization names, where it names one. */
-export function checkAuthorizedBuild({ target, source: { authorization } }: Plan, build: Digest): Outcome<'admitted'> {
+export function checkAuthorizedBuild({ target, source, prebuilt }: Plan, build: Digest): Outcome<'admitted'> {
+  const { authorization, commit } = source;
   const named = authorization?.build ?? null;
+  // Nothing ties prebuilt bytes to a commit, so a word for the commit alone would admit any bytes.
+  if (authorization !== null && named === null && prebuilt !== undefined) {
+    const reason = `${target} was authorized by its commit alone, and its prebuilt artifacts come to the build ${build}.`;
+    const remedy = `Have it authorized with --commit ${commit} --build ${build}, then deploy again.`;
+    return refused(refusal('authorization-build-mismatch', reason, { remedy }));
+  }
   if (named === null || named === build) return ok('admitted');
   const reason = `${target} was authorized as the build ${named}, and came to ${build}.`;
   return refused(refusal('authorization-build-mismatch', reason));

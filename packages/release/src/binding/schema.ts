@@ -21,6 +21,7 @@ import {
 } from '../configuration/fields.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { accessShape, origin } from './access.ts';
+import { prebuiltTable } from './prebuilt.ts';
 import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
 
 const LIST_LIMIT = 256;
@@ -247,6 +248,7 @@ export const bindingShape = {
   node: id.default('local'),
   replicas: positive(1_000).default(1),
   source,
+  prebuilt: prebuiltTable.optional(),
   runner: z.record(id, runner).default({}),
   network: z.record(id, network).default({}),
   interpreter: z.record(program, interpreter).default({}),

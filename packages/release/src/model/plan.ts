@@ -1,5 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import type { Schedule } from '../schedule/schedule.ts';
+import type { PrebuiltContract } from './prebuilt.ts';
 import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
 
@@ -38,6 +39,8 @@ export interface Plan {
   readonly unasked?: readonly string[];
   /** The last `up --no-cache`, by its transaction: no result of a step from before it is reused. */
   readonly cacheClearedBy?: string;
+  /** Absent: the steps make the artifacts. */
+  readonly prebuilt?: PrebuiltContract;
 }
 
 export interface PinnedInput {

@@ -1,12 +1,74 @@
-import type { Plan } from '../model/plan.ts';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { admitsPrebuilt, type PrebuiltTable } from '../binding/prebuilt.ts';
+import type { Binding } from '../binding/schema.ts';
+import type { ArtifactSpec, Plan } from '../model/plan.ts';
+import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { BuildChoices } from '../ports/release-port.ts';
+
+/** What the binding does not admit of a request. It is asked before anything is fetched (F1). */
+export function whyNotAdmitted(
+  { target, prebuilt }: Binding,
+  brought: readonly { readonly url: string | null }[],
+): Refusal | null {
+  const barred = brought.find(({ url }) => !admitsPrebuilt(prebuilt, url));
+  if (barred === undefined) return null;
+  const what = barred.url === null ? 'an uploaded artifact' : `an artifact from ${barred.url}`;
+  const ways = prebuilt === undefined ? 'it has no [prebuilt]' : `it admits only ${waysOf(prebuilt)}`;
+  return refusal('prebuilt-not-admitted', `The binding of ${target} does not admit ${what}: ${ways}.`);
+}
+
+const waysOf = ({ upload, urls }: PrebuiltTable): string =>
+  [...(upload ? ['uploads'] : []), ...urls.map((url) => `URLs below ${url}`)].join(', ');
 
 /**
  * A compiled plan under what its requester chose. What was not chosen anew is taken from the plan that served last, so
- * that a plain `up` afterwards changes nothing.
+ * that a plain `up` afterwards changes nothing, and changed settings need no second upload.
  */
-export function withClearedCache(plan: Plan, choices: BuildChoices | undefined, served: Plan | null): Plan {
-  const cacheClearedBy = choices?.clearCache ?? served?.cacheClearedBy;
-  const isCached = plan.steps.some(({ cache }) => cache !== undefined);
-  return cacheClearedBy === undefined || !isCached ? plan : { ...plan, cacheClearedBy };
+export function withChoices(plan: Plan, binding: Binding, choices: BuildChoices, served: Plan | null): Outcome<Plan> {
+  if (plan.prebuilt === undefined) {
+    const cacheClearedBy = choices.clearCache ?? served?.cacheClearedBy;
+    const isCached = plan.steps.some(({ cache }) => cache !== undefined);
+    return ok(cacheClearedBy === undefined || !isCached ? plan : { ...plan, cacheClearedBy });
+  }
+  const { prebuilt: brought = [] } = choices;
+  const ids = toBring(plan).map(({ id }) => id);
+  const unknown = brought.find(({ id }) => !ids.includes(id));
+  if (unknown !== undefined) {
+    const reason = `The recipe of ${plan.target} has no artifact ${unknown.id}; it has ${ids.join(', ')}.`;
+    return refused(refusal('prebuilt-missing', reason));
+  }
+  const earlier = prebuiltIn(served, plan).filter(({ url }) => admitsPrebuilt(binding.prebuilt, url));
+  const artifacts = ids.flatMap((id) => {
+    const [now, before] = [brought, earlier].map((list) => list.find((one) => one.id === id));
+    return (now?.sha256 === before?.sha256 ? before : (now ?? before)) ?? [];
+  });
+  return ok({ ...plan, prebuilt: { ...plan.prebuilt, artifacts } });
 }
+
+/** What an earlier plan was brought, if it is of the same commit, recipe and authorized build as this one. */
+export function prebuiltIn(earlier: Plan | null, plan: Plan): readonly PrebuiltArtifact[] {
+  const subjectOf = ({ source }: Plan): string =>
+    `${source.commit} ${source.recipeDigest} ${source.authorization?.build ?? ''}`;
+  return earlier !== null && subjectOf(earlier) === subjectOf(plan) ? (earlier.prebuilt?.artifacts ?? []) : [];
+}
+
+/** A sealed interpreter stays a pinned input. */
+export const toBring = ({ artifacts }: Plan): readonly ArtifactSpec[] =>
+  artifacts.filter(({ from }) => from === undefined);
+
+/** The refusal of a plan that lacks prebuilt artifacts. Such a plan can be shown, and says where the state is. */
+export function whyIncomplete(plan: Plan): Refusal | null {
+  const { target, source, prebuilt } = plan;
+  if (prebuilt === undefined) return null;
+  const missing = toBring(plan).filter(({ id }) => prebuilt.artifacts.every((one) => one.id !== id));
+  if (missing.length === 0) return null;
+  const words = missing.map(({ id, kind }) => `--artifact ${id}=${kind.toUpperCase()}`).join(' ');
+  const names = missing.map(({ id }) => id).join(', ');
+  const reason = `${target} is never built here, and nobody brought ${names} for commit ${source.commit.slice(0, 12)}.`;
+  const remedy = `Run idunn up ${target} --ref ${source.commit} ${words}, or take [prebuilt] out of the binding.`;
+  return refusal('prebuilt-missing', reason, { remedy });
+}
+
+/** Nothing was brought, and the authorization names a build: another fleet's export of it may be here. */
+export const awaitsCarriedBuild = ({ source, prebuilt }: Plan): boolean =>
+  prebuilt?.artifacts.length === 0 && (source.authorization?.build ?? null) !== null;

@@ -41,7 +41,9 @@ export interface PlanInputs {
 
 /** Recipe, binding and facts, compiled and frozen; refused with every fault of both files at once. */
 export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
-  const { fleet, machine, binding: bound, recipe: asked, facts, hostFacts } = inputs;
+  const { fleet, machine, binding: bound, facts, hostFacts } = inputs;
+  const { prebuilt } = bound.binding;
+  const asked = prebuilt === undefined ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
   if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
   const faults: readonly ConfigFault[] = [
     ...checkHost(fleet, bound, machine, hostFacts),
@@ -87,8 +89,17 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     drainMs: binding.rollout.drain_ms,
     retainReleases: binding.retention.releases,
     signer: hostFacts.signer.value,
+    ...(prebuilt === undefined ? {} : { prebuilt: { maxBytes: prebuilt.max_bytes, artifacts: [] } }),
     ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
   });
+}
+
+/** What only the steps need is not asked of a binding under which none runs. */
+function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
+  const { recipe } = asked;
+  const sealed = sealedInterpreter(recipe, binding).map(({ path }) => path);
+  const inputs = recipe.external_input.filter(({ id }) => sealed.includes(id));
+  return { ...asked, recipe: { ...recipe, runner: {}, step: [], external_input: inputs } };
 }
 
 /** The program is given none of it: a name has its value in one file, and is asked for in the other. */

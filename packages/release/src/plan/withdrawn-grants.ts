@@ -1,5 +1,6 @@
 import { isDeepStrictEqual as isEqual } from 'node:util';
 import type { BindingDocument } from '../binding/parse.ts';
+import { admitsPrebuilt } from '../binding/prebuilt.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
@@ -134,7 +135,7 @@ function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Gr
 }
 
 /** An old plan must not get round a control that the binding has gained since. */
-function controls({ source, steward, rollout }: Plan, binding: Binding): readonly Grant[] {
+function controls({ source, steward, rollout, prebuilt }: Plan, binding: Binding): readonly Grant[] {
   const { selection, authorizers } = binding.source;
   const signer = source.authorization?.publicKey;
   return [
@@ -143,6 +144,13 @@ function controls({ source, steward, rollout }: Plan, binding: Binding): readonl
       selection !== 'signed-authorization' || (signer !== undefined && authorizers.includes(signer)),
       'was not authorized by any of these keys',
     ],
+    ...(prebuilt?.artifacts ?? []).map(
+      ({ id, url }): Grant => [
+        ['prebuilt'],
+        admitsPrebuilt(binding.prebuilt, url),
+        `has ${id} from ${url ?? 'an upload'}`,
+      ],
+    ),
     [
       ['steward'],
       binding.steward === undefined || isEqual(steward, { ...binding.steward }),

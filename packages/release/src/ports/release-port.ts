@@ -1,5 +1,6 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { Plan } from '../model/plan.ts';
+import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 
 /** Progress of long work, for people; never an input of a decision. */
@@ -15,6 +16,7 @@ export interface Planned {
 export interface BuildChoices {
   /** Cached steps run again. The value names this request: its transaction. */
   readonly clearCache?: string;
+  readonly prebuilt?: readonly PrebuiltArtifact[];
 }
 
 export interface PlanOrder {

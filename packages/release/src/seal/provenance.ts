@@ -35,7 +35,7 @@ export function provenanceStatement(
   artifacts: readonly SealedArtifact[],
   { lockfiles, contacted, carried, reused = {} }: BuildObservations = NOTHING_OBSERVED,
 ) {
-  const { source, launch } = plan;
+  const { source, launch, prebuilt } = plan;
   const byproducts = Object.entries(contacted).map(([step, places]) => ({
     name: `${STEP}${step}`,
     annotations: { contacted: places },
@@ -53,13 +53,17 @@ export function provenanceStatement(
     predicateType: 'https://slsa.dev/provenance/v1',
     predicate: {
       buildDefinition: {
-        buildType: 'urn:idunn:build:v1',
+        // Of a prebuilt release Idunn vouches for the unpacking, and not that the bytes come from the commit.
+        buildType: prebuilt === undefined ? 'urn:idunn:build:v1' : 'urn:idunn:prebuilt:v1',
         externalParameters: {
           target: plan.target,
           ref: source.ref,
           selection: source.selection,
           recipe: source.recipePath,
           ...(source.authorization === null ? {} : { authorization: source.authorization.digest }),
+          ...(prebuilt === undefined
+            ? {}
+            : { prebuilt: prebuilt.artifacts.map(({ id, broughtBy }) => ({ artifact: id, broughtBy })) }),
         },
         internalParameters: {
           fleet: plan.fleet,
@@ -78,6 +82,11 @@ export function provenanceStatement(
           { name: source.recipePath, digest: { sha256: hex(source.recipeDigest) } },
           ...Object.entries(lockfiles).map(([name, digest]) => ({ name, digest: { sha256: hex(digest) } })),
           ...plan.inputs.map(({ id, url, sha256 }) => ({ name: id, uri: url, digest: { sha256: hex(sha256) } })),
+          ...(prebuilt?.artifacts ?? []).map(({ id, url, sha256 }) => ({
+            name: `prebuilt artifact ${id}`,
+            ...(url === null ? {} : { uri: url }),
+            digest: { sha256: hex(sha256) },
+          })),
           ...(carried === null ? [] : [{ name: CARRIED, digest: { sha256: hex(carried) } }]),
           ...plan.steps.flatMap(({ id }) => {
             const key = Object.hasOwn(reused, id) ? reused[id] : undefined;

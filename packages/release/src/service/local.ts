@@ -14,6 +14,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import type { ReleasePort } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
+import { createPrebuiltFiles } from '../prebuilt/files.ts';
 import { type InstalledTarget, installedBinding, installedRecipe } from './installed-target.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { createReleaseService } from './service.ts';
@@ -76,6 +77,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
       ids,
       ...(ca === undefined ? {} : { ca }),
     }),
+    prebuilt: createPrebuiltFiles({ directories, stages, clock, ca }),
     stepCache: createStepCache({ cache: directories.cache, stages, digests, clock }),
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),

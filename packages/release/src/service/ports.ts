@@ -6,6 +6,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import type { Plan } from '../model/plan.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { InputPort } from '../ports/input-port.ts';
+import type { PrebuiltPort } from '../ports/prebuilt-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import type { ReleaseStorePort, StagePort } from '../ports/stage-port.ts';
@@ -18,6 +19,7 @@ export interface ReleaseServicePorts {
   readonly source: SourcePort;
   readonly runner: RunnerPort;
   readonly inputs: InputPort;
+  readonly prebuilt: PrebuiltPort;
   readonly stepCache: StepCachePort;
   /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
   readonly served: (target: string) => Promise<{ readonly plan: Plan; readonly release: Digest } | null>;

@@ -9,6 +9,7 @@ import { stepCacheDirectory } from '../cache/step-cache.ts';
 import { exportedTarget } from '../carry/shelf.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
+import { uploadsDirectory } from '../prebuilt/uploads.ts';
 import { readReleaseRecord } from '../seal/record.ts';
 import { targetOf } from '../source/stage-paths.ts';
 import { stagesDirectory } from './local.ts';
@@ -48,5 +49,6 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
     }
   }
   await removeTree(stepCacheDirectory(cache, target));
+  await removeTree(uploadsDirectory(cache, target));
   for (const input of inputs) await removeTree(join(cache, 'inputs', input.slice('sha256:'.length)));
 }

@@ -2,6 +2,7 @@ import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { checkAuthorizedBuild, verifyAuthorization } from '../authorization/frozen.ts';
 import type { Plan } from '../model/plan.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import { awaitsCarriedBuild } from '../plan/choices.ts';
 import { planDigest } from '../plan/compile.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -10,6 +11,7 @@ import { sealRelease } from '../seal/seal.ts';
 import type { Collector } from './collect.ts';
 import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
+import { placePrebuilt, stagedArtifacts } from './prebuilt.ts';
 import { NO_STEPS, runSteps } from './steps.ts';
 import { aborted } from './work.ts';
 
@@ -43,7 +45,8 @@ export async function seal(
   if (!lockfiles.ok) return lockfiles;
   const carried = await carriedBuild(ports, plan, stage, progress);
   if (!carried.ok) return carried;
-  const steps = carried.value === null ? await runSteps(ports, plan, stage, signal, progress) : ok(NO_STEPS);
+  const make = plan.prebuilt === undefined ? runSteps : placePrebuilt;
+  const steps = carried.value === null ? await make(ports, plan, stage, signal, progress) : ok(NO_STEPS);
   if (!steps.ok) return steps;
   const artifacts = await sealArtifacts(ports, plan, stage);
   if (!artifacts.ok) return artifacts;
@@ -60,10 +63,11 @@ export async function seal(
   if (signal.aborted) return aborted(`Sealing ${plan.target}`);
   progress({ step: 'install', text: release.value.release });
   await ports.collector.hold(plan.target, release.value.release);
-  const installed = await ports.releases.install(release.value, provenance, stage, plan.artifacts);
+  const installed = await ports.releases.install(release.value, provenance, stage, stagedArtifacts(plan));
   if (!installed.ok) return installed;
   await ports.releases.remember(planDigest(plan), release.value.release);
   await ports.stages.discard(stage);
+  await ports.prebuilt.forget(plan);
   return ok({ ...release.value, stepsMs });
 }
 
@@ -105,14 +109,14 @@ async function lockfilesOf(
  */
 async function carriedBuild(
   ports: ReleaseServicePorts,
-  { source, artifacts }: Plan,
+  plan: Plan,
   stage: StageId,
   progress: ReleaseProgress,
 ): Promise<Outcome<Digest | null>> {
-  const build = source.authorization?.build ?? null;
-  if (build === null) return ok(null);
+  const build = plan.source.authorization?.build ?? null;
+  if (build === null || (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan))) return ok(null);
   await ports.stages.spoil(stage);
-  const placed = await ports.builds.place(build, stage, artifacts);
+  const placed = await ports.builds.place(build, stage, stagedArtifacts(plan));
   if (placed.ok && placed.value !== null) progress({ step: 'carried build', text: build });
   return placed;
 }
@@ -123,7 +127,7 @@ async function sealArtifacts(
   stage: StageId,
 ): Promise<Outcome<SealedArtifact[]>> {
   const artifacts: SealedArtifact[] = [];
-  for (const spec of plan.artifacts) {
+  for (const spec of stagedArtifacts(plan)) {
     const artifact = await ports.stages.artifact(stage, spec);
     if (!artifact.ok) return artifact;
     artifacts.push(artifact.value);

@@ -1,9 +1,9 @@
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import { checkHost } from '../plan/check-host.ts';
-import { withClearedCache } from '../plan/choices.ts';
+import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
 import { compilePlan, planDigest } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress } from '../ports/release-port.ts';
@@ -14,6 +14,7 @@ import { selectSource } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { createCollector } from './collect.ts';
 import type { ReleaseServicePorts } from './ports.ts';
+import { fetchPrebuilt } from './prebuilt.ts';
 import { checkRetained } from './retained.ts';
 import { seal } from './seal.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
@@ -25,7 +26,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
   const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? ports.source;
 
-  async function plan({ target, ref, choices }: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>> {
+  async function plan({ target, ref, choices = {} }: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>> {
     const fleet = ports.fleet();
     const bound = installedOf(target)?.binding ?? fleet.bindings.get(target);
     if (bound === undefined) {
@@ -34,6 +35,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
       );
     }
     // F1: all that can refuse without the source is asked before anything is fetched.
+    const barred = whyNotAdmitted(bound.binding, choices.prebuilt ?? []);
+    if (barred !== null) return refused(barred);
     const authorized =
       bound.binding.source.selection === 'signed-authorization'
         ? await ports.authorizations.current(bound.binding)
@@ -55,7 +58,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     const compiled = compilePlan({ fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts });
     if (!compiled.ok) return compiled;
     const served = (await ports.served(target))?.plan ?? null;
-    return ok({ plan: withClearedCache(compiled.value, choices, served), fetchMs });
+    const chosen = withChoices(compiled.value, bound.binding, choices, served);
+    return chosen.ok ? ok({ plan: chosen.value, fetchMs }) : chosen;
   }
 
   async function materialize(
@@ -64,7 +68,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     signal: AbortSignal,
     progress: ReleaseProgress,
   ): Promise<Outcome<{ readonly stage: Digest; readonly fetchMs: number }>> {
-    const { target, source: facts, inputs } = planned;
+    if (planned.prebuilt !== undefined) return materializePrebuilt(planned, stage, signal, progress);
+    const { target, source: facts } = planned;
     const before = await ports.stages.verified(stage, facts);
     let digest = before;
     if (digest === null) {
@@ -75,6 +80,32 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
       if (!staged.ok) return staged;
       digest = staged.value;
     }
+    const fetched = await placeInputs(planned, stage, signal, progress);
+    if (!fetched.ok) return fetched;
+    if (before === null) await ports.stages.mark(stage);
+    return ok({ stage: digest, fetchMs: fetched.value });
+  }
+
+  /** The source is not staged: nothing is made of it. What an earlier call fetched is verified and stays. */
+  async function materializePrebuilt(...asked: Parameters<typeof materialize>): ReturnType<typeof materialize> {
+    const [planned, stage] = asked;
+    if (!(await ports.stages.list()).includes(stage)) {
+      await collector.endLeftBehind(planned.target, stage);
+      await ports.stages.begin(planned.target, stage, collector.busyStages());
+    }
+    const inputs = await placeInputs(...asked);
+    if (!inputs.ok) return inputs;
+    const files = await fetchPrebuilt(ports, ...asked);
+    return files.ok ? ok({ stage: digestJson(planned.prebuilt), fetchMs: inputs.value + files.value }) : files;
+  }
+
+  /** Answers how long a network was waited for. */
+  async function placeInputs(
+    { inputs }: Plan,
+    stage: StageId,
+    signal: AbortSignal,
+    progress: ReleaseProgress,
+  ): Promise<Outcome<number>> {
     let fetchMs = 0;
     for (const input of inputs) {
       progress({ step: `input ${input.id}`, text: input.url });
@@ -83,8 +114,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
       if (!placed.ok) return placed;
       if (placed.value.fetched) fetchMs += ports.clock.monotonicMs() - askedMs;
     }
-    if (before === null) await ports.stages.mark(stage);
-    return ok({ stage: digest, fetchMs });
+    return ok(fetchMs);
   }
 
   /** One lane for each target, and the stage is known as busy while it is worked in. */
@@ -119,6 +149,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     installed: (release: Digest): Promise<Outcome<SealedRelease>> =>
       orDiskRefusal('Reading the release', () => ports.releases.verify(release)),
 
-    collect: (keep, before) => collector.collect(keep, before),
+    async collect(keep, before) {
+      await collector.collect(keep, before);
+      await ports.prebuilt.sweep();
+    },
   };
 }

@@ -1,6 +1,6 @@
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
-import type { BuildChoices, Plan, Planned } from '@idunn/release';
+import { awaitsCarriedBuild, type BuildChoices, type Plan, type Planned, whyIncomplete } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
 import type { Admitted } from '../../records/target.ts';
@@ -15,7 +15,7 @@ import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
 
 /** How long a deployment of the admitted plan waits for evidence that it still serves. */
 const UNCHANGED_WORD_MS = 5_000;
@@ -41,12 +41,15 @@ export function planRecord(tx: TransactionRecord, plan: Plan): { digest: Digest;
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
+  if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   const { digest, extra } = planRecord(tx, plan);
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), foreignMs: fetchMs, extra });
 }
 
-function choicesOf({ id, request }: TransactionRecord): { readonly choices?: BuildChoices } {
-  return request.kind === 'up' && request.noCache === true ? { choices: { clearCache: id } } : {};
+function choicesOf({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
+  if (request.kind !== 'up' || (request.artifacts === undefined && request.noCache === undefined)) return {};
+  const prebuilt = (request.artifacts ?? []).map((artifact) => ({ ...artifact, broughtBy: actor }));
+  return { choices: { prebuilt, ...(request.noCache === true ? { clearCache: id } : {}) } };
 }
 
 /** The plan that is asked for, once it may begin. The transaction ends here if that plan serves already. */

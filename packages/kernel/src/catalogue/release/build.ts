@@ -92,6 +92,30 @@ export const buildErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'prebuilt-not-admitted': {
+    reason: 'The binding does not admit a prebuilt artifact that comes this way.',
+    remedy: 'Set upload = true, or add the beginning of the URL to urls, under [prebuilt] in the binding.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'prebuilt-missing': {
+    reason: 'The target is never built here, and an artifact of its recipe was not brought.',
+    remedy: 'Run idunn up TARGET --artifact ID=FILE, once for each [[artifact]] of the recipe.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'prebuilt-unusable': {
+    reason: 'A prebuilt artifact cannot be read, is damaged, or holds an unsafe entry.',
+    remedy: 'Pack it again, of files, directories and links only: tar -C DIRECTORY -czf FILE .',
+    blame: 'user',
+    retry: 'final',
+  },
+  'prebuilt-too-large': {
+    reason: 'A prebuilt artifact is larger than its limit, packed or unpacked.',
+    remedy: 'Leave out what the service does not need, or raise prebuilt.max_bytes in the binding.',
+    blame: 'user',
+    retry: 'final',
+  },
   'artifact-missing': {
     reason: 'An artifact that the recipe declares does not exist after its steps ran.',
     remedy: 'Correct path and kind of the artifact, or the step that should make it.',

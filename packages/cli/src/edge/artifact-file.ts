@@ -1,0 +1,43 @@
+import { createReadStream } from 'node:fs';
+import { lstat, readdir, readlink, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline as piped, Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import { type Pack, pack } from 'tar-stream';
+
+export interface ArtifactFile {
+  /** `null` for a directory, which is packed while it is sent. */
+  readonly bytes: number | null;
+  readonly content: () => AsyncIterable<Buffer>;
+}
+
+/** A file as it is, or a directory as a tar archive. Throws if nothing is there. */
+export async function artifactFile(path: string): Promise<ArtifactFile> {
+  const found = await stat(path);
+  if (found.isDirectory()) return { bytes: null, content: () => packed(path) };
+  return { bytes: found.isFile() ? found.size : null, content: () => createReadStream(path) };
+}
+
+/** Without times, owners and the order of the disk, so that the same files have the same digest. */
+function packed(directory: string): AsyncIterable<Buffer> {
+  const tar = pack();
+  add(tar, directory, '.').then(
+    () => tar.finalize(),
+    (error: Error) => tar.destroy(error),
+  );
+  return piped(Readable.from(tar), createGzip(), () => {});
+}
+
+async function add(tar: Pack, top: string, name: string): Promise<void> {
+  const path = join(top, name);
+  const found = await (name === '.' ? stat : lstat)(path);
+  const header = { name, mtime: new Date(0), mode: (found.mode & 0o100) === 0 ? 0o644 : 0o755 };
+  if (found.isFile()) return pipeline(createReadStream(path), tar.entry({ ...header, size: found.size }));
+  if (found.isSymbolicLink()) return void tar.entry({ ...header, type: 'symlink', linkname: await readlink(path) });
+  if (!found.isDirectory()) throw new Error(`${path} is neither a file, a directory nor a link`);
+  tar.entry({ ...header, type: 'directory' });
+  // A work tree's history may hold the credentials of a CI job.
+  const names = (await readdir(path)).filter((one) => one !== '.git');
+  for (const below of names.toSorted()) await add(tar, top, `${name}/${below}`);
+}

@@ -1,0 +1,36 @@
+import type { ArtifactUploaded } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { PREBUILT_LIMIT_BYTES } from '@idunn/release';
+import type { FastifyInstance } from 'fastify';
+import type { ApiParts } from './parts.ts';
+import { uploadRoute } from './upload.ts';
+
+/** Of one target. Each may fill its `max_bytes` of the disk. */
+const UPLOADS_AT_ONCE = 4;
+
+/** `POST /v1/targets/:target/artifacts?bytes=N`: keeps a prebuilt artifact for an `up` that names its digest. */
+export function artifactsRoute(
+  server: FastifyInstance,
+  parts: Pick<ApiParts, 'keepUpload'>,
+  knows: (target: string) => Promise<Outcome<'known'>>,
+): void {
+  const underWay = new Set<{ readonly target: string }>();
+  const route = { path: '/v1/targets/:target/artifacts', limitBytes: PREBUILT_LIMIT_BYTES };
+  uploadRoute<ArtifactUploaded>(server, route, async ({ request, bytes }) => {
+    const { target = '' } = request.params;
+    const known = await knows(target);
+    if (!known.ok) return known;
+    if ([...underWay].filter((one) => one.target === target).length >= UPLOADS_AT_ONCE) {
+      const remedy = 'Repeat the command when one of them has ended.';
+      return refused(refusal('queue-full', `${UPLOADS_AT_ONCE} uploads for ${target} are under way.`, { remedy }));
+    }
+    const own = { target };
+    underWay.add(own);
+    try {
+      const kept = await parts.keepUpload(target, bytes, Number(request.query['bytes'] ?? 0));
+      return kept.ok ? ok({ schema: 'idunn.uploaded-artifact/v1', target, ...kept.value }) : kept;
+    } finally {
+      underWay.delete(own);
+    }
+  });
+}

@@ -1,0 +1,80 @@
+import { chmod, rename, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '../adapters/files.ts';
+import { ENTRIES_LIMIT } from '../adapters/walk.ts';
+import type { ArtifactSpec } from '../model/plan.ts';
+import { contentOf, isTar, packingOf, Unusable } from './decompress.ts';
+import { type Unpacked, untar } from './untar.ts';
+
+export interface Unpacking {
+  readonly spec: ArtifactSpec;
+  /** The paths in the artifact of the programs that are started from it. */
+  readonly programs: readonly string[];
+  readonly file: string;
+  /** Where the artifact is to be; its directory exists. */
+  readonly to: string;
+  readonly limitBytes: number;
+}
+
+/** What tar adds to the files' own bytes, at most: headers, long names and padding. */
+const HEADERS_BYTES = ENTRIES_LIMIT * 2_048;
+
+/** Makes an artifact of a file that somebody else built. It can be repeated. */
+export async function unpack(unpacking: Unpacking, signal: AbortSignal): Promise<Outcome<'unpacked'>> {
+  const { spec, to } = unpacking;
+  const draft = `${to}.draft`;
+  await removeTree(to);
+  await removeTree(draft);
+  try {
+    await rename(await unpackInto(draft, unpacking, signal), to);
+    // A download has no mode, and CI systems lose it between jobs.
+    if (spec.kind === 'file') await chmod(to, 0o700);
+    return ok('unpacked');
+  } catch (error) {
+    if (signal.aborted) return refused(refusal('work-aborted', `Unpacking ${spec.id} was withdrawn.`));
+    if (!(error instanceof Unusable)) throw error;
+    return refused(refusal(error.code, `The prebuilt artifact ${spec.id} ${error.message}.`));
+  } finally {
+    await removeTree(draft);
+  }
+}
+
+/** Answers where the artifact is: the draft, or something in it. */
+async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSignal): Promise<string> {
+  const { spec, programs, file, limitBytes } = unpacking;
+  // A file that is never started is data, and its program may want it packed.
+  const isData = spec.kind === 'file' && programs.length === 0;
+  const packing = isData ? 'none' : await packingOf(file);
+  const content = (moreBytes: number): AsyncIterable<Buffer> => contentOf(file, packing, limitBytes + moreBytes);
+  if (!isData && (await isTar(content(HEADERS_BYTES)))) {
+    const entries = await untar(content(HEADERS_BYTES), draft, limitBytes, signal);
+    return join(draft, spec.kind === 'file' ? programIn(entries, spec) : topOf(entries, unpacking));
+  }
+  // A file in zip format can be a program: a jar.
+  if (packing === 'xz' || packing === 'bzip2' || (packing === 'zip' && spec.kind === 'directory')) {
+    throw new Unusable(`is packed with ${packing}, and only tar, gzip and zstd are unpacked`);
+  }
+  if (spec.kind === 'directory') throw new Unusable('is no tar archive, and the recipe asks for a directory');
+  await writeFile(draft, content(0), { flag: 'wx', mode: 0o600, signal });
+  return draft;
+}
+
+/** Release archives hold a licence and a readme beside the program. */
+function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: ArtifactSpec): string {
+  const files = [...entries].flatMap(([path, entry]) => (entry.kind === 'file' ? { path, ...entry } : []));
+  const named = files.filter(({ path }) => basename(path) === basename(wanted));
+  const only = [named, files.filter(({ executable }) => executable), files].find(({ length }) => length === 1)?.[0];
+  if (only !== undefined) return only.path;
+  throw new Unusable(`is an archive with neither one file named ${basename(wanted)} nor just one executable`);
+}
+
+/** `tar -c dist` and `npm pack` put one directory around everything; `tar -C dist -c .` does not. */
+function topOf(entries: ReadonlyMap<string, Unpacked>, { spec, programs }: Unpacking): string {
+  const [only, ...others] = [...entries.keys()].filter((path) => !path.includes('/'));
+  if (only === undefined) throw new Unusable('is an empty archive');
+  if (others.length > 0 || entries.get(only)?.kind !== 'directory') return '.';
+  const [program] = programs;
+  const isAround = program === undefined ? only === basename(spec.path) : entries.has(`${only}/${program}`);
+  return isAround && !programs.some((path) => entries.has(path)) ? only : '.';
+}

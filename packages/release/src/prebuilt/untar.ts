@@ -1,0 +1,114 @@
+import { constants } from 'node:fs';
+import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { extract, type Header } from 'tar-stream';
+import { isErrno } from '../adapters/files.ts';
+import { ENTRIES_LIMIT } from '../adapters/walk.ts';
+import { unsafePath } from '../source/tree-path.ts';
+import { tooLarge, Unusable } from './decompress.ts';
+
+export type Unpacked =
+  | { readonly kind: 'directory' }
+  | { readonly kind: 'file'; readonly bytes: number; readonly executable: boolean }
+  | { readonly kind: 'link'; readonly target: string };
+
+/** What macOS adds to an archive, and a work tree's history, which may hold the credentials of a CI job. */
+const LEFT_OUT = /(?:^|\/)(?:(?:__MACOSX|\.git)(?:\/|$)|(?:\._[^/]*|\.DS_Store)$)/;
+const LINK_LIMIT_BYTES = 4_095;
+
+/**
+ * Unpacks a tar archive into a new directory, and answers its entries by path. Only names, contents, links and the
+ * executable bit are taken. Links are made last, so nothing is ever written through one.
+ */
+export async function untar(
+  content: AsyncIterable<Buffer>,
+  top: string,
+  limitBytes: number,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Unpacked>> {
+  const made = new Map<string, Unpacked>();
+  let bytes = 0;
+  let count = 0;
+  const spend = (moreBytes: number): void => {
+    bytes += moreBytes;
+    if (bytes > limitBytes) throw tooLarge(limitBytes);
+    if (++count > ENTRIES_LIMIT) throw new Unusable(`has more than ${ENTRIES_LIMIT} entries`, 'prebuilt-too-large');
+  };
+  const directory = async (path: string): Promise<void> => {
+    if (path === '.' || made.get(path)?.kind === 'directory') return;
+    if (made.has(path)) throw new Unusable(`holds ${path} both as a directory and as a file or link`);
+    await directory(dirname(path));
+    spend(0);
+    await mkdir(join(top, path), { mode: 0o700 });
+    made.set(path, { kind: 'directory' });
+  };
+  const add = async (header: Header, chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+    const path = pathOf(header.name);
+    if (path === null) return;
+    if (header.type === 'directory') return directory(path);
+    if (header.type === 'link' && pathOf(header.linkname) === path && made.has(path)) return;
+    await directory(dirname(path));
+    const entry = entryOf(header, made);
+    spend(entry.kind === 'file' ? entry.bytes : 0);
+    // As with tar itself, the later of two entries of one name counts.
+    const earlier = made.get(path)?.kind;
+    if (earlier === 'directory') throw new Unusable(`holds ${path} both as a directory and as a file or link`);
+    const to = join(top, path);
+    if (earlier === 'file') await rm(to);
+    made.set(path, entry);
+    if (entry.kind !== 'file') return;
+    if (header.type === 'link') await copyFile(join(top, pathOf(header.linkname) ?? ''), to, constants.COPYFILE_EXCL);
+    else await writeFile(to, chunks, { flag: 'wx', mode: 0o600 });
+    if (entry.executable) await chmod(to, 0o700);
+  };
+
+  await mkdir(top, { mode: 0o700 });
+  const tar = extract();
+  const reading = pipeline(content, tar, { signal });
+  // The loop below hears of a failure too.
+  reading.catch(() => {});
+  try {
+    for await (const stream of tar) {
+      await add(stream.header, stream as AsyncIterable<Uint8Array>);
+      stream.resume();
+    }
+    await reading;
+  } catch (error) {
+    if (!(error instanceof Error) || error instanceof Unusable || isErrno(error)) throw error;
+    throw new Unusable(`is a damaged tar archive: ${error.message}`);
+  } finally {
+    tar.destroy();
+  }
+  for (const [path, entry] of made) if (entry.kind === 'link') await symlink(entry.target, join(top, path));
+  return made;
+}
+
+/** An entry's path below the top; `null` for the top itself and for what is left out. */
+function pathOf(name: string): string | null {
+  const path = name
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/');
+  if (path === '' || LEFT_OUT.test(path)) return null;
+  const why = name.startsWith('/') ? 'it is absolute' : unsafePath(path);
+  if (why !== null) throw new Unusable(`holds ${JSON.stringify(name.slice(0, 200))}, and ${why}`);
+  return path;
+}
+
+function entryOf({ name, type, size, mode, linkname, pax }: Header, made: ReadonlyMap<string, Unpacked>): Unpacked {
+  const isSparse = Object.keys(pax ?? {}).some((key) => key.startsWith('GNU.sparse.'));
+  if ((type === 'file' || type === 'contiguous-file') && !isSparse) {
+    return { kind: 'file', bytes: size, executable: (mode & 0o100) !== 0 };
+  }
+  if (type !== 'symlink' && type !== 'link') throw new Unusable(`holds ${name}, a device, pipe or sparse file`);
+  if (!linkname || linkname.includes('\0') || Buffer.byteLength(linkname) > LINK_LIMIT_BYTES) {
+    throw new Unusable(`holds ${name}, a link without a usable target`);
+  }
+  if (type === 'symlink') return { kind: 'link', target: linkname };
+  const original = made.get(pathOf(linkname) ?? '');
+  if (original === undefined || original.kind === 'directory') {
+    throw new Unusable(`holds ${name}, a hard link to ${linkname}, which is no file before it`);
+  }
+  return original;
+}

@@ -1,0 +1,94 @@
+import { createHash } from 'node:crypto';
+import { lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Clock, type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { absentAsNull, syncPath } from '../adapters/files.ts';
+import type { Binding } from '../binding/schema.ts';
+import { HOUR_MS } from '../configuration/fields.ts';
+import { whyNotAdmitted } from '../plan/choices.ts';
+import { orDiskRefusal } from '../service/work.ts';
+
+/** An upload waits for its deployment, which may be queued behind a freeze. Sealing deletes it. */
+const KEPT_MS = 7 * 24 * HOUR_MS;
+/** What a death of the daemon left half written; one that is under way is written to far more often. */
+const PARTIAL_KEPT_MS = HOUR_MS;
+/** Of one target, the newest are kept: so many files, and so many times its `max_bytes`. */
+const KEPT = { files: 64, times: 4 };
+
+export const uploadsDirectory = (cache: string, target = '.'): string => join(cache, 'prebuilt', target);
+
+export const uploadedFile = (cache: string, target: string, sha256: Digest): string =>
+  join(uploadsDirectory(cache, target), sha256.slice('sha256:'.length));
+
+export interface UploadedArtifact {
+  readonly sha256: Digest;
+  readonly bytes: number;
+}
+
+export interface ArtifactUpload {
+  readonly binding: Binding;
+  readonly content: AsyncIterable<Buffer>;
+  /** The sender's word for its size, for a refusal before it is sent; 0 if it does not know. */
+  readonly announcedBytes: number;
+}
+
+/** Keeps an upload under its digest, durably: the deployment that names it survives the daemon (I6). */
+export async function keepUpload(
+  { cache, clock, ids }: { readonly cache: string; readonly clock: Clock; readonly ids: Ids },
+  { binding, content, announcedBytes }: ArtifactUpload,
+): Promise<Outcome<UploadedArtifact>> {
+  const { target, prebuilt } = binding;
+  const barred = whyNotAdmitted(binding, [{ url: null }]);
+  if (barred !== null) return refused(barred);
+  const limitBytes = prebuilt?.max_bytes ?? 0;
+  const tooLarge = refusal('prebuilt-too-large', `The upload for ${target} is larger than ${limitBytes} bytes.`);
+  if (announcedBytes > limitBytes) return refused(tooLarge);
+  const directory = uploadsDirectory(cache, target);
+  const partial = join(directory, `.${ids.fresh('partial')}`);
+  return orDiskRefusal(`Keeping the upload for ${target}`, async () => {
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    try {
+      await using file = await open(partial, 'wx', 0o400);
+      const hash = createHash('sha256');
+      let bytes = 0;
+      for await (const chunk of content) {
+        bytes += chunk.length;
+        if (bytes > limitBytes) return refused(tooLarge);
+        hash.update(chunk);
+        await file.writeFile(chunk);
+      }
+      await file.sync();
+      const sha256: Digest = `sha256:${hash.digest('hex')}`;
+      await rename(partial, uploadedFile(cache, target, sha256));
+      for (const path of [directory, dirname(directory), cache]) await syncPath(path);
+      await sweep(directory, clock.wallMs(), KEPT.times * limitBytes);
+      return ok({ sha256, bytes });
+    } finally {
+      await rm(partial, { force: true });
+    }
+  });
+}
+
+/** Deletes the uploads of every target that no deployment came for. */
+export async function sweepUploads(cache: string, nowMs: number): Promise<void> {
+  for (const target of (await readdir(uploadsDirectory(cache)).catch(absentAsNull)) ?? []) {
+    await sweep(uploadsDirectory(cache, target), nowMs, Infinity);
+  }
+}
+
+async function sweep(directory: string, nowMs: number, limitBytes: number): Promise<void> {
+  const whole: { readonly path: string; readonly size: number; readonly mtimeMs: number }[] = [];
+  for (const name of (await readdir(directory).catch(absentAsNull)) ?? []) {
+    const path = join(directory, name);
+    const found = await lstat(path).catch(absentAsNull);
+    if (found === null) continue;
+    const isPartial = name.startsWith('.');
+    if (nowMs - found.mtimeMs > (isPartial ? PARTIAL_KEPT_MS : KEPT_MS)) await rm(path, { force: true });
+    else if (!isPartial) whole.push({ path, size: found.size, mtimeMs: found.mtimeMs });
+  }
+  let bytes = 0;
+  for (const [index, { path, size }] of whole.toSorted((left, right) => right.mtimeMs - left.mtimeMs).entries()) {
+    bytes += size;
+    if (index >= KEPT.files || bytes > limitBytes) await rm(path, { force: true });
+  }
+}

@@ -1,0 +1,73 @@
+import { type Outcome, ok, refused } from '@idunn/kernel';
+import type { ArtifactSpec, Plan } from '../model/plan.ts';
+import type { PrebuiltArtifact } from '../model/prebuilt.ts';
+import type { SealedRelease } from '../model/sealed-release.ts';
+import { prebuiltIn, whyIncomplete } from '../plan/choices.ts';
+import type { ReleaseProgress } from '../ports/release-port.ts';
+import type { StageId } from '../ports/source-port.ts';
+import type { ReleaseServicePorts } from './ports.ts';
+import { NO_STEPS, type StepsRun } from './steps.ts';
+
+/** Where a plan's artifacts are in its stage. Prebuilt ones lie side by side, whatever paths the recipe gives. */
+export const stagedArtifacts = ({ artifacts, prebuilt }: Plan): readonly ArtifactSpec[] =>
+  artifacts.map((spec) => (prebuilt === undefined || spec.from !== undefined ? spec : { ...spec, path: spec.id }));
+
+/** Fetches the files of a plan's prebuilt artifacts into its stage. Answers how long a network was waited for. */
+export async function fetchPrebuilt(
+  ports: ReleaseServicePorts,
+  plan: Plan,
+  stage: StageId,
+  signal: AbortSignal,
+  progress: ReleaseProgress,
+): Promise<Outcome<number>> {
+  let fetchMs = 0;
+  for (const artifact of plan.prebuilt?.artifacts ?? []) {
+    if ((await releaseWith(ports, plan, artifact)) !== null) continue;
+    const { id, url, sha256, broughtBy } = artifact;
+    progress({
+      step: `artifact ${id}`,
+      text: `${sha256} ${url === null ? `uploaded by ${broughtBy}` : `from ${url}`}`,
+    });
+    const askedMs = ports.clock.monotonicMs();
+    const fetched = await ports.prebuilt.fetch({ plan, artifact, stage }, signal);
+    if (!fetched.ok) return fetched;
+    if (url !== null) fetchMs += ports.clock.monotonicMs() - askedMs;
+  }
+  return ok(fetchMs);
+}
+
+/** Takes the place of the steps. */
+export async function placePrebuilt(
+  ports: ReleaseServicePorts,
+  plan: Plan,
+  stage: StageId,
+  signal: AbortSignal,
+  progress: ReleaseProgress,
+): Promise<Outcome<StepsRun>> {
+  const incomplete = whyIncomplete(plan);
+  if (incomplete !== null) return refused(incomplete);
+  for (const artifact of plan.prebuilt?.artifacts ?? []) {
+    const request = { plan, artifact, stage };
+    const release = await releaseWith(ports, plan, artifact);
+    progress({ step: `artifact ${artifact.id}`, text: release === null ? 'unpacking' : 'as in the last release' });
+    const placed = await (release === null
+      ? ports.prebuilt.unpack(request, signal)
+      : ports.prebuilt.copy(request, release));
+    if (!placed.ok) return placed;
+  }
+  return ok(NO_STEPS);
+}
+
+/** The release that served last, if it is intact and was made of the same file. So no file is kept beside it. */
+async function releaseWith(
+  ports: ReleaseServicePorts,
+  plan: Plan,
+  { id, sha256 }: PrebuiltArtifact,
+): Promise<SealedRelease | null> {
+  const served = await ports.served(plan.target);
+  if (served === null || !prebuiltIn(served.plan, plan).some((one) => one.id === id && one.sha256 === sha256)) {
+    return null;
+  }
+  const verified = await ports.releases.verify(served.release);
+  return verified.ok ? verified.value : null;
+}
