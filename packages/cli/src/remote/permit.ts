@@ -25,7 +25,7 @@ export type Permitted =
 const OF_THE_TARGET: Readonly<Record<string, readonly string[]>> = {
   'GET pushes': [],
   'POST pushes': ['commit'],
-  'POST artifacts': ['sha256'],
+  'POST artifacts': ['bytes'],
   'GET certificates': [],
 };
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { mkdir } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import {
@@ -106,6 +107,7 @@ test('I2: prebuilt artifacts need a word for their very build', async (context) 
   const binding = fleet.bindings.get('app')?.binding;
   assert.ok(binding);
   const place = { cache: fleet.directories.cache, clock: systemClock(), ids: randomIds };
+  await mkdir(place.cache, { recursive: true });
   const server = execFileSync('tar', ['-C', repository.path, '-c', '--transform=s,^,bin/,', 'server.js']);
   const sealed = async (build: Digest | null, notice: string) => {
     const prebuilt = [];

@@ -15,6 +15,7 @@ async function app(context: TestContext) {
   const text = bindingText(repository.path, first).replace(/\[runner\.build\]\n.*\n.*\n/, '');
   const made = await bench(context, { bindings: { app: `${text}[prebuilt]\nupload = true\nmax_bytes = 1000\n` } });
   const { cache } = made.fleet.directories;
+  await mkdir(cache, { recursive: true });
   const binding = made.fleet.bindings.get('app')?.binding;
   assert.ok(binding);
   const send = (content: AsyncIterable<Buffer>, announcedBytes = 0) =>
