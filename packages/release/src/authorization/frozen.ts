@@ -30,7 +30,7 @@ export function checkAuthorizedBuild({ target, source, prebuilt }: Plan, build: 
   const named = authorization?.build ?? null;
   // Nothing ties prebuilt bytes to a commit, so a word for the commit alone would admit any bytes.
   if (authorization !== null && named === null && prebuilt !== undefined) {
-    const reason = `${target} was authorized by its commit alone, and its prebuilt artifacts come to the build ${build}.`;
+    const reason = `${target} was authorized by its commit alone, and what was brought comes to the build ${build}.`;
     const remedy = `Have it authorized with --commit ${commit} --build ${build}, then deploy again.`;
     return refused(refusal('authorization-build-mismatch', reason, { remedy }));
   }

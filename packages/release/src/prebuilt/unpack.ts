@@ -71,10 +71,10 @@ function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: Art
 
 /** `tar -c dist` and `npm pack` put one directory around everything; `tar -C dist -c .` does not. */
 function topOf(entries: ReadonlyMap<string, Unpacked>, { spec, programs }: Unpacking): string {
-  const [only, ...others] = [...entries.keys()].filter((path) => !path.includes('/'));
-  if (only === undefined) throw new Unusable('is an empty archive');
-  if (others.length > 0 || entries.get(only)?.kind !== 'directory') return '.';
+  const [first, ...others] = [...entries.keys()].filter((path) => !path.includes('/'));
+  if (first === undefined) throw new Unusable('is an empty archive');
+  if (others.length > 0 || entries.get(first)?.kind !== 'directory') return '.';
   const [program] = programs;
-  const isAround = program === undefined ? only === basename(spec.path) : entries.has(`${only}/${program}`);
-  return isAround && !programs.some((path) => entries.has(path)) ? only : '.';
+  const isAround = program === undefined ? first === basename(spec.path) : entries.has(`${first}/${program}`);
+  return isAround && !programs.some((path) => entries.has(path)) ? first : '.';
 }
