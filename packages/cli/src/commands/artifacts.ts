@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { type Answer, answered, type BroughtArtifact, declined } from '@idunn/client';
 import type { ArtifactWord } from '../artifact-option.ts';
 import type { Context } from '../context.ts';
-import { type ArtifactFile, artifactFile } from '../edge/artifact-file.ts';
+import { artifactFile, type LocalArtifact } from '../edge/artifact-file.ts';
 import { printable } from '../render/print.ts';
 import { bytes } from '../render/words.ts';
 
@@ -33,7 +33,7 @@ export async function broughtArtifacts(
   return answered(brought);
 }
 
-async function digestOf({ content }: ArtifactFile): Promise<Answer<BroughtArtifact['sha256']>> {
+async function digestOf({ content }: LocalArtifact): Promise<Answer<BroughtArtifact['sha256']>> {
   const hash = createHash('sha256');
   for await (const chunk of content()) hash.update(chunk);
   return answered(`sha256:${hash.digest('hex')}` as const);
@@ -44,7 +44,7 @@ async function send(
   { client, environment, json }: Context,
   target: string,
   { id, path }: { readonly id: string; readonly path: string },
-  file: ArtifactFile,
+  file: LocalArtifact,
 ): Promise<Answer<BroughtArtifact['sha256']>> {
   const hash = createHash('sha256');
   async function* content(): AsyncGenerator<Buffer> {

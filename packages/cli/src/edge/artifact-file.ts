@@ -6,14 +6,14 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { type Pack, pack } from 'tar-stream';
 
-export interface ArtifactFile {
+export interface LocalArtifact {
   /** `null` for a directory, which is packed while it is sent. */
   readonly bytes: number | null;
   readonly content: () => AsyncIterable<Buffer>;
 }
 
 /** A file as it is, or a directory as a tar archive. Throws if nothing is there. */
-export async function artifactFile(path: string): Promise<ArtifactFile> {
+export async function artifactFile(path: string): Promise<LocalArtifact> {
   const found = await stat(path);
   if (found.isDirectory()) return { bytes: null, content: () => packed(path) };
   return { bytes: found.isFile() ? found.size : null, content: () => createReadStream(path) };
