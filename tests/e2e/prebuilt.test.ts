@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { type TestContext, test } from 'node:test';
 import { inspect as inspectSchema } from '@idunn/client/schemas';
 import { digestBytes } from '@idunn/kernel';
-import { httpsServer } from '../../packages/release/src/testing/https-server.ts';
 import { freePorts } from '../../scripts/lib/fleet-files.mjs';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
 
-const CERTIFICATE = new URL('../../packages/release/src/testing/fixtures/localhost.cert.pem', import.meta.url);
 const program = (says: string): string =>
   `require('node:http').createServer((_, answer) => answer.end('${says}')).listen(process.argv[2], '127.0.0.1');\n`;
 const CACHED_STEP = `
@@ -27,6 +27,21 @@ cwd = "app"
 cache = { inputs = ["app/lock"], outputs = ["app/made"] }
 `;
 const RUNNER = `[runner.build]\nkind = "host-native"\nallowed_programs = { node = "${process.execPath}" }\n`;
+
+/** Answers every request with the archive, under a certificate of its own. */
+async function serve(t: TestContext, work: string, archive: Buffer) {
+  const [key, certificate] = [join(work, 'files.key'), join(work, 'files.pem')];
+  const kind = '-x509 -newkey ed25519 -nodes -subj /CN=files -addext subjectAltName=IP:127.0.0.1'.split(' ');
+  execFileSync('openssl', ['req', ...kind, '-keyout', key, '-out', certificate], { stdio: 'ignore' });
+  const requests: string[] = [];
+  const server = createServer({ key: await readFile(key), cert: await readFile(certificate) }, (request, answer) => {
+    requests.push(request.url ?? '');
+    answer.end(archive);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => void server.close());
+  return { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, requests, certificate };
+}
 
 test('a target reuses the result of a step, and then is deployed from what was built elsewhere', async (t) => {
   const fleet = await makeFleet(t);
@@ -42,13 +57,13 @@ test('a target reuses the result of a step, and then is deployed from what was b
     binding: RUNNER,
   });
   const dist = join(fleet.work, 'my dist');
-  const files = await httpsServer(t, (_, answer) => answer.end(archive));
   await mkdir(dist);
   await writeFile(join(dist, 'server.cjs'), program('downloaded'));
   const archive = execFileSync('tar', ['-C', fleet.work, '-cz', 'my dist']);
+  const files = await serve(t, fleet.work, archive);
   const byUrl = (path: string, digest = digestBytes(archive)): string =>
     `app=${files.url}${path}#${digest.replace(':', '=')}`;
-  process.env['NODE_EXTRA_CA_CERTS'] = fileURLToPath(CERTIFICATE);
+  process.env['NODE_EXTRA_CA_CERTS'] = files.certificate;
   await fleet.daemon();
 
   const said = async (code: number, command: string, ...words: string[]): Promise<string> => {

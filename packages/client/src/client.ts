@@ -3,7 +3,7 @@ import type { AuthorizationAnswer, Authorizations } from './schemas/authorizatio
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
 import type { ArtifactUploaded, BuildAnswer, ExportedBuild } from './schemas/build.ts';
 import type { CertificateAnswer, Certificates } from './schemas/certificates.ts';
-import type { AuthorizationRequest, BroughtArtifact, CommandRequest, JobRunRequest } from './schemas/command.ts';
+import type { ArtifactRequest, AuthorizationRequest, CommandRequest, JobRunRequest } from './schemas/command.ts';
 import type {
   Doctor,
   FleetAnswer,
@@ -57,7 +57,7 @@ export interface Client {
   version(): Promise<Answer<Version>>;
   fleet(): Promise<Answer<FleetAnswer>>;
   status(): Promise<Answer<Status>>;
-  plan(target: string, ref: string | null, artifacts?: readonly BroughtArtifact[]): Promise<Answer<PlanAnswer>>;
+  plan(target: string, ref: string | null, artifacts?: readonly ArtifactRequest[]): Promise<Answer<PlanAnswer>>;
   /** Sends a prebuilt artifact for an `up`. `bytes` is its size, or 0 if that is not known. */
   uploadArtifact(target: string, content: AsyncIterable<Uint8Array>, bytes: number): Promise<Answer<ArtifactUploaded>>;
   pushes(target: string): Promise<Answer<Pushes>>;

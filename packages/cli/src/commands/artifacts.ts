@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
-import { type Answer, answered, type BroughtArtifact, declined } from '@idunn/client';
+import { type Answer, type ArtifactRequest, answered, declined } from '@idunn/client';
 import type { ArtifactWord } from '../artifact-option.ts';
 import type { Context } from '../context.ts';
 import { artifactFile, type LocalArtifact } from '../edge/artifact-file.ts';
@@ -12,8 +12,8 @@ export async function broughtArtifacts(
   context: Context,
   words: readonly ArtifactWord[],
   target: string | null,
-): Promise<Answer<BroughtArtifact[]>> {
-  const brought: BroughtArtifact[] = [];
+): Promise<Answer<ArtifactRequest[]>> {
+  const brought: ArtifactRequest[] = [];
   for (const word of words) {
     if (!('path' in word)) {
       brought.push(word);
@@ -33,7 +33,7 @@ export async function broughtArtifacts(
   return answered(brought);
 }
 
-async function digestOf({ content }: LocalArtifact): Promise<Answer<BroughtArtifact['sha256']>> {
+async function digestOf({ content }: LocalArtifact): Promise<Answer<ArtifactRequest['sha256']>> {
   const hash = createHash('sha256');
   for await (const chunk of content()) hash.update(chunk);
   return answered(`sha256:${hash.digest('hex')}` as const);
@@ -45,7 +45,7 @@ async function send(
   target: string,
   { id, path }: { readonly id: string; readonly path: string },
   file: LocalArtifact,
-): Promise<Answer<BroughtArtifact['sha256']>> {
+): Promise<Answer<ArtifactRequest['sha256']>> {
   const hash = createHash('sha256');
   async function* content(): AsyncGenerator<Buffer> {
     for await (const chunk of file.content()) {

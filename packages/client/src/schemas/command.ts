@@ -80,7 +80,7 @@ export const keyRequest = z.strictObject({ target: name });
 export const rotateKeyRequest = z.strictObject({ target: name, ...reasonShape });
 
 export type CommandRequest = z.infer<typeof commandRequest>;
-export type BroughtArtifact = z.infer<typeof broughtArtifact>;
+export type ArtifactRequest = z.infer<typeof broughtArtifact>;
 export type PlanRequest = z.infer<typeof planRequest>;
 export type AuthorizationRequest = z.infer<typeof authorizationRequest>;
 export type JobRunRequest = z.infer<typeof jobRunRequest>;

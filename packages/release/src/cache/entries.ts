@@ -4,7 +4,7 @@ import { canonicalJson, type Digest, digestBytes } from '@idunn/kernel';
 import { z } from 'zod';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
 import type { Plan } from '../model/plan.ts';
-import type { Listing } from './listing.ts';
+import type { TreeListing } from './listing.ts';
 
 /** Results that are kept of one step, so that going back and forth between two lockfiles stays quick. */
 export const ENTRIES_PER_STEP = 3;
@@ -24,9 +24,9 @@ const recordSchema = z.strictObject({
 type EntryRecord = z.infer<typeof recordSchema>;
 
 /** A step's result: the tree that it ran in, and its outputs there. */
-export interface Entry {
+export interface CacheEntry {
   readonly tree: string;
-  readonly listing: Listing;
+  readonly listing: TreeListing;
 }
 
 const placeOf = (directory: string, key: Digest): string => join(directory, key.slice('sha256:'.length));
@@ -35,20 +35,20 @@ const placeOf = (directory: string, key: Digest): string => join(directory, key.
  * The entry of a key in a target's directory, now marked as used; `null` unless record and listing are whole. Nothing
  * here is synced to disk, because whoever copies an entry compares every file with the listing.
  */
-export async function openEntry(directory: string, key: Digest, nowMs: number): Promise<Entry | null> {
+export async function openEntry(directory: string, key: Digest, nowMs: number): Promise<CacheEntry | null> {
   const place = placeOf(directory, key);
   const record = await recordIn(place);
   const text = await readFile(join(place, LISTING), 'utf8').catch(absentAsNull);
   if (record?.key !== key || text === null || digestBytes(text) !== record.listing) return null;
   await utimes(join(place, RECORD), nowMs / 1_000, nowMs / 1_000);
-  return { tree: join(place, TREE), listing: JSON.parse(text) as Listing };
+  return { tree: join(place, TREE), listing: JSON.parse(text) as TreeListing };
 }
 
 /** Moves a tree out of every step's reach, in place of whatever the key had. */
 export async function keepEntry(
   directory: string,
   about: Omit<EntryRecord, 'listing'> & { readonly key: Digest },
-  { tree, listing }: Entry,
+  { tree, listing }: CacheEntry,
 ): Promise<void> {
   const place = placeOf(directory, about.key);
   await removeTree(place);

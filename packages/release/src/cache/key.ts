@@ -1,11 +1,11 @@
 import { type Digest, digestJson } from '@idunn/kernel';
 import { type Plan, type PlannedStep, programsOf, type RunnerGrant } from '../model/plan.ts';
-import type { Listing } from './listing.ts';
+import type { TreeListing } from './listing.ts';
 
 export interface KeyFacts {
   readonly step: PlannedStep;
   readonly grant: RunnerGrant;
-  readonly inputs: Listing;
+  readonly inputs: TreeListing;
   readonly tools: Readonly<Record<string, string>>;
 }
 

@@ -10,7 +10,7 @@ import { type Walked, walk } from '../adapters/walk.ts';
 import type { ArtifactFile } from '../model/sealed-release.ts';
 
 /** A part of a tree by its content. Paths are from the top of the tree, a directory before what is in it. */
-export interface Listing {
+export interface TreeListing {
   readonly directories: readonly string[];
   readonly files: readonly ArtifactFile[];
 }
@@ -43,7 +43,7 @@ export async function entriesAt(tree: string, path: string): Promise<readonly Wa
 }
 
 /** Digests the entries. Sockets, pipes and devices are left out. */
-export async function listingOf(tree: string, entries: readonly Walked[]): Promise<Listing> {
+export async function listingOf(tree: string, entries: readonly Walked[]): Promise<TreeListing> {
   const files: ArtifactFile[] = [];
   await atOnce(FILES_AT_ONCE, entries, async (entry) => {
     const { path } = entry;
@@ -67,7 +67,7 @@ export async function listingOf(tree: string, entries: readonly Walked[]): Promi
  * Copies what is listed and nothing else, writable, each file compared with its digest. Answers whether all were as
  * listed. Everything gets one time: npm distrusts, and make rebuilds, whatever looks newer than its neighbours.
  */
-export async function copyListing(from: string, to: string, listing: Listing, nowMs: number): Promise<boolean> {
+export async function copyListing(from: string, to: string, listing: TreeListing, nowMs: number): Promise<boolean> {
   const { directories, files } = listing;
   for (const path of new Set([...directories, ...files.map((file) => dirname(file.path))])) {
     await mkdir(join(to, path), { recursive: true, mode: 0o755 });

@@ -6,9 +6,9 @@ import { removeTree } from '../adapters/files.ts';
 import { ENTRIES_LIMIT, TreeTooLarge, type Walked, walk } from '../adapters/walk.ts';
 import type { CachedStep, StepCachePort } from '../ports/step-cache-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import { type Entry, evictEntries, keepEntry, openEntry } from './entries.ts';
+import { type CacheEntry, evictEntries, keepEntry, openEntry } from './entries.ts';
 import { cacheKey } from './key.ts';
-import { copyListing, entriesAt, isWithin, type Listing, listingOf, obstacleAbove, outermost } from './listing.ts';
+import { copyListing, entriesAt, isWithin, listingOf, obstacleAbove, outermost, type TreeListing } from './listing.ts';
 import { toolsOf } from './tools.ts';
 
 export interface StepCacheOptions {
@@ -64,7 +64,7 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
 }
 
 /** An input that is not there is no fault: its absence is in the key. */
-async function inputsOf(tree: string, step: Step): Promise<Outcome<Listing>> {
+async function inputsOf(tree: string, step: Step): Promise<Outcome<TreeListing>> {
   const entries: (readonly Walked[])[] = [];
   for (const path of outermost(step.cache.inputs)) {
     const obstacle = await obstacleAbove(tree, path);
@@ -75,7 +75,7 @@ async function inputsOf(tree: string, step: Step): Promise<Outcome<Listing>> {
 }
 
 /** Only the outputs reach the build. A file beside them would be missing from the release without a word. */
-function outputsAmong(entries: readonly Walked[], step: Step, inputs: Listing): Outcome<readonly Walked[]> {
+function outputsAmong(entries: readonly Walked[], step: Step, inputs: TreeListing): Outcome<readonly Walked[]> {
   const { outputs } = step.cache;
   const isOutput = ({ path }: Walked): boolean => outputs.some((output) => isWithin(path, output));
   const missing = outputs.find((output) => entries.every(({ path }) => path !== output));
@@ -90,7 +90,7 @@ function outputsAmong(entries: readonly Walked[], step: Step, inputs: Listing): 
 
 /** Copies beside the tree first, so that a damaged entry changes nothing in it. */
 async function restore(
-  { tree: kept, listing }: Entry,
+  { tree: kept, listing }: CacheEntry,
   step: Step,
   { root, tree }: { readonly root: string; readonly tree: string },
   nowMs: number,
