@@ -3,8 +3,8 @@ import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { renderDifference } from '../render/difference.ts';
 import { renderPlan } from '../render/plan.ts';
-import { push } from './push.ts';
 import { broughtArtifacts } from './artifacts.ts';
+import { push } from './push.ts';
 
 export interface PlanOptions extends CommonOptions {
   readonly ref?: string;

@@ -55,12 +55,14 @@ export async function up(environment: Environment, subject: string, options: UpO
 
 /** With `--from`, the command names the commit that was pushed: another push meanwhile changes nothing. */
 async function deploy(context: Context, request: CommandRequest, options: UpOptions): Promise<number> {
-  const { from } = options;
-  if (from === undefined || request.kind !== 'up') return run(context, request, options);
-  const pushed = await push(context, request.target, { ...options, from });
-  return pushed.ok
-    ? run(context, { ...request, ref: pushed.value }, options)
-    : reject(context, request, pushed.refusal);
+  if (request.kind !== 'up') return run(context, request, options);
+  const { from, artifact } = options;
+  const pushed = from === undefined ? null : await push(context, request.target, { ...options, from });
+  if (pushed?.ok === false) return reject(context, request, pushed.refusal);
+  const brought = artifact === undefined ? null : await broughtArtifacts(context, artifact, request.target);
+  if (brought?.ok === false) return reject(context, request, brought.refusal);
+  const artifacts = brought === null ? {} : { artifacts: brought.value };
+  return run(context, { ...request, ref: pushed?.value ?? request.ref, ...artifacts }, options);
 }
 
 function reject({ environment, json }: Context, request: CommandRequest, why: RefusalAnswer): number {
