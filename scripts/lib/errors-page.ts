@@ -7,6 +7,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   authority: 'Transactions, leases and routes',
   drivers: 'Drivers',
   backup: 'Backups and restores',
+  adopt: 'Adopting a systemd service',
   secrets: 'Secrets',
   setup: 'Setting up a server',
   router: 'The built-in router',

@@ -41,6 +41,7 @@ export function exitOfOutcome(outcome: OutcomeNameAnswer): number {
 
 /** Codes that are no decision about the request: the daemon could not be had, or what was begun did not get there. */
 const FAILURES: ReadonlySet<string> = new Set([
+  'adopt-step-failed',
   'api-version-mismatch',
   'backup-failed',
   'bundle-io-failed',

@@ -16,6 +16,7 @@ import {
 } from './arguments.ts';
 import { artifactOption } from './artifact-option.ts';
 import type { Environment } from './edge/environment.ts';
+import { adoptCommand } from './program-adopt.ts';
 import { backupCommands } from './program-backup.ts';
 import { certificateCommands } from './program-certificate.ts';
 import { downCommands } from './program-down.ts';
@@ -239,6 +240,7 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await doctor(environment, command.optsWithGlobals()));
     });
   backupCommands(idunn, environment, finish);
+  adoptCommand(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
   certificateCommands(idunn, environment, finish);
   jobCommands(idunn, environment, finish);

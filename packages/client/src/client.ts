@@ -1,4 +1,5 @@
 import type { Answer } from './answer.ts';
+import type { AdoptionRequest, AdoptionResults } from './schemas/adoption.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
 import type { ArtifactUploaded, BuildAnswer, ExportedBuild } from './schemas/build.ts';
@@ -112,6 +113,8 @@ export interface Client {
   authorize(target: string, envelope: AuthorizationRequest['envelope']): Promise<Answer<AuthorizationAnswer>>;
   /** Takes a backup. It answers once the file was read back whole. */
   backup(request: BackupRequest): Promise<Answer<BackupAnswer>>;
+  /** One action of `idunn adopt`. It answers when the action has ended. */
+  adopt<R extends AdoptionRequest>(request: R): Promise<Answer<AdoptionResults[R['action']]>>;
   backups(target: string): Promise<Answer<Backups>>;
   /** Checks a file as a restore of the target would. */
   verifyBackup(target: string, file: string): Promise<Answer<BackupAnswer>>;
@@ -177,6 +180,7 @@ export function createClient(socket: DaemonAddress): Client {
     authorizations: (target) => get(`/v1/targets/${encodeURIComponent(target)}/authorizations`),
     authorize: (target, envelope) => post('/v1/authorizations', { target, envelope }),
     backup: (request) => post('/v1/backups', request),
+    adopt: (request) => post('/v1/adoptions', request),
     backups: (target) => get(`/v1/targets/${encodeURIComponent(target)}/backups`),
     verifyBackup: (target, file) => post('/v1/backups/verify', { target, file }),
     build: (build) => get(`/v1/builds/${encodeURIComponent(build)}`),

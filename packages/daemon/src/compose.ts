@@ -11,7 +11,9 @@ import {
 import { channelsOf, chooseObserver, createJobs, fencingJoined, openingFirst } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { uidOf } from '@idunn/release';
+import { Rehearsed } from './adopt/rehearsed.ts';
 import { EventLog } from './api/event-log.ts';
+import type { ApiParts } from './api/parts.ts';
 import { apiServer } from './api/server.ts';
 import { attendWatched } from './attendant/attending.ts';
 import { composeBackups } from './backups/parts.ts';
@@ -50,9 +52,10 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     ground.log.info({ part: 'attendant' }, text),
   );
   const self = selfConnection({ ...drivers, target: OBSERVER_TARGET, timers: ground.machine.timers });
+  const rehearsed = new Rehearsed(ground.machine.clock);
   const engine = await engineOver(
     ground,
-    drivers,
+    { ...drivers, workload: rehearsed.over(drivers.workload) },
     (activation) => self.hold(activation),
     () => bindings.missing,
   );
@@ -106,7 +109,9 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     backups: backups.parts,
     ending,
   };
-  const server = apiServer(parts, events, ground.log);
+  const adopt: ApiParts['adopt'] = async (...asked) =>
+    (await import('./adopt/actions.ts')).act({ ground, drivers, engine, rehearsed }, ...asked);
+  const server = apiServer({ ...parts, adopt }, events, ground.log);
   return ok({
     async start() {
       const begunMs = ground.machine.clock.monotonicMs();

@@ -2,6 +2,7 @@
 
 export * from './acme/index.ts';
 export * from './activations/index.ts';
+export * from './adopt/index.ts';
 export * from './attendant/index.ts';
 export * from './backup/index.ts';
 export * from './bubblewrap/index.ts';

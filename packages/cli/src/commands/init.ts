@@ -12,7 +12,7 @@ import type { Facts } from '../init/facts.ts';
 import type { Guess, Proposal, Store, Wishes } from '../init/model.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
 import { propose } from '../init/propose.ts';
-import { bindingText } from '../init/write/binding.ts';
+import { type BindingResources, bindingText } from '../init/write/binding.ts';
 import { RECIPE, recipeText } from '../init/write/recipe.ts';
 import { type InitReport, renderInit } from '../render/init.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -64,27 +64,49 @@ async function initialise(
     proposal.target,
   );
   if (!fleet.ok) return fleet;
+  const place = { directory, facts: facts.value, fleet: { ...options, ...fleet.value }, site };
+  return writeProposal(environment, proposal, place, options.print === true);
+}
+
+export interface ProposalPlace {
+  /** The program's directory in its work tree. */
+  readonly directory: string;
+  readonly facts: Facts;
+  readonly fleet: FleetPlacement & BindingResources;
+  /** The fleet that `idunn setup` made, if users are to be created in it. */
+  readonly site: Awaited<ReturnType<typeof setUpFleet>>;
+  /** Who gets the files in the work tree, where that is not the one who writes them. */
+  readonly owner?: { readonly uid: number; readonly gid: number };
+}
+
+/** Checks the files of a proposal, and writes them unless they are only to be printed. */
+export async function writeProposal(
+  environment: Environment,
+  proposal: Proposal,
+  place: ProposalPlace,
+  print: boolean,
+): Promise<Answer<InitReport>> {
+  const { directory, facts, fleet, site } = place;
   const overlaps = proposal.health.kind === 'idunn' || proposal.stores.length === 0;
   const users = await chooseUsers(site, proposal.target, overlaps);
-  const resources = { ...options, ...fleet.value };
-  const { text: binding, missing } = bindingText(proposal, facts.value, { ...resources, users });
-  const recipe = recipeText(proposal, facts.value.prefix);
+  const { text: binding, missing } = bindingText(proposal, facts, { users, ...fleet });
+  const recipe = recipeText(proposal, facts.prefix);
   const recipeFile = join(directory, RECIPE);
-  const bindingFile = join(fleet.value.directory, 'bindings', `${proposal.target}.toml`);
+  const bindingFile = join(fleet.directory, 'bindings', `${proposal.target}.toml`);
   const files = [
-    ...(fleet.value.text === null ? [] : [{ path: join(fleet.value.directory, 'fleet.toml'), text: fleet.value.text }]),
+    ...(fleet.text === null ? [] : [{ path: join(fleet.directory, 'fleet.toml'), text: fleet.text }]),
     { path: recipeFile, text: recipe },
     ...proposal.files.map(({ path, text }) => ({ path: join(directory, path), text })),
     { path: bindingFile, text: binding },
   ];
-  const written = options.print === true ? answered(false) : await write(files, proposal, fleet.value);
+  const written = print ? answered(false) : await write(files, proposal, place);
   if (!written.ok) return written;
   const created = site !== null && written.value ? await createUsers(site, proposal.target) : written;
   if (!created.ok) return created;
   // Users that are only proposed cannot be looked up.
-  const checked = written.value ? binding : bindingText(proposal, facts.value, resources).text;
+  const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
   const { faults, start, lacksAuthority } = await checkFiles({
-    fleet: { directory: fleet.value.directory, text: fleet.value.text },
+    fleet: { directory: fleet.directory, text: fleet.text },
     recipe: { file: recipeFile, text: recipe },
     binding: { file: bindingFile, text: checked },
   });
@@ -98,17 +120,21 @@ async function initialise(
     start,
     written: written.value,
     files,
-    doubts: [...proposal.doubts, ...lacking, ...domainDoubts(domains, lacksAuthority === true, fleet.value.directory)],
+    doubts: [
+      ...proposal.doubts,
+      ...lacking,
+      ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
+    ],
     guesses: [...proposal.guesses, ...(users.length === 0 ? [] : [runsAs(users)])],
     faults,
-    state: proposal.stores.length === 0 ? null : fleet.value.stateRoot,
+    state: proposal.stores.length === 0 ? null : fleet.stateRoot,
     next: await nextWords(
       environment,
       directory,
       files.map(({ path }) => path),
       proposal,
-      fleet.value,
-      options.push === true,
+      fleet,
+      fleet.push === true,
     ),
   });
 }
@@ -146,7 +172,7 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
 async function write(
   files: InitReport['files'],
   { stores }: Proposal,
-  { stateRoot }: FleetPlacement,
+  { directory, owner, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
   for (const { path } of files) {
     if (!(await exists(path))) continue;
@@ -157,7 +183,10 @@ async function write(
     );
   }
   try {
-    for (const { path, text } of files) await writeOnce(path, text);
+    for (const { path, text } of files) {
+      const isInTree = path.startsWith(`${directory}/`) && !path.startsWith(`${fleet}/`);
+      await writeOnce(path, text, isInTree ? owner : undefined);
+    }
     if (stores.length > 0) await makeOwnDirectory(stateRoot);
     // A program expects the directory that it is told to write in.
     for (const { kind, path } of stores) if (kind === 'files') await makeOwnDirectory(join(stateRoot, path));

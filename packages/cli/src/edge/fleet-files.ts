@@ -13,7 +13,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies|\.idunn)$/],
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
-  ['state', /^(?:freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
+  ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
   ['state', /^(?:acme|pushes|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];
 

@@ -40,16 +40,18 @@ const PROGRAMS = [
 ];
 const DATABASES = ['*.db', '*.sqlite', '*.sqlite3'];
 
-/** Looks at a repository and at the programs of this machine. Only reads. */
+/** Looks at a repository and at the programs of this machine. Only reads. Git runs as `owner`, if given. */
 export async function readFacts(
   directory: string,
   variable: (name: string) => string | undefined,
   interpreter: string | undefined,
+  owner?: { readonly uid: number; readonly gid: number },
 ): Promise<Answer<Facts>> {
   // A monitor of the repository's settings is a program of somebody else.
   const own = ['-c', 'core.fsmonitor=', '-C', directory];
+  const as = owner === undefined ? {} : { ...owner, cwd: '/', env: { PATH: variable('PATH') } };
   const git = async (...words: string[]): Promise<string> =>
-    (await run('git', [...own, ...words], { timeout: ANSWER_MS, maxBuffer: OUTPUT_BYTES })).stdout;
+    (await run('git', [...own, ...words], { ...as, timeout: ANSWER_MS, maxBuffer: OUTPUT_BYTES })).stdout;
   const line = async (...words: string[]): Promise<string | null> =>
     (await git(...words).catch(() => '')).trim() || null;
   const repository = await line('rev-parse', '--show-toplevel');
@@ -91,6 +93,7 @@ export async function readFacts(
     ref,
     remote: remote === null ? null : withoutPassword(remote),
     tracked,
+    changed: await listed('--modified'),
     untracked: await listed('--others', '--exclude=node_modules', '--', ...DATABASES),
     texts: [
       ...(await readTexts(directory, tracked, isTelling)),

@@ -1,4 +1,4 @@
-import { access, mkdir, writeFile } from 'node:fs/promises';
+import { access, lchown, mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname } from 'node:path';
 
@@ -9,9 +9,15 @@ export const exists = (path: string): Promise<boolean> =>
   );
 
 /** Writes a new file that only its owner may write; throws `EEXIST` for one that came in between. */
-export async function writeOnce(path: string, text: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o755 });
+export async function writeOnce(
+  path: string,
+  text: string,
+  owner?: { readonly uid: number; readonly gid: number },
+): Promise<void> {
+  const first = (await mkdir(dirname(path), { recursive: true, mode: 0o755 })) ?? path;
   await writeFile(path, text, { flag: 'wx', mode: 0o644 });
+  if (owner === undefined) return;
+  for (let made = path; made.length >= first.length; made = dirname(made)) await lchown(made, owner.uid, owner.gid);
 }
 
 /** A directory that only its owner enters; one that is there stays as it is. */

@@ -22,6 +22,8 @@ export interface Facts {
   readonly tracked: readonly string[];
   /** Files that lie there untracked, which are data rather than source: databases above all. */
   readonly untracked: readonly string[];
+  /** Tracked files that differ from the commit. */
+  readonly changed?: readonly string[];
   /** Those of the tracked files that were read: manifests and sources, within named limits. */
   readonly texts: readonly SourceText[];
   /** Left out where it is no package of one, or has a lockfile of its own. */

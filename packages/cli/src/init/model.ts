@@ -52,6 +52,8 @@ export interface Variable {
   readonly value: ProposedArgument;
   /** Why it is given, for the comment beside it. */
   readonly why: string;
+  /** The binding names the stored secret of this name in place of the value. */
+  readonly isSecret?: boolean;
 }
 
 /** A packaged file, and who runs it. */

@@ -1,3 +1,4 @@
+export * from './adoption.ts';
 export * from './authorization.ts';
 export * from './backup.ts';
 export * from './build.ts';

@@ -33,7 +33,7 @@ export function backupRoutes(
   });
 }
 
-function whileConnected(reply: FastifyReply): AbortSignal {
+export function whileConnected(reply: FastifyReply): AbortSignal {
   const gone = new AbortController();
   reply.raw.on('close', () => gone.abort());
   return gone.signal;

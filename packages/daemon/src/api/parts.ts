@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { EngineApi, Requester } from '@idunn/authority';
 import type {
+  AdoptionRequest,
   AuthorizationAnswer,
   Authorizations,
   BackupAnswer,
@@ -114,6 +115,7 @@ export interface ApiParts {
   incidents(options: { subject?: string; all: boolean }): Promise<Incidents['incidents']>;
   readonly backups: BackupParts;
   readonly certificates: CertificateParts;
+  readonly adopt?: (request: AdoptionRequest, by: Requester, signal: AbortSignal) => Promise<Outcome<unknown>>;
   readonly logs: LogReader;
   readonly execs: ExecService;
   readonly secrets: SecretParts;

@@ -11,6 +11,7 @@ import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
 import { execRoutes } from '../exec/routes.ts';
 import { OBSERVER_TARGET } from '../ground.ts';
+import { adoptionRoute } from './adoption-route.ts';
 import { invalid, readBody, send } from './answer.ts';
 import { artifactsRoute } from './artifacts-route.ts';
 import { backupRoutes } from './backup-routes.ts';
@@ -185,6 +186,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   });
   backupRoutes(server, parts, knows);
   certificateRoutes(server, parts, knows);
+  adoptionRoute(server, parts, knows);
   planRoutes(server, parts, knows);
   pushRoutes(server, parts.pushes, knows);
   artifactsRoute(server, parts, knows);

@@ -17,6 +17,10 @@ export interface BackupDriverOptions extends Pick<RestoreMeans, 'directoryOf'> {
 }
 
 export interface BackupDriver extends RestorePort {
+  /** For other copies of states, which are cleared away like those of backups. */
+  readonly scratch: Scratch;
+  /** Runs work on a state after the backups and restores of it that are under way. */
+  inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
   take(request: TakeRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
@@ -52,6 +56,8 @@ export function createBackupDriver({
   }
 
   return {
+    scratch,
+    inTurn,
     take: (request, signal) =>
       inTurn(request.state.root, () => takeBackup({ scratch, lease }, request, orClosed(signal))),
     async check(request, signal) {

@@ -1,3 +1,4 @@
+import { adoptErrors } from './adopt.ts';
 import { attendantErrors } from './attendant.ts';
 import { authorityErrors } from './authority.ts';
 import { backupErrors } from './backup.ts';
@@ -23,6 +24,7 @@ export const catalogueByRoom = {
   authority: authorityErrors,
   drivers: driversErrors,
   backup: backupErrors,
+  adopt: adoptErrors,
   secrets: secretsErrors,
   router: routerErrors,
   certificates: certificatesErrors,
@@ -41,6 +43,7 @@ const parts = {
   ...authorityErrors,
   ...driversErrors,
   ...backupErrors,
+  ...adoptErrors,
   ...secretsErrors,
   ...routerErrors,
   ...certificatesErrors,

@@ -17,6 +17,12 @@ export function checkPorts(
   });
 }
 
+/** The same machine once the programs that hold its ports have ended. */
+export const withPortsFreed = (host: HostFacts): HostFacts => ({
+  ...host,
+  barred: Object.fromEntries(Object.entries(host.barred ?? {}).filter(([, bar]) => bar?.kind !== 'taken')),
+});
+
 /** I1: where one build ends before the next may run, the end of every process of it must be provable. */
 export function checkEnd(
   { document }: BindingDocument,

@@ -23,6 +23,8 @@ export interface PlanOrder {
   readonly target: string;
   readonly ref?: string;
   readonly choices?: BuildChoices;
+  /** For an adoption: the program that listens on the route's ports will have ended before the deployment. */
+  readonly portsTaken?: true;
   /** For a rollback: this plan is answered if its release is intact (F13) and the binding still grants what it uses. */
   readonly retained?: { readonly plan: Plan; readonly release: Digest };
 }

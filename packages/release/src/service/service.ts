@@ -2,6 +2,7 @@ import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@id
 import { refusedFaults } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
+import { withPortsFreed } from '../plan/check-holding.ts';
 import { checkHost } from '../plan/check-host.ts';
 import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
 import { compilePlan, planDigest } from '../plan/compile.ts';
@@ -26,7 +27,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
   const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? ports.source;
 
-  async function plan({ target, ref, choices = {} }: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>> {
+  async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>> {
+    const { target, ref, choices = {}, portsTaken } = order;
     const fleet = ports.fleet();
     const bound = installedOf(target)?.binding ?? fleet.bindings.get(target);
     if (bound === undefined) {
@@ -44,7 +46,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     if (!authorized.ok) return authorized;
     const request = selectSource(bound.binding, ref, authorized.value);
     if (!request.ok) return request;
-    const hostFacts = await ports.host.look(hostQuestions(fleet, bound));
+    const seen = await ports.host.look(hostQuestions(fleet, bound));
+    const hostFacts = portsTaken === true ? withPortsFreed(seen) : seen;
     const faults = checkHost(fleet, bound, ports.machine, hostFacts);
     if (faults.length > 0) return refusedFaults(faults);
 

@@ -19,6 +19,10 @@ export interface BindingResources {
   readonly users?: readonly string[];
   /** Commits are pushed from a clone, and there is no origin. */
   readonly push?: boolean;
+  /** The route's address, if not loopback. */
+  readonly host?: string;
+  /** The program had no router before it, so a proxy on this machine must still be able to name the client. */
+  readonly trustsLoopback?: boolean;
 }
 
 /** The binding of a proposal. Answers also the programs that it needs and that were not found. */
@@ -82,7 +86,10 @@ export function bindingText(
       ? null
       : [
           '[environment]',
-          ...variables.flatMap(({ name, value, why }) => [`# ${why}`, `${name} = ${wordOf(value)}`]),
+          ...variables.flatMap(({ name, value, why, isSecret }) => [
+            `# ${why}`,
+            `${name} = ${isSecret === true ? `{ secret = ${quoted(name)} }` : wordOf(value)}`,
+          ]),
           ...(open.length === 0
             ? []
             : [
@@ -97,7 +104,7 @@ export function bindingText(
       '# The stable address that clients connect to.',
       '[route]',
       ...(proposal.health.kind === 'tcp' ? ['protocol = "tcp"'] : []),
-      `listen = { host = "${domains.length === 0 ? '127.0.0.1' : '0.0.0.0'}", port = ${place.port} }`,
+      `listen = { host = "${domains.length === 0 ? (place.host ?? '127.0.0.1') : '0.0.0.0'}", port = ${place.port} }`,
       ...(domains.length === 0 ? [] : [`names = ${listOf(domains)}`, 'redirect = { host = "0.0.0.0", port = 80 }']),
       ...(place.prefix === undefined ? [] : [`prefixes = ${listOf(place.prefix)}`]),
       ...(place.stripPrefix === true ? ['strip_prefix = true'] : []),
@@ -105,7 +112,7 @@ export function bindingText(
         ? []
         : [
             '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then trusted.',
-            'trusted_proxies = []',
+            `trusted_proxies = ${listOf(place.trustsLoopback === true ? ['127.0.0.1', '::1'] : [])}`,
           ]),
     ].join('\n'),
     domains.length === 0

@@ -1,0 +1,80 @@
+import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import type { Facts } from '../../init/facts.ts';
+import { readVariables } from '../../init/guess/environment.ts';
+import { type Data, isWithin, pathsIn, type Service } from '../service.ts';
+import type { Named } from '../stores.ts';
+
+const MAGIC = Buffer.from('SQLite format 3\0', 'latin1');
+
+/** A file of any name may be a database: its first bytes tell. */
+export function isDatabase(path: string): boolean {
+  try {
+    if (!statSync(path).isFile()) return false;
+    const file = openSync(path, 'r');
+    const head = Buffer.alloc(MAGIC.length);
+    readSync(file, head);
+    closeSync(file);
+    return head.equals(MAGIC);
+  } catch {
+    return false;
+  }
+}
+
+const DATA_NAME = /DATA|STATE|STOR|UPLOAD|MEDIA|FILES|ATTACH|BLOB/i;
+/** Directories that belong to the machine or to a person, whatever a service keeps in them. */
+const SHARED =
+  /^(?:\/[^/]*|\/(?:home|var|usr|mnt|media)\/[^/]+|\/(?:usr|proc|sys|dev|run)\/.*|.*\/\.(?:local(?:\/\w+)?|config))$/;
+const NO_DATA = /^(?:\..*|node_modules|venv|__pycache__|lost\+found|deployment)$|-(?:wal|shm|journal)$|\.before-adopt-/;
+
+/**
+ * Finds the databases that a service has open or is told of: many open theirs only for a request. The directory of a
+ * database is data too, unless it holds more than the service's data, because uploads usually lie there.
+ */
+export function findData(service: Service, facts: Facts | null, named: Named): Data {
+  const { argv, environment, directory } = service;
+  const words = [
+    ...[...environment].map(([name, { value }]) => [name, value] as const),
+    ...argv.slice(1).map((word, index) => [word.startsWith('-') ? word : (argv[index] ?? ''), word] as const),
+    ...(facts === null ? [] : readVariables(facts))
+      .filter(({ name }) => !environment.has(name))
+      .map(({ name, fallback }) => [name, fallback ?? ''] as const),
+  ];
+  const paths = new Map<string, string>();
+  const told: string[] = [];
+  for (const [name, word] of words) {
+    // A plain word such as `data` is a path only where its name says so.
+    const isPath = (text: string): boolean => DATA_NAME.test(name) || /[/.]/.test(text);
+    const text = pathsIn(word).find(([, one]) => isPath(one) && existsSync(resolve(directory, one)))?.[1];
+    if (text === undefined) continue;
+    const path = realpathSync(resolve(directory, text));
+    paths.set(text, path);
+    if (DATA_NAME.test(name.split('=')[0] ?? '') && statSync(path).isDirectory()) told.push(path);
+  }
+  const sources = (facts?.tracked ?? [])
+    .filter((file) => !/(?:^|\/)\.(?:git)?(?:keep|ignore)$/.test(file))
+    .map((file) => join(facts?.repository ?? '', facts?.prefix ?? '', file));
+  const holdsSource = (path: string): boolean => sources.some((file) => isWithin(file, path));
+  const isOwn = (path: string): boolean =>
+    !SHARED.test(path) && !holdsSource(path) && statSync(path).dev === statSync(dirname(path)).dev;
+  const inside = told.filter((path) => !SHARED.test(path)).flatMap(entriesOf);
+  const candidates = [...service.databases, ...paths.values(), ...named.values(), ...inside];
+  const databases = [...new Set(candidates)].filter((path) => !path.startsWith('/usr/') && isDatabase(path));
+  const homes = [...new Set(databases.map(dirname))];
+  const given = [...named.values()].filter((path) => statSync(path).isDirectory());
+  const isSplit = (home: string): boolean => [...named.values()].some((path) => dirname(path) === home);
+  return {
+    databases,
+    directories: [...new Set([...[...homes, ...told].filter((path) => isOwn(path) && !isSplit(path)), ...given])],
+    beside: homes
+      .filter((home) => !SHARED.test(home))
+      .flatMap(entriesOf)
+      .filter((path) => !databases.includes(path) && !holdsSource(path)),
+    paths,
+  };
+}
+
+const entriesOf = (directory: string): readonly string[] =>
+  readdirSync(directory)
+    .filter((name) => !NO_DATA.test(name))
+    .map((name) => join(directory, name));

@@ -1,0 +1,98 @@
+import { lstatSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { SocketAddress } from 'node:net';
+import type { AdoptedStore } from '@idunn/client';
+import { isWithin, type Listen } from '../service.ts';
+
+/** A process may end at any moment, or not be ours to see. */
+function orElse<T>(read: () => T, otherwise: T): T {
+  try {
+    return read();
+  } catch {
+    return otherwise;
+  }
+}
+
+const textOf = (pid: number, name: string): string => orElse(() => readFileSync(`/proc/${pid}/${name}`, 'utf8'), '');
+
+const everyProcess = (): readonly number[] => readdirSync('/proc').map(Number).filter(Number.isInteger);
+
+/** The living processes of a control group and of the groups below it. */
+export const processesIn = (controlGroup: string): readonly number[] =>
+  everyProcess().filter((pid) => {
+    const groups = [...textOf(pid, 'cgroup').matchAll(/^\d+:(?:name=systemd)?:(.*)$/gm)];
+    const isGone = /^State:\s+Z[^]*^Threads:\s+1$/m.test(textOf(pid, 'status'));
+    return groups.some(([, path = '']) => isWithin(path, controlGroup)) && !isGone;
+  });
+
+export interface OpenFile {
+  readonly descriptor: string;
+  readonly path: string;
+}
+
+export const openFilesOf = (pid: number): readonly OpenFile[] =>
+  orElse(() => readdirSync(`/proc/${pid}/fd`), []).map((number) => {
+    const descriptor = `/proc/${pid}/fd/${number}`;
+    return { descriptor, path: orElse(() => readlinkSync(descriptor), '') };
+  });
+
+/** The same for every name of one file; `null` if there is none. */
+export const identityOf = (path: string): string | null =>
+  orElse(() => {
+    const { dev, ino } = statSync(path, { bigint: true });
+    return `${dev}:${ino}`;
+  }, null);
+
+export interface Holder {
+  readonly pid: number;
+  /** Who holds what, in words. */
+  readonly says: string;
+}
+
+/** Whoever has one of the databases open, or writes a file of a store. A proxy that reads an upload does no harm. */
+export function holdersOf(databases: readonly string[], stores: readonly AdoptedStore[]): readonly Holder[] {
+  const identities = new Set(databases.flatMap((path) => identityOf(path) ?? []));
+  const writes = (descriptor: string): boolean => orElse(() => (lstatSync(descriptor).mode & 0o200) !== 0, false);
+  const names = new Set(databases.map((path) => path.slice(path.lastIndexOf('/'))));
+  // By identity, since a container has other paths. Other files are not looked at: their mount may hang.
+  const holds = ({ descriptor, path }: OpenFile): boolean =>
+    names.has(path.slice(path.lastIndexOf('/')))
+      ? identities.has(identityOf(descriptor) ?? '')
+      : stores.some(({ original }) => isWithin(path, original)) && writes(descriptor);
+  return everyProcess().flatMap((pid) => {
+    const file = openFilesOf(pid).find(holds);
+    if (file === undefined) return [];
+    return [{ pid, says: `${textOf(pid, 'comm').trim()} (process ${pid}) has ${file.path} open` }];
+  });
+}
+
+/** The TCP addresses on which these processes listen. */
+export function listensOf(pids: readonly number[]): readonly Listen[] {
+  const sockets = new Set(pids.flatMap(openFilesOf).map(({ path }) => path));
+  const rows = ['tcp', 'tcp6'].flatMap((table) => textOf(process.pid, `net/${table}`).split('\n'));
+  return rows.flatMap((row) => {
+    const [, local = '', , state, , , , , , inode] = row.trim().split(/\s+/);
+    if (state !== '0A' || !sockets.has(`socket:[${inode}]`)) return [];
+    const [address = '', port = ''] = local.split(':');
+    return [{ host: hostOf(Buffer.from(address, 'hex').swap32()), port: Number.parseInt(port, 16) }];
+  });
+}
+
+function hostOf(bytes: Buffer): string {
+  if (bytes.length === 4) return bytes.join('.');
+  const address = bytes.toString('hex').replaceAll(/(.{4})(?!$)/g, '$1:');
+  return new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=.*\.)/, '');
+}
+
+/** Changes with every write to one of the databases. Opening one leaves an empty log, which does not count. */
+export const stampOf = (databases: readonly string[]): string =>
+  databases
+    .flatMap((path) => [path, `${path}-wal`])
+    .map((file) => statSync(file, { throwIfNoEntry: false }))
+    .map((status) => (status === undefined || status.size === 0 ? '-' : `${status.size}:${status.mtimeMs}`))
+    .join(' ');
+
+/** Asked for by the command, so that a connection that drops does not end it between two steps. */
+export function surviveHangUp(): void {
+  process.on('SIGHUP', () => {});
+  process.stderr.on('error', () => {});
+}

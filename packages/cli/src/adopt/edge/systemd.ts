@@ -1,0 +1,70 @@
+import { execFile } from 'node:child_process';
+import { chmod, mkdir, rm, rmdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { replaceFile } from '@idunn/kernel';
+import type { Environment } from '../../edge/environment.ts';
+import { listOf } from '../fitness.ts';
+import { commandOf, type Properties, systemctlOf, type UnitName } from '../service.ts';
+
+/** Runs a verb of systemctl for the unit's manager. Throws with what it said. */
+export async function systemctl(unit: UnitName, ...words: readonly string[]): Promise<string> {
+  const argv = [...(unit.user ? ['--user'] : []), '--no-ask-password', '--no-pager', ...words];
+  return promisify(execFile)('systemctl', argv).then(
+    ({ stdout }) => stdout,
+    (error: Error & { readonly stderr?: string }) => {
+      throw new Error(`${systemctlOf(unit)} ${words[0]}: ${error.stderr?.trim().replace(/\.$/, '') || error.message}`);
+    },
+  );
+}
+
+export async function show(unit: UnitName): Promise<Properties> {
+  const properties: Record<string, string> = {};
+  for (const line of (await systemctl(unit, 'show', '--', unit.name)).split('\n')) {
+    const [, name, value = ''] = /^(\w+)=(.*)$/.exec(line) ?? [];
+    if (name !== undefined) properties[name] = name in properties ? `${properties[name]}\n${value}` : value;
+  }
+  return properties;
+}
+
+/** It sorts last, so that no other drop-in resets its condition. */
+const DROP_IN = 'zz-idunn-adopted.conf';
+
+export function dropInOf(environment: Environment, { name, user }: UnitName): string {
+  const own = environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config');
+  return join(user ? join(own, 'systemd/user') : '/etc/systemd/system', `${name}.d`, DROP_IN);
+}
+
+export const isBarred = (properties: Properties): boolean =>
+  listOf(properties, 'DropInPaths').some((path) => path.includes(`/${DROP_IN}`));
+
+/**
+ * Keeps everything from starting the unit: a boot, a timer, another unit, a person. A mask could not, where the unit's
+ * own file is in /etc. The running process is not touched.
+ */
+export async function bar(file: string, unit: UnitName, target: string): Promise<void> {
+  const { KillMode } = await show(unit);
+  const text = [
+    `# Idunn runs this service as the target ${target}, so the data that this unit knows is out of date.`,
+    `# Until the adoption is finished, ${commandOf(unit)} --back brings the data back and removes this file.`,
+    '[Unit]',
+    `ConditionPathExists=!${file.replaceAll('%', '%%')}`,
+    'RefuseManualStart=yes',
+    ...(KillMode === 'mixed' ? [] : ['[Service]', 'KillMode=control-group']),
+  ];
+  await mkdir(dirname(file), { recursive: true, mode: 0o755 });
+  const written = await replaceFile(file, `${text.join('\n')}\n`);
+  if (written.kind !== 'durable') throw new Error(`${file} cannot be written: ${written.because}`);
+  await chmod(file, 0o644);
+  await promisify(execFile)('sync', [dirname(dirname(file))]);
+  await systemctl(unit, 'daemon-reload');
+  if (!isBarred(await show(unit))) throw new Error(`systemd does not read ${file}`);
+}
+
+export async function lift(file: string, unit: UnitName): Promise<void> {
+  for (const path of [file, `${file}.next`]) await rm(path, { force: true });
+  // The directory stays if it holds the unit's own drop-ins.
+  await rmdir(dirname(file)).catch(() => {});
+  await promisify(execFile)('sync', ['-f', dirname(dirname(file))]);
+  await systemctl(unit, 'daemon-reload');
+}

@@ -1,0 +1,76 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { type Answer, answered } from '@idunn/client';
+import type { CommonOptions } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { readFacts } from '../edge/repository.ts';
+import type { Facts } from '../init/facts.ts';
+import { findData } from './edge/find-data.ts';
+import { readService } from './edge/read-service.ts';
+import type { Data, Properties, Service, UnitName } from './service.ts';
+import type { Named } from './stores.ts';
+import { decline } from './why.ts';
+
+export interface AdoptOptions extends CommonOptions {
+  readonly user?: boolean;
+  readonly target?: string;
+  readonly repository?: string;
+  readonly port?: number;
+  readonly store?: readonly (readonly [id: string, path: string])[];
+  readonly health?: string;
+  readonly tcp?: boolean;
+  readonly yes?: boolean;
+  readonly print?: boolean;
+  readonly back?: boolean;
+  readonly finish?: boolean;
+}
+
+/** All that is known of a running unit. */
+export interface Look {
+  readonly service: Service;
+  readonly data: Data;
+  readonly named: Named;
+  /** The program's directory, and its owner. */
+  readonly directory: string;
+  readonly owner: { readonly uid: number; readonly gid: number };
+  /** A target that exists has its own source, so the unit needs no repository then. */
+  readonly facts: Answer<Facts>;
+}
+
+export async function look(
+  environment: Environment,
+  unit: UnitName,
+  properties: Properties,
+  options: AdoptOptions,
+): Promise<Answer<Look>> {
+  const read = await readService(unit, properties);
+  if (!read.ok) return read;
+  const service = read.value;
+  const given = [...(options.store ?? []).map(([, path]) => path), options.repository ?? '.'];
+  const lacking = given.find((path) => !existsSync(resolve(environment.directory, path)));
+  if (lacking !== undefined) {
+    return decline('words-invalid', `${lacking} does not exist.`, 'Correct the path.');
+  }
+  const real = (path: string): string => realpathSync(resolve(environment.directory, path));
+  const named = new Map((options.store ?? []).map(([id, path]) => [id, real(path)]));
+  const places = options.repository === undefined ? placesOf(service) : [real(options.repository)];
+  let found: Pick<Look, 'directory' | 'owner' | 'facts'> | undefined;
+  for (const directory of places) {
+    const { uid, gid } = await stat(directory);
+    // A repository's settings can start programs, so Git runs as its owner.
+    const as = environment.root && uid !== 0 ? { uid, gid } : undefined;
+    const facts = await readFacts(directory, (name) => environment.variable(name), undefined, as);
+    if (found === undefined || facts.ok) found = { directory, owner: { uid, gid }, facts };
+    if (facts.ok) break;
+  }
+  if (found === undefined) throw new TypeError('a process has a directory');
+  const data = findData(service, found.facts.ok ? found.facts.value : null, named);
+  return answered({ service, data, named, ...found });
+}
+
+/** Its working directory, else that of a file in its command. */
+const placesOf = ({ directory, argv }: Service): readonly string[] => [
+  directory,
+  ...argv.filter((word) => /^\/(?!usr\/|bin\/)/.test(word) && existsSync(word)).map((word) => dirname(word)),
+];

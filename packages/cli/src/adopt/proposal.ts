@@ -1,0 +1,131 @@
+import { basename, relative } from 'node:path';
+import { type Answer, answered } from '@idunn/client';
+import type { Facts } from '../init/facts.ts';
+import { unreached } from '../init/given.ts';
+import { type ReadVariable, readVariables } from '../init/guess/environment.ts';
+import type { Proposal, ProposedArgument, Variable } from '../init/model.ts';
+import { propose } from '../init/propose.ts';
+import { doubtsOfUnit } from './fitness.ts';
+import { type Data, isWithin, type Service } from './service.ts';
+import { leftBehind } from './stores.ts';
+import { decline, unsupported } from './why.ts';
+import { commandIn, looksSecret, type Moved, secretArgument, slotOf, withSlots } from './words.ts';
+
+export interface Seen {
+  readonly service: Service;
+  readonly data: Data;
+  readonly moved: Moved;
+  readonly facts: Facts;
+  /** The program's directory in its work tree. */
+  readonly directory: string;
+}
+
+export interface AdoptWishes {
+  readonly target: string;
+  readonly health: string | null;
+  readonly tcp: boolean;
+  /** The words after `--`, in place of the running command. */
+  readonly start: readonly string[];
+}
+
+const textOf = (word: ProposedArgument): string => (typeof word === 'string' ? word : `{${word.slot}}`);
+
+/** What `init` proposes for the repository, corrected by what the unit is seen to do. Pure. */
+export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
+  const { service, data, moved, facts, directory } = seen;
+  const { name } = service.unit;
+  const argv = service.argv.map((word, index) => (index === 0 ? word : withSlots(word, null, moved)));
+  const start = wishes.start.length > 0 ? wishes.start : commandIn({ ...service, argv }, directory);
+  const secret = secretArgument(start);
+  if (secret !== null) {
+    const remedy = 'Pass it in a variable, or give the command without it: idunn adopt UNIT -- PROGRAM ARGUMENT…';
+    return unsupported(`In the command of ${name}, ${secret} looks secret; a recipe is public.`, remedy);
+  }
+  const stores = moved.stores.map(({ id, kind, path }) => ({ id, kind, path }));
+  const guessed = propose(facts, { ...wishes, start, stores, embedded: false });
+  if (!guessed.ok) {
+    const remedy = `Give the command as typed in ${directory}: idunn adopt ${name} -- node server.js {port}`;
+    return { ok: false, refusal: { ...guessed.refusal, remedy } };
+  }
+  const base = guessed.value;
+  const variables = variablesOf(seen, base);
+  const told = [...base.args, ...variables.map(({ value }) => value)].map(textOf).join(' ');
+  const untold = base.health.kind === 'idunn' ? null : whatIsUntold(seen, told);
+  if (untold !== null) return untold;
+  // What `init` says of a variable, or of a file to copy by hand, is settled here.
+  const settled = [...variables, ...base.variables].map((one) => one.name).concat(facts.untracked);
+  const stale = new Set(unreached({ ...base, args: [], variables: [] }, [], stores).map(({ what }) => what));
+  const isOpen = ({ what }: { readonly what: string }): boolean =>
+    !stale.has(what) && !settled.some((one) => what.startsWith(`${one} `));
+  const because = `${name} keeps it there`;
+  return answered({
+    ...base,
+    stores,
+    variables,
+    open: base.open.filter((one) => !variables.some((variable) => variable.name === one.name)),
+    guesses: [
+      ...base.guesses.filter(isOpen),
+      ...moved.stores.map(({ id, original }) => ({ what: `the store ${id} is ${original}`, because })),
+      ...variables.map((one) => ({ what: `${one.name} is ${describe(one)}`, because: one.why })),
+    ],
+    doubts: [
+      ...base.doubts.filter(isOpen),
+      ...doubtsOfUnit(service),
+      ...leftBehind(data, moved.stores).map((path) => ({
+        what: `${path} lies beside the database, and would not move`,
+        remedy: 'If it is data, let the program take its path from a variable, and set that in the unit.',
+      })),
+    ],
+  });
+}
+
+const describe = ({ value, isSecret }: Variable): string => (isSecret === true ? 'a stored secret' : textOf(value));
+
+function whatIsUntold({ service, moved }: Seen, told: string): Answer<never> | null {
+  const { name } = service.unit;
+  if (!told.includes('{endpoint-port}')) {
+    const reason = `No variable or argument of ${name} sets its port ${moved.listen.port}, and Idunn must choose it.`;
+    return unsupported(reason, 'Let the program read PORT from its environment, and commit that.');
+  }
+  const fixed = moved.stores.find(({ id }) => !told.includes(`{state-path:${id}}`) && !told.includes('{state-root}'));
+  if (fixed === undefined) return null;
+  const remedy = 'Let the program read that path from a variable, commit that, and set the variable in the unit.';
+  return decline('adopt-state-fixed', `No variable or argument of ${name} names ${fixed.original}.`, remedy);
+}
+
+/** The unit's own variables, then those that it leaves at a default that must change, then the build's. */
+function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
+  const { service, moved, facts, directory } = seen;
+  const own = [...service.environment].map(([name, { value, file, isPrivate }]): Variable => {
+    const why = `set by ${file ?? service.unit.name}`;
+    const filled = withSlots(value, name, moved);
+    if (filled !== value) return { name, value: filled, why };
+    if (value !== '' && (isPrivate || looksSecret(name, value))) return { name, value: '', why, isSecret: true };
+    const inTree = value.startsWith('/') && !value.includes(':') && isWithin(value, directory);
+    const path = inTree ? relative(directory, value) : null;
+    const isSource = path !== null && facts.tracked.some((one) => path === '' || isWithin(one, path));
+    return { name, value: isSource ? `{artifact:app}${value.slice(directory.length)}` : value, why };
+  });
+  const read = readVariables(facts).filter(({ name }) => !service.environment.has(name));
+  const defaults = read.flatMap((variable): Variable[] => {
+    const value = defaultOf(variable, seen);
+    return value === null ? [] : [{ name: variable.name, value, why: `read in ${variable.where}` }];
+  });
+  const usual = base.variables.filter(({ name }) => !read.some((one) => one.name === name && one.purpose !== 'known'));
+  // The packages are where the build puts them, wherever the unit had them.
+  const built = usual.filter(({ value }) => textOf(value).includes('{artifact:'));
+  const all = [...built, ...own, ...defaults, ...usual];
+  return all.filter(({ name }, index) => all.findIndex((one) => one.name === name) === index);
+}
+
+/** The value for a variable that the program reads and the unit does not set; `null` if its default may stay. */
+function defaultOf({ name, purpose, fallback, where }: ReadVariable, { data, moved }: Seen): string | null {
+  const filled = fallback === null ? null : withSlots(fallback, name, moved);
+  if (filled !== fallback) return filled;
+  if (name === 'PORT') return '{endpoint-port}';
+  const [database, ...others] = data.databases;
+  const isIt = database !== undefined && others.length === 0 && fallback?.endsWith(basename(database)) !== false;
+  const slot = isIt ? slotOf(database, moved.stores) : null;
+  if (slot === null || purpose === 'state-path') return slot;
+  return purpose === 'state-url' ? `${where.includes('.py') ? 'sqlite:///' : 'file:'}${slot}` : null;
+}

@@ -1,0 +1,19 @@
+import type { RefusalAnswer } from '@idunn/client';
+import { type Code, catalogue } from '@idunn/kernel';
+
+export interface Declined {
+  readonly ok: false;
+  readonly refusal: RefusalAnswer;
+}
+
+/** A refusal of the command's own; the remedy is the catalogue's unless a more exact one is at hand. */
+export const decline = (code: Code, reason: string, remedy: string = catalogue[code].remedy): Declined => ({
+  ok: false,
+  refusal: { code, reason, remedy },
+});
+
+export const unsupported = (reason: string, remedy: string): Declined => decline('adopt-unsupported', reason, remedy);
+
+/** What an effect threw. */
+export const failure = (error: unknown): Declined =>
+  decline('adopt-step-failed', `${error instanceof Error ? error.message : String(error)}.`);

@@ -1,0 +1,69 @@
+import { basename, relative, resolve } from 'node:path';
+import type { AdoptedStore } from '@idunn/client';
+import { purposeOf } from '../init/guess/environment.ts';
+import { isInterpreter } from '../init/guess/interpreted.ts';
+import { type Data, isWithin, type Listen, pathsIn, type Service } from './service.ts';
+
+/** What Idunn chooses from now on. */
+export interface Moved {
+  readonly listen: Listen;
+  readonly stores: readonly AdoptedStore[];
+  readonly paths: Data['paths'];
+}
+
+/** A real path as a slot, if it lies in a store. */
+export function slotOf(path: string, stores: readonly AdoptedStore[]): string | null {
+  const store = stores.find(({ original }) => isWithin(path, original));
+  return store === undefined ? null : `{state-path:${store.id}}${path.slice(store.original.length)}`;
+}
+
+const ADDRESS = /^(--?[\w-]+=)?(?:(\[[\da-f:]+\]|[\d.]+|localhost|)(:))?(\d+)$/;
+const LISTEN_NAME = /PORT|BIND|LISTEN|ADDR|HOST/i;
+
+/** An argument, or the value of the variable `name`, with slots for the unit's address and data. */
+export function withSlots(word: string, name: string | null, { listen, stores, paths }: Moved): string {
+  for (const [before, text, after] of pathsIn(word)) {
+    const slot = slotOf(paths.get(text) ?? '', stores);
+    if (slot !== null) return `${before}${slot}${after}`;
+  }
+  if (name !== null && !LISTEN_NAME.test(name)) return word;
+  const [, option = '', host = '', colon = '', port] = ADDRESS.exec(word) ?? [];
+  if (port === String(listen.port)) return `${option}${host === '' ? '' : '{endpoint-host}'}${colon}{endpoint-port}`;
+  // Another service on this machine may be named by the same address, but never by a wildcard.
+  const isOwn = name === null || /^(?:HOST|BIND|LISTEN)/.test(name);
+  const [, flag = '', value] = /^(--?[\w-]+=)?(.*)$/s.exec(word) ?? [];
+  return value === '0.0.0.0' || value === '::' || (isOwn && value === listen.host) ? `${flag}{endpoint-host}` : word;
+}
+
+const SECRET_NAME = /(?:^|_)(?:KEYS?|PASS|PASSPHRASE|PW|SALT|PEPPER|DSN|AUTH|WEBHOOK)(?:_|$)/i;
+const SECRET_VALUE = /:\/\/[^/\s]*:[^/\s]*@|-----BEGIN |^(?=.*\d)(?=.*[A-Za-z])[\w+=-]{24,}$/;
+
+export const looksSecret = (name: string, value: string): boolean =>
+  purposeOf(name) === 'secret' || SECRET_NAME.test(name) || SECRET_VALUE.test(value);
+
+/** The option whose value looks secret, or the place of such an argument; `null` if there is none. */
+export function secretArgument(argv: readonly string[]): string | null {
+  for (const [index, word] of argv.entries()) {
+    const [, option, value = argv[index + 1] ?? '-'] = /^(--?[\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    if (option === undefined && SECRET_VALUE.test(word)) return `argument ${index}`;
+    if (option === undefined || /^[-/]/.test(value)) continue;
+    if (looksSecret(option.replaceAll('-', '_'), value) && !/^\d{0,6}$/.test(value)) return option;
+  }
+  return null;
+}
+
+const PACKAGE_PROGRAM = /(?:^|\/)(?:\.?venv|env|\.local|usr(?:\/local)?)\/bin\/([^/]+)$/;
+
+/** The running command as a person would type it in `directory`: programs by name, files by relative path. */
+export function commandIn({ argv, directory: from }: Service, directory: string): readonly string[] {
+  const [program = '', first = ''] = argv;
+  // A console script of Python, or npm itself, is started by the interpreter of its first line.
+  const isScript = isInterpreter(basename(program)) && PACKAGE_PROGRAM.test(first);
+  return (isScript ? argv.slice(1) : argv).map((word, index) => {
+    const path = resolve(from, word);
+    const isInside = isWithin(path, directory) && path !== directory;
+    if (index > 0) return isInside && (word.startsWith('/') || /\.\w+$/.test(word)) ? relative(directory, path) : word;
+    const isOwn = isInside && word.includes('/') && !PACKAGE_PROGRAM.test(word);
+    return isOwn ? `./${relative(directory, path)}` : basename(word);
+  });
+}

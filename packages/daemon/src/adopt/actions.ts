@@ -1,0 +1,43 @@
+import type { EngineApi, Requester } from '@idunn/authority';
+import type { AdoptionRequest, AdoptionResults } from '@idunn/client';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import { packForRestore, planAhead, rehearseMove } from './move-in.ts';
+import { releaseRoute, returnState } from './move-out.ts';
+import type { Rehearsed } from './rehearsed.ts';
+
+export interface AdoptionMeans {
+  readonly ground: Ground;
+  readonly drivers: Drivers;
+  readonly engine: EngineApi;
+  readonly rehearsed: Rehearsed;
+}
+
+export type RequestOf<Action> = Extract<AdoptionRequest, { action: Action }>;
+
+/** Does one action of `idunn adopt`. None of them changes who runs or writes: the command asks the engine for that. */
+export async function act(
+  means: AdoptionMeans,
+  request: AdoptionRequest,
+  by: Requester,
+  signal: AbortSignal,
+): Promise<Outcome<AdoptionResults[keyof AdoptionResults]>> {
+  const view = await means.engine.target(request.target);
+  const needsRest = request.action !== 'return' || !request.dryRun;
+  if (needsRest && view !== null && (view.admitted !== null || view.transaction !== null)) {
+    return refused(refusal('adopt-target-busy', `${request.target} runs under Idunn, or a command for it is at work.`));
+  }
+  switch (request.action) {
+    case 'plan':
+      return planAhead(means, request, signal);
+    case 'rehearse':
+      return rehearseMove(means, request, by, signal);
+    case 'pack':
+      return packForRestore(means, request, by, signal);
+    case 'return':
+      return returnState(means, request, signal);
+    case 'release':
+      return releaseRoute(means, request);
+  }
+}

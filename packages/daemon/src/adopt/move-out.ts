@@ -1,0 +1,55 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { outermost, returnStores } from '@idunn/drivers';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { StateContract } from '@idunn/release';
+import { BackupKeeper } from '../backups/keeper.ts';
+import type { AdoptionMeans, RequestOf } from './actions.ts';
+
+/** Gives the unit the writes that were made under Idunn. */
+export async function returnState(
+  { ground, drivers }: AdoptionMeans,
+  request: RequestOf<'return'>,
+  signal: AbortSignal,
+): Promise<Outcome<{ readonly keptIn: readonly string[] }>> {
+  const { target, id, root, stores, dryRun } = request;
+  const served = await new BackupKeeper(ground, drivers).servedPlan(target);
+  const change = changeOf(request, served?.state ?? null);
+  if (change !== null) {
+    const remedy = 'Roll back to a build with the state of the adoption, or keep Idunn with idunn adopt UNIT --finish.';
+    return refused(
+      refusal('adopt-state-unclear', `The unit cannot take the state of ${target}: ${change}.`, { remedy }),
+    );
+  }
+  if (dryRun) return ok({ keptIn: [] });
+  const owners = served?.launch.identity?.users.map(({ uid }) => uid) ?? [];
+  const site = drivers.backup.scratch.siteOf(id, signal);
+  const returned = await drivers.backup.inTurn(root, () => returnStores({ id, root, stores, owners }, site));
+  return returned.ok ? ok({ keptIn: returned.value }) : returned;
+}
+
+/** How the state differs from the one that was adopted, in words; `null` if it does not. */
+function changeOf({ root, stateSchema, stores }: RequestOf<'return'>, now: StateContract | null): string | null {
+  const lacking = stores.find(({ path }) => !existsSync(join(root, path)));
+  if (lacking !== undefined) return `${join(root, lacking.path)} is gone`;
+  if (now === null) return null;
+  if (now.root !== root) return `it has moved from ${root} to ${now.root}`;
+  if (now.schema !== stateSchema) return `its schema has changed from ${stateSchema} to ${now.schema}`;
+  const added = outermost(now.stores).find(({ path }) => !stores.some((store) => store.path === path));
+  return added === undefined ? null : `the store ${added.id} is new`;
+}
+
+/** A target that is down keeps its address. The unit needs it back; the next deployment takes it anew. */
+export async function releaseRoute(
+  { ground, drivers }: AdoptionMeans,
+  { target, route }: RequestOf<'release'>,
+): Promise<Outcome<Record<string, never>>> {
+  const served = await new BackupKeeper(ground, drivers).servedPlan(target);
+  for (const name of new Set([route ?? [], served?.route?.name ?? []].flat())) {
+    const read = await drivers.router.read(name);
+    if (read.kind === 'seen' && read.value.members.some((one) => !one.incarnation.startsWith(`${target}@`))) continue;
+    const removed = await drivers.router.remove(name);
+    if (!removed.ok) return removed;
+  }
+  return ok({});
+}

@@ -1,0 +1,3 @@
+export { outermost } from '../copy/stores.ts';
+export { type ForeignStore, packOriginals, withOriginals } from './originals.ts';
+export { returnStores, whyNoWayBack } from './return-stores.ts';
