@@ -163,6 +163,15 @@ test('a script that cannot be followed is doubted, and so is one that does not e
   assert.match(proposed(shell).doubts[0]?.what ?? '', /which cannot be followed; server\.js is started instead/);
 });
 
+test('variables among the arguments of a script’s last line do not hide its program', () => {
+  const text = 'exec python3 -m gunicorn --bind "127.0.0.1:$1" --workers ${WORKERS:-2} web:app';
+  const { service, steps } = proposed(factsOf({ 'start.sh': text, 'requirements.txt': 'gunicorn' }), 'sh', 'start.sh');
+  assert.deepEqual([service.becomes?.module, steps[0]?.id], ['gunicorn', 'install']);
+  for (const last of ['exec $RUN app.py', 'exec node dist/$APP.js']) {
+    assert.equal(proposed(factsOf({ 'start.sh': last, 'app.py': '' }), 'sh', 'start.sh').service.becomes, undefined);
+  }
+});
+
 test('an interpreter and what a start script turns into are written as the recipe knows them', () => {
   const script = factsOf({ 'start.sh': 'exec python3 -m web', 'web.py': '' });
   const text = recipeText(proposed(script, 'sh', '-e', 'start.sh'), '');

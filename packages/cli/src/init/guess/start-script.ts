@@ -6,6 +6,9 @@ import { isShellName, type Started } from './started.ts';
 /** The directory of the script itself, and its own words passed on. */
 const OWN_DIRECTORY = /\$\(dirname (?:-- )?(?:"\$0"|\$0|"\$\{BASH_SOURCE(?:\[0\])?\}")\)\//g;
 const OWN_WORDS = /\s+(?:"\$@"|\$@|\$\*)/g;
+/** The script expands its variables itself. They matter only where one stands for the program. */
+const VARIABLE = /\$(?:\w+|\{\w+(?::?-[^}$]*)?\})/g;
+const UNKNOWN = '%variable%';
 
 /** Adds what a script of the shell turns into by `exec`, or that it stays beside what it starts. */
 export function startScript(facts: Facts, script: Started, follow: (line: CommandLine) => Started | null): Started {
@@ -13,8 +16,10 @@ export function startScript(facts: Facts, script: Started, follow: (line: Comman
   if (service.path === null || !isShellName(service.interpreter)) return script;
   const lines = (textOf(facts, service.path) ?? '').replaceAll(/\\\n/g, ' ').split('\n');
   const last = lines.findLast((line) => /^\s*[^#\s]/.test(line))?.trim() ?? '';
-  const line = plainWords(last.replaceAll(OWN_DIRECTORY, '').replaceAll(OWN_WORDS, ''));
-  const inner = line === null ? null : follow(line);
+  const line = plainWords(last.replaceAll(OWN_DIRECTORY, '').replaceAll(OWN_WORDS, '').replaceAll(VARIABLE, UNKNOWN));
+  const followed = line === null ? null : follow(line);
+  const named = [followed?.service.path, followed?.service.interpreter, followed?.service.module];
+  const inner = named.some((word) => word?.includes(UNKNOWN)) ? null : followed;
   const turns = /^exec\s/.test(last);
   const language = inner?.language ?? null;
   if (!turns) {
