@@ -5,9 +5,9 @@ import { promisify } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
 import { decodeText, NETWORK_VARIABLES } from '@idunn/kernel';
 import { controlGroups } from '../doctor/programs.ts';
-import type { Facts, SourceText } from '../init/facts.ts';
+import type { Facts, SourceText, Workspace } from '../init/facts.ts';
 import { LOCKFILES } from '../init/guess/package-manager.ts';
-import { findWorkspace, WORKSPACE_FILES, type Workspace } from '../init/workspace.ts';
+import { findWorkspace, WORKSPACE_FILES } from '../init/workspace.ts';
 
 const run = promisify(execFile);
 const ANSWER_MS = 20_000;

@@ -1,10 +1,39 @@
-import type { Workspace } from './workspace.ts';
-
 /** A text of the repository that guesses may rest on. */
 export interface SourceText {
   /** From the directory that is looked at, with slashes. */
   readonly path: string;
   readonly text: string;
+}
+
+/** What package.json may say; nothing of it is certain. */
+export interface Manifest {
+  readonly name?: unknown;
+  readonly main?: unknown;
+  readonly bin?: unknown;
+  readonly scripts?: Readonly<Record<string, unknown>>;
+  readonly workspaces?: unknown;
+  readonly engines?: Readonly<Record<string, unknown>>;
+  readonly dependencies?: Readonly<Record<string, unknown>>;
+  readonly devDependencies?: Readonly<Record<string, unknown>>;
+  readonly optionalDependencies?: Readonly<Record<string, unknown>>;
+  readonly overrides?: unknown;
+}
+
+/** A package of a workspace, by its directory from the one that is looked at. */
+export interface WorkspacePackage {
+  readonly path: string;
+  readonly manifest: Manifest;
+}
+
+/** The workspace of npm, Yarn or pnpm that the directory which is looked at is a package of. */
+export interface Workspace {
+  readonly root: WorkspacePackage;
+  /** The directory that is looked at, from the root. */
+  readonly member: string;
+  /** Names of the files that Git tracks in the root. */
+  readonly rootFiles: readonly string[];
+  /** The workspace's other packages that it needs, each after those that it needs itself. */
+  readonly needed: readonly (WorkspacePackage & { readonly atRunTime: boolean })[];
 }
 
 /** Everything that `init` knows of a repository and of the machine. Read once; every guess is pure. */

@@ -1,24 +1,6 @@
 import { posix } from 'node:path';
 import { decodeJson } from '@idunn/kernel';
-import type { SourceText } from './facts.ts';
-import type { Manifest } from './guess/manifest.ts';
-
-/** A package of a workspace, by its directory from the one that is looked at. */
-export interface WorkspacePackage {
-  readonly path: string;
-  readonly manifest: Manifest;
-}
-
-/** The workspace of npm, Yarn or pnpm that the directory which is looked at is a package of. */
-export interface Workspace {
-  readonly root: WorkspacePackage;
-  /** The directory that is looked at, from the root. */
-  readonly member: string;
-  /** Names of the files that Git tracks in the root. */
-  readonly rootFiles: readonly string[];
-  /** The workspace's other packages that it needs, each after those that it needs itself. */
-  readonly needed: readonly (WorkspacePackage & { readonly atRunTime: boolean })[];
-}
+import type { Manifest, SourceText, Workspace, WorkspacePackage } from './facts.ts';
 
 export const WORKSPACE_FILES = /(?:^|\/)(?:package\.json|pnpm-workspace\.yaml)$/;
 

@@ -1,6 +1,5 @@
-import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
+import { type Facts, firstTracked, isTracked, type Manifest, textOf } from '../facts.ts';
 import type { BuildStep, Guess } from '../model.ts';
-import type { Manifest } from './manifest.ts';
 import type { PackageManager } from './package-manager.ts';
 
 /** The cache of the step "install", where that step is known to read nothing else of the source; and why. */

@@ -1,21 +1,7 @@
 import { decodeJson } from '@idunn/kernel';
-import { type Facts, textOf } from '../facts.ts';
+import { type Facts, type Manifest, textOf } from '../facts.ts';
 
 const MANIFEST = 'package.json';
-
-/** What package.json may say; nothing of it is certain. */
-export interface Manifest {
-  readonly name?: unknown;
-  readonly main?: unknown;
-  readonly bin?: unknown;
-  readonly scripts?: Readonly<Record<string, unknown>>;
-  readonly workspaces?: unknown;
-  readonly engines?: Readonly<Record<string, unknown>>;
-  readonly dependencies?: Readonly<Record<string, unknown>>;
-  readonly devDependencies?: Readonly<Record<string, unknown>>;
-  readonly optionalDependencies?: Readonly<Record<string, unknown>>;
-  readonly overrides?: unknown;
-}
 
 export function manifestOf(facts: Facts): Manifest | null {
   const read = decodeJson(textOf(facts, MANIFEST) ?? 'null');

@@ -1,8 +1,8 @@
-import { evidence, type Facts, firstTracked, isTracked, sources } from '../facts.ts';
+import { evidence, type Facts, firstTracked, isTracked, type Manifest, sources } from '../facts.ts';
 import type { Doubt, ProposedLaunch } from '../model.ts';
 import { startedBy } from './follow.ts';
 import { launched } from './launched.ts';
-import { type Manifest, manifestOf, nameOf } from './manifest.ts';
+import { manifestOf, nameOf } from './manifest.ts';
 import { plainWords } from './plain-words.ts';
 import { ALONE, isThere, relative, type Started } from './started.ts';
 
