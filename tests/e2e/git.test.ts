@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import type { DeployKey, PlanAnswer } from '@idunn/client';
 import { NO_SSHD, sshServer } from '@idunn/drivers/testing';
 import { makeFleet, refusalOf } from './lib/fleet.ts';
+import { startSshd } from './lib/sshd.ts';
 
 const TARGET = 'ghostlight';
 
@@ -75,16 +76,23 @@ test('one target, from a private origin and then from a clone with no origin', {
 
   await t.test('only what is missing travels, and a pushed commit outlives its clone and the cache', async () => {
     const earlier = git('rev-parse', 'HEAD');
-    const newer = await fleet.commit({ 'notes.txt': 'tracked' });
+    await fleet.commit({ 'notes.txt': 'tracked' });
     assert.match(await done('plan', TARGET, '--from', repository), /pushed from a clone[^]*Pushed \d{3} bytes/);
     assert.equal((await fleet.up(TARGET)).outcome.outcome, 'unchanged');
-    await done('up', TARGET, '--from', repository);
+    // As a pipeline does it: from a shallow checkout, over ssh, with a key that may only deploy.
+    const sshd = await startSshd(t);
+    const pipeline = sshd.identity('ci');
+    await done('access', 'add', TARGET, 'ci', join(sshd.laptop, 'ci.pub'), '--file', sshd.authorizedKeys);
+    const newest = await fleet.commit({ 'notes.txt': 'from a pipeline' });
+    git('clone', '--quiet', '--depth=1', `file://${repository}`, join(sshd.laptop, 'checkout'));
+    const job = await sshd.start(pipeline, ['idunn', 'up', TARGET, '--from', 'checkout']).ended;
+    assert.equal(job.code, 0, job.out + job.err);
     for (const gone of [repository, join(work, 'cache/git')]) await rm(gone, { recursive: true });
-    assert.match(await done('verify', TARGET, '--source'), new RegExp(`commit ${newer} `));
+    assert.match(await done('verify', TARGET, '--source'), new RegExp(`commit ${newest} `));
     await done('rollback', TARGET);
     assert.equal(await serving(), earlier);
     await done('restart', TARGET);
-    assert.match(await done('plan', TARGET), new RegExp(`source +${newer.slice(0, 7)}`));
+    assert.match(await done('plan', TARGET), new RegExp(`source +${newest.slice(0, 7)}`));
     await done('remove', TARGET, '--confirm', TARGET);
     assert.ok(!existsSync(join(work, 'state/pushes', TARGET)));
   });
