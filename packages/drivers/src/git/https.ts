@@ -1,7 +1,7 @@
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isSameServer } from '@idunn/release';
 import { withdrawn } from './origin.ts';
-import { type Connection, complaintOf, type Visit } from './remote.ts';
+import { complaintOf, type GitConnection, type Visit } from './remote.ts';
 
 const REDIRECTS_LIMIT = 5;
 /** What git asks for first, behind the address of a repository. */
@@ -36,7 +36,7 @@ export async function overHttps(visit: Visit): Promise<Outcome<'fetched'>> {
   }
 }
 
-async function connectionOf({ origin, access, readSecret }: Visit): Promise<Outcome<Connection>> {
+async function connectionOf({ origin, access, readSecret }: Visit): Promise<Outcome<GitConnection>> {
   if (access === null) return ok({});
   const environment = access.caFile === null ? {} : { GIT_SSL_CAINFO: access.caFile };
   if (access.credential === null) return ok({ environment });
@@ -54,7 +54,7 @@ async function connectionOf({ origin, access, readSecret }: Visit): Promise<Outc
 }
 
 /** Git tells where it was sent only in its trace, of which nothing else is kept. */
-async function locationOf({ git, signal }: Visit, connection: Connection, url: string): Promise<URL | null> {
+async function locationOf({ git, signal }: Visit, connection: GitConnection, url: string): Promise<URL | null> {
   const environment = { ...connection.environment, GIT_TRACE_CURL: '2', GIT_TRACE_CURL_NO_DATA: '1' };
   const words = ['ls-remote', '--quiet', '--end-of-options', url, 'HEAD'];
   const call = { directory: '/nonexistent', transport: 'https', words, signal } as const;

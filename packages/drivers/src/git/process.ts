@@ -3,7 +3,7 @@ import { PassThrough, pipeline, Readable, type Writable } from 'node:stream';
 import { GIT_ENVIRONMENT, gitArguments, settingVariables, type Transport } from './command.ts';
 import { type Opening, openingWords, type Way } from './opening.ts';
 import type { Reader } from './reader.ts';
-import type { Connection } from './remote.ts';
+import type { GitConnection } from './remote.ts';
 
 /** Standard error is kept for people; more than this is cut. */
 const STDERR_LIMIT_BYTES = 16_384;
@@ -47,7 +47,7 @@ export interface GitProgram {
   readonly opening: Opening | null;
   /** The configuration that git has for a trusted origin. */
   readonly trusting: string;
-  readonly connection?: Connection;
+  readonly connection?: GitConnection;
 }
 
 /** Runs git by argv and hands its output over as it comes. An abort kills the whole process group. */
@@ -72,7 +72,7 @@ export class Git {
   }
 
   /** The same one, for one server. */
-  connected(connection: Connection): Git {
+  connected(connection: GitConnection): Git {
     return new Git({ ...this.#program, connection });
   }
 

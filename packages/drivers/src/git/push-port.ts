@@ -18,7 +18,7 @@ export interface PushPort {
 type Wanted = Pick<SourceRequest, 'target' | 'origin' | 'commit' | 'push'>;
 type Reader<T> = (pushed: { readonly directory: string; readonly head: string } | null) => Promise<Outcome<T>>;
 
-export interface Pushes {
+export interface PushedCommits {
   readonly port: PushPort;
   /** Runs `read` with the cache of the wanted commit where that is a pushed one, and otherwise with `null`. */
   reading<T>(wanted: Wanted, signal: AbortSignal, read: Reader<T>): Promise<Outcome<T>>;
@@ -28,7 +28,7 @@ export interface Pushes {
 export function createPushes(
   root: string | null,
   open: (signal: AbortSignal) => Promise<Outcome<{ readonly git: Git; readonly caches: string }>>,
-): Pushes {
+): PushedCommits {
   const turns = new Turns();
   function storeOf(target: string): PushStore {
     if (root === null) throw new TypeError('this source keeps no pushed commits');

@@ -3,7 +3,7 @@ import type { OriginAccess, SecretGrant } from '@idunn/release';
 import type { Git } from './process.ts';
 
 /** What a git that talks to one server has beside its words. Its other calls have none of it. */
-export interface Connection {
+export interface GitConnection {
   /** Given in the environment: every user can read a program's words. */
   readonly settings?: Readonly<Record<string, string>>;
   readonly environment?: Readonly<Record<string, string>>;

@@ -46,8 +46,9 @@ const pathPrefix = z
 const publicKey = z.string().refine(isPublicKey, 'a raw Ed25519 public key: 32 bytes in base64');
 
 const source = z.strictObject({
-  origin: origin.default(PUSHED_ORIGIN),
-  ref: ref.default(PUSHED_REF),
+  /** Left out, both stand for the pushed commits; no file can name those. */
+  origin: origin.optional().transform((named) => named ?? PUSHED_ORIGIN),
+  ref: ref.optional().transform((named) => named ?? PUSHED_REF),
   ...accessShape,
   /** Whether commits may be pushed from a clone. */
   push: z.boolean().optional(),
