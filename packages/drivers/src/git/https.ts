@@ -1,7 +1,8 @@
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isSameServer } from '@idunn/release';
 import { withdrawn } from './origin.ts';
-import { complaintOf, type GitConnection, type Visit } from './remote.ts';
+import type { GitConnection } from './process.ts';
+import { complaintOf, type Visit } from './remote.ts';
 
 const REDIRECTS_LIMIT = 5;
 /** What git asks for first, behind the address of a repository. */

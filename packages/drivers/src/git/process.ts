@@ -3,7 +3,6 @@ import { PassThrough, pipeline, Readable, type Writable } from 'node:stream';
 import { GIT_ENVIRONMENT, gitArguments, settingVariables, type Transport } from './command.ts';
 import { type Opening, openingWords, type Way } from './opening.ts';
 import type { Reader } from './reader.ts';
-import type { GitConnection } from './remote.ts';
 
 /** Standard error is kept for people; more than this is cut. */
 const STDERR_LIMIT_BYTES = 16_384;
@@ -33,6 +32,17 @@ export class GitOutputTooLarge extends Error {
     super(`git ${words[0]} wrote more than ${limitBytes} bytes`);
     this.name = 'GitOutputTooLarge';
   }
+}
+
+/** What a git that talks to one server has beside its words. Its other calls have none of it. */
+export interface GitConnection {
+  /** Given in the environment: every user can read a program's words. */
+  readonly settings?: Readonly<Record<string, string>>;
+  readonly environment?: Readonly<Record<string, string>>;
+  /** It starts there, even where it could not get there by the path. */
+  readonly directory?: string;
+  /** Taken out of what git and the server say (F30). */
+  readonly hidden?: readonly string[];
 }
 
 export interface GitProgram {
