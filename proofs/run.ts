@@ -18,6 +18,7 @@ const DEAREST_FIRST = [
   'secrets',
   'ci',
   'gone',
+  'acme',
   'shared-server',
   'hostile-repo',
   'restart',

@@ -181,3 +181,19 @@ test('the state root is private, and a user of its own can pass through the dire
   const modeOf = async (path: string): Promise<number> => (await stat(join(fleet, path))).mode & 0o777;
   assert.deepEqual([await modeOf('data'), await modeOf('data/notes')], [0o711, 0o700]);
 });
+
+test('--domain writes the names on 443 with a redirect and ACME, and says what fleet.toml needs', async (t) => {
+  const { init, report } = await yard(t, NODE);
+  for (const name of ['*.example.org', 'https://example.org', '192.0.2.1', 'a_b.example.org']) {
+    assert.equal((await init('--domain', name)).code, 2, name);
+  }
+  const { files, doubts, faults } = await report('--domain', 'Notes.Example.org.', '--domain', 'bücher.example');
+  const binding = files.at(-1)?.text ?? '';
+  assert.match(
+    binding,
+    /port = 443 }\nnames = \["notes\.example\.org", "xn--bcher-kva\.example"\]\nredirect = .*port = 80 }/,
+  );
+  assert.match(binding, /\[route\.tls\]\nacme = true\n/);
+  assert.deepEqual(faults, []);
+  assert.match(doubts.map(({ remedy }) => remedy).join(), /\[acme\]\ndirectory = .*\nagree_to_terms = true/);
+});

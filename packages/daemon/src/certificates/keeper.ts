@@ -133,12 +133,13 @@ export class CertificateKeeper {
 
   async #read(name: string): Promise<KeptName> {
     const { acme, authority, clock } = this.#means;
-    const { certificate, failure } = await acme.read(name);
+    const { certificate, failure, openOrder } = await acme.read(name);
     const routes = [...this.#routes].filter(([, route]) => route.names.includes(name));
     const route = (routes.find(([, { redirect }]) => redirect !== null) ?? routes[0])?.[1];
     if (route === undefined) throw new TypeError(`no route has the name ${name}`);
     const facts = {
       certificate,
+      openOrder,
       failure: this.#unwritten.get(name) ?? failure,
       directory: authority()?.directory ?? '',
       hasRedirect: route.redirect !== null,

@@ -36,7 +36,9 @@ export function scheduleOf(facts: NameFacts, nowMs: number): Schedule {
   const isCurrent =
     isValid && (certificate.origin === null || directory === '' || certificate.origin.directory === directory);
   const dueMs = isCurrent ? renewalMs(certificate) : nowMs;
-  const ownMs = isAsked ? nowMs : Math.max(dueMs, failure === null ? 0 : retryMs(failure, certificate, nowMs));
+  const isInterrupted = facts.openOrder === directory && failure === null;
+  const ownMs =
+    isAsked || isInterrupted ? nowMs : Math.max(dueMs, failure === null ? 0 : retryMs(failure, certificate, nowMs));
   // A renewal that was asked for before its time is not repeated. One failure of a due one is often a passing one.
   const isDue = dueMs <= nowMs;
   return {

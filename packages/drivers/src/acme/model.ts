@@ -41,6 +41,8 @@ export interface IssuedCertificate {
 export interface NameRecord {
   readonly certificate: IssuedCertificate | null;
   readonly failure: OrderFailure | null;
+  /** The directory at which an order was placed and not completed. */
+  readonly openOrder: string | null;
 }
 
 export interface CertificateOrder {

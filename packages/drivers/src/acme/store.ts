@@ -53,7 +53,8 @@ export class AcmeStore {
     const certificate = certificateIn(files.certificate, name, await readIfThere(files.certificate));
     const failure = parsed(failureSchema, await readIfThere(files.failure));
     const isOver = failure !== null && failure.atMs < (certificate?.origin?.atMs ?? 0);
-    return { certificate, failure: isOver ? null : failure };
+    const openOrder = (await this.openOrder(name))?.directory ?? null;
+    return { certificate, failure: isOver ? null : failure, openOrder };
   }
 
   /** `null` also for an order whose certificate is stored already. */

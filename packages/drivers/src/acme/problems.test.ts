@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorOfAnswer, retryAfterMs, validationText } from './problems.ts';
+
+const problem = (type: string, detail: string): object => ({ type: `urn:ietf:params:acme:error:${type}`, detail });
+
+test('Retry-After is seconds or a date, at most a week; anything else is none', () => {
+  const said = ['120', 'Thu, 01 Jan 1970 00:01:00 GMT', '99999999999', '0', 'soon', undefined];
+  assert.deepEqual(
+    said.map((header) => retryAfterMs(header, 1_000)),
+    [121_000, 60_000, 604_801_000, null, null, null],
+  );
+});
+
+test('an answer of the authority is a limit, a failure or a refusal', () => {
+  const faults = [
+    errorOfAnswer(429, problem('rateLimited', 'too many.'), undefined, 0),
+    errorOfAnswer(503, '<html>', '30', 0),
+    errorOfAnswer(400, problem('rejectedIdentifier', 'not\n\u001bthis one'), undefined, 0),
+  ].map(({ fault }) => [fault.code, fault.reason, fault.notBeforeMs]);
+  assert.deepEqual(faults, [
+    ['certificate-rate-limited', 'The authority limits orders: too many.', 3_600_000],
+    ['certificate-authority-unreachable', 'The authority answered 503: it gave no reason.', 30_000],
+    ['certificate-refused', 'The authority answered 400: not this one.', null],
+  ]);
+});
+
+test('a failed validation names its cause before the authority’s words', () => {
+  const said = ['dns', 'unauthorized', 'constructor'].map((type) =>
+    validationText('a.example', 'http-01', problem(type, 'x')),
+  );
+  assert.deepEqual(said, [
+    'a.example has no usable DNS record (http-01: x).',
+    'a.example leads to another server (http-01: x).',
+    'a.example could not be validated (http-01: x).',
+  ]);
+});
