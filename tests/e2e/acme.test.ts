@@ -71,6 +71,10 @@ test('certificates by ACME, from the first up to the removal', { skip: NO_PEBBLE
     assert.match((await fleet.idunn('doctor')).out, /www\.shop\S+ has no certificate: /);
     const metrics = await fleet.client.metrics();
     assert.ok(metrics.ok && metrics.value.includes(`idunn_certificate_order_failures{name="${WWW}"} 1`));
+    await pebble.resolve(WWW, null);
+    const unresolved = await fleet.idunn('certificate', 'renew', WWW);
+    assert.equal(unresolved.code, 1);
+    assert.match(unresolved.err, /certificate-name-unproven: www\S+ has no usable DNS record/);
     await pebble.resolve(WWW, '127.0.0.1');
     await succeeds('up', 'shop');
     assert.equal((await visit(fleet, WWW, root)).body, 'shop');
@@ -103,9 +107,13 @@ test('certificates by ACME, from the first up to the removal', { skip: NO_PEBBLE
     assert.equal(pebble.issued(), 4);
   });
 
-  await t.test('remove deletes the target’s certificates, fleet remove the account', async () => {
+  await t.test('remove deletes what no other target shares, fleet remove everything', async () => {
+    await addSite(fleet, 'api', [SHOP], false, 'prefixes = ["/api"]');
+    await succeeds('up', 'api');
+    assert.deepEqual((await certificateOf(fleet, SHOP))?.targets, ['api', 'shop']);
     await succeeds('remove', 'shop', '--confirm', 'shop');
-    assert.deepEqual(readdirSync(kept), [BLOG]);
+    assert.equal((await certificateOf(fleet, SHOP))?.valid, true);
+    assert.deepEqual([readdirSync(kept).toSorted(), pebble.issued()], [[BLOG, SHOP], 4]);
     await succeeds('fleet', 'remove', '--confirm', fleet.id);
     assert.equal(existsSync(join(fleet.work, 'state')), false);
   });

@@ -12,7 +12,13 @@ export const sitePorts = (fleet: Fleet): { readonly tlsPort: number; readonly ht
 };
 
 /** A target that answers its own name, under host names with certificates by ACME. */
-export function addSite(fleet: Fleet, target: string, names: readonly string[], redirects: boolean): Promise<void> {
+export function addSite(
+  fleet: Fleet,
+  target: string,
+  names: readonly string[],
+  redirects: boolean,
+  more = '',
+): Promise<void> {
   const { tlsPort, httpPort } = sitePorts(fleet);
   const serve = `require('node:http').createServer((_, answer) => answer.end('${target}'))`;
   return addAttended(fleet, {
@@ -23,7 +29,7 @@ export function addSite(fleet: Fleet, target: string, names: readonly string[], 
     health: 'kind = "http"\npath = "/"\ninterval_ms = 200\ntimeout_ms = 5_000\nfreshness_ms = 30_000',
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port: tlsPort,
-    route: `names = ${JSON.stringify(names)}\n${redirects ? `redirect = { port = ${httpPort} }` : ''}`,
+    route: `names = ${JSON.stringify(names)}\n${more}\n${redirects ? `redirect = { port = ${httpPort} }` : ''}`,
     binding: '\n[route.tls]\nacme = true\n',
   });
 }

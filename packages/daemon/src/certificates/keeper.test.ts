@@ -21,7 +21,8 @@ function bench(targets: Readonly<Record<string, readonly string[]>>) {
   const incidents = new Map<string, string>();
   const acme: AcmeDriver = {
     names: async () => [...disk.keys()],
-    read: async (name) => disk.get(name) ?? NOTHING,
+    read: async (name) =>
+      name === 'unreadable.example' ? Promise.reject(new Error('EACCES')) : (disk.get(name) ?? NOTHING),
     async order({ name }) {
       orders.push(name);
       if (world.isDown) {
@@ -102,6 +103,13 @@ test('F28: a failure that a full disk does not take is waited on all the same', 
   await start();
   await pass(16 * MINUTE_MS);
   assert.equal(orders.length, 3);
+});
+
+test('I10: a name whose files cannot be read is an incident, is not ordered, and holds up no other', async () => {
+  const { start, orders, incidents } = bench({ shop: ['unreadable.example', 'z.example'] });
+  await start();
+  assert.deepEqual(orders, ['z.example']);
+  assert.match(incidents.get('shop') ?? '', /unreadable\.example .*EACCES/);
 });
 
 test('a router that missed a new certificate is told when it answers again', async () => {

@@ -1,4 +1,4 @@
-import type { AcmeDriver, IssuedCertificate, OrderFailure, OrderFault } from '@idunn/drivers';
+import type { AcmeDriver, IssuedCertificate, NameRecord, OrderFailure, OrderFault } from '@idunn/drivers';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { AcmeAuthority, RouteContract } from '@idunn/release';
 import { type Schedule, scheduleOf } from './schedule.ts';
@@ -133,7 +133,9 @@ export class CertificateKeeper {
 
   async #read(name: string): Promise<KeptName> {
     const { acme, authority, clock } = this.#means;
-    const { certificate, failure, openOrder } = await acme.read(name);
+    const { certificate, failure, openOrder } = await acme
+      .read(name)
+      .catch((fault: unknown) => this.#unreadable(fault));
     const routes = [...this.#routes].filter(([, route]) => route.names.includes(name));
     const route = (routes.find(([, { redirect }]) => redirect !== null) ?? routes[0])?.[1];
     if (route === undefined) throw new TypeError(`no route has the name ${name}`);
@@ -151,6 +153,15 @@ export class CertificateKeeper {
     if (schedule.atMs > nowMs) this.#asked.delete(name);
     const isOrdering = this.#order?.name === name || schedule.atMs <= nowMs;
     return { ...schedule, name, targets: routes.map(([target]) => target).toSorted(), route, certificate, isOrdering };
+  }
+
+  /** It may be a good certificate, so nothing is ordered (I10). The other names go on. */
+  #unreadable(fault: unknown): NameRecord {
+    const atMs = this.#means.clock.wallMs();
+    const directory = this.#means.authority()?.directory ?? '';
+    const reason = `Its files cannot be read: ${fault instanceof Error ? fault.message : String(fault)}.`;
+    const failure = { code: 'certificate-not-stored', reason, directory, atMs, count: 1 } as const;
+    return { certificate: null, openOrder: null, failure: { ...failure, notBeforeMs: atMs + AFTER_FAULT_MS } };
   }
 
   #begin(kept: KeptName): void {

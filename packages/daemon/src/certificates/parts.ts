@@ -49,6 +49,8 @@ export function composeCertificates(
       keeper.follow(targets, false);
     },
     hear(event) {
+      // Before its files are deleted, which would make its names due.
+      if (event.event === 'phase' && event.phase === 'removing') keeper.follow([event.target], false);
       if (event.event === 'outcome') keeper.follow([event.target], ['admitted', 'unchanged'].includes(event.outcome));
     },
     async list(target) {
@@ -65,8 +67,8 @@ export function composeCertificates(
         return refused(refusal('certificate-unknown', `No running target asks for ${name} by ACME; ${known}.`));
       }
       if (kept.isOrdering) return ok(answerOf(kept));
-      const reason = `The authority asked for no order before ${isoOf(kept.atMs)}. ${kept.failure?.reason}`;
-      return refused(refusal('certificate-rate-limited', reason));
+      const reason = `No order is placed before ${isoOf(kept.atMs)}. ${kept.failure?.reason}`;
+      return refused(refusal(kept.failure?.code ?? 'certificate-rate-limited', reason));
     },
     doctor: async () => (await keeper.look()).map(checkOf),
     stop: () => keeper.stop(),

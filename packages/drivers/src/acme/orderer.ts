@@ -22,7 +22,9 @@ function faultOf(error: unknown): OrderFault {
   if (error instanceof NotStored) {
     return { code: 'certificate-not-stored', reason: `${error.message}.`, notBeforeMs: null };
   }
-  const reason = `The request to ${asked.authority.directory} failed: ${messageOf(error)}.`;
+  // A host whose addresses all fail gives an error without a message.
+  const because = messageOf(error) || (error as NodeJS.ErrnoException).code;
+  const reason = `The request to ${asked.authority.directory} failed: ${because}.`;
   return { code: 'certificate-authority-unreachable', reason, notBeforeMs: null };
 }
 
