@@ -5,7 +5,7 @@ import acme, { type Authorization, type Client, type Order } from 'acme-client';
 import { unlinkIfThere } from '../files.ts';
 import { type Connection, connect, freshKey } from './connect.ts';
 import type { CertificateOrder, ChallengeType } from './model.ts';
-import { OrderError, problemOf, validationText } from './problems.ts';
+import { causeOf, OrderError, problemOf, validationText } from './problems.ts';
 import { AcmeStore, certificateIn, certificateText, type OpenOrder } from './store.ts';
 
 /** A common name holds no more (RFC 5280, A.1). */
@@ -41,7 +41,7 @@ export async function obtain(asked: CertificateOrder, clock: Clock, timers: Time
     }
     await unlinkIfThere(files.order);
     failed.push(validationText(asked.name, challenge, invalid.problem));
-    if (OF_THE_NAME.has(problemOf(invalid.problem).type)) break;
+    if (OF_THE_NAME.has(causeOf(invalid.problem))) break;
   }
   throw new OrderError('certificate-name-unproven', failed.join(' '));
 }

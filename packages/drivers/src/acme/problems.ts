@@ -57,8 +57,15 @@ const CAUSES: Readonly<Record<string, string>> = {
   caa: 'has a CAA record that excludes this authority',
 };
 
-export function validationText(name: string, challenge: string, document: unknown): string {
+/** The type of a failed validation. Pebble files a name that does not resolve under other types. */
+export function causeOf(document: unknown): string {
   const { type, detail } = problemOf(document);
+  return /could not resolve/i.test(detail) ? 'dns' : type;
+}
+
+export function validationText(name: string, challenge: string, document: unknown): string {
+  const type = causeOf(document);
+  const { detail } = problemOf(document);
   const cause = Object.hasOwn(CAUSES, type) ? CAUSES[type] : 'could not be validated';
   return `${name} ${cause} (${challenge}: ${detail}).`;
 }
