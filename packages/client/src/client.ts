@@ -3,7 +3,7 @@ import type { AdoptionRequest, AdoptionResults } from './schemas/adoption.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
 import type { ArtifactUploaded, BuildAnswer, ExportedBuild } from './schemas/build.ts';
-import type { CertificateAnswer, Certificates } from './schemas/certificates.ts';
+import type { CertificateAnswer, CertificateList } from './schemas/certificates.ts';
 import type { ArtifactRequest, AuthorizationRequest, CommandRequest, JobRunRequest } from './schemas/command.ts';
 import type {
   Doctor,
@@ -94,7 +94,7 @@ export interface Client {
   /** Answers once the run is recorded; `jobs` shows what comes of it. */
   runJob(request: JobRunRequest): Promise<Answer<JobRun>>;
   /** What is obtained by ACME, for one target or for all. */
-  certificates(target?: string): Promise<Answer<Certificates>>;
+  certificates(target?: string): Promise<Answer<CertificateList>>;
   /** Answers once the order is under way; `certificates` shows what comes of it. */
   renewCertificate(name: string): Promise<Answer<CertificateAnswer>>;
   doctor(): Promise<Answer<Doctor>>;

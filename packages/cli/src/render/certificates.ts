@@ -1,10 +1,10 @@
-import type { CertificateAnswer, Certificates } from '@idunn/client';
+import type { CertificateAnswer, CertificateList } from '@idunn/client';
 import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 import { table } from './table.ts';
 import { dateTimeOf, plural } from './words.ts';
 
-export function renderCertificates({ certificates }: Certificates, style: Style): string[] {
+export function renderCertificates({ certificates }: CertificateList, style: Style): string[] {
   if (certificates.length === 0) {
     return ['No running target asks for a certificate; a binding does with acme = true under [route.tls].'];
   }

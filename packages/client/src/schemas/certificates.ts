@@ -34,4 +34,4 @@ export const certificates = z.object({
 export const renewCertificateRequest = z.strictObject({ name: z.string().min(1).max(253) });
 
 export type CertificateAnswer = z.infer<typeof certificateAnswer>;
-export type Certificates = z.infer<typeof certificates>;
+export type CertificateList = z.infer<typeof certificates>;

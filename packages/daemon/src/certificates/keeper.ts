@@ -1,7 +1,7 @@
 import type { AcmeDriver, IssuedCertificate, NameRecord, OrderFailure, OrderFault } from '@idunn/drivers';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { AcmeAuthority, RouteContract } from '@idunn/release';
-import { type Schedule, scheduleOf } from './schedule.ts';
+import { type OrderSchedule, scheduleOf } from './schedule.ts';
 
 /** Timers are monotonic, so the wall clock is read again after this time at the latest. */
 const LOOK_AGAIN_MS = 600_000;
@@ -24,7 +24,7 @@ export interface KeeperMeans {
   readonly log: (text: string) => void;
 }
 
-export interface KeptName extends Schedule {
+export interface KeptName extends OrderSchedule {
   readonly name: string;
   readonly targets: readonly string[];
   readonly route: RouteContract;

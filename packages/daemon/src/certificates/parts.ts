@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import type { EngineApi, EngineEvent } from '@idunn/authority';
-import type { CertificateAnswer, Certificates, DoctorCheck } from '@idunn/client';
+import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
 import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
@@ -10,7 +10,7 @@ import { admittedDossier } from '../verify/dossier.ts';
 import { CertificateKeeper, incidentText, type KeptName } from './keeper.ts';
 
 export interface CertificateParts {
-  list(target: string | undefined): Promise<Certificates>;
+  list(target: string | undefined): Promise<CertificateList>;
   /** Answers once the order is under way. */
   renew(name: string): Promise<Outcome<CertificateAnswer>>;
 }

@@ -15,7 +15,7 @@ export interface NameFacts extends NameRecord {
   readonly isAsked: boolean;
 }
 
-export interface Schedule {
+export interface OrderSchedule {
   /** When to order, by the wall clock. */
   readonly atMs: number;
   readonly challenges: readonly ChallengeType[];
@@ -28,7 +28,7 @@ export interface Schedule {
 }
 
 /** When and how the next certificate of a name is ordered. Jitter comes from the facts, so a restart moves nothing. */
-export function scheduleOf(facts: NameFacts, nowMs: number): Schedule {
+export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
   const { certificate, directory, isAsked } = facts;
   // Another authority's failures and limits say nothing of this one.
   const failure = facts.failure?.directory === directory ? facts.failure : null;

@@ -11,7 +11,7 @@ const REQUEST_MS = 30_000;
 const ANSWER_LIMIT_BYTES = 1_048_576;
 const POLL = { firstMs: 250, longestMs: 4_000 };
 
-export interface Connection {
+export interface AcmeSession {
   readonly client: Client;
   /** Reads until the answer is `done`, as slowly as the authority asks. The process's time limit ends it. */
   readonly poll: <T>(read: () => Promise<T>, done: (seen: T) => boolean) => Promise<T>;
@@ -25,7 +25,7 @@ export async function connect(
   store: AcmeStore,
   clock: Clock,
   timers: Timers,
-): Promise<Connection> {
+): Promise<AcmeSession> {
   const { defaults, interceptors } = acme.axios;
   Object.assign(defaults, { timeout: REQUEST_MS, maxContentLength: ANSWER_LIMIT_BYTES, maxRedirects: 0, proxy: false });
   defaults.httpsAgent = new Agent({ keepAlive: true, ...(caFile === null ? {} : { ca: await trusted(caFile) }) });

@@ -3,7 +3,7 @@ import type { Clock, Timers } from '@idunn/kernel';
 import type { PendingChallenge } from '@idunn/router';
 import acme, { type Authorization, type Client, type Order } from 'acme-client';
 import { unlinkIfThere } from '../files.ts';
-import { type Connection, connect, freshKey } from './connect.ts';
+import { type AcmeSession, connect, freshKey } from './connect.ts';
 import type { CertificateOrder, ChallengeType } from './model.ts';
 import { causeOf, OrderError, problemOf, validationText } from './problems.ts';
 import { AcmeStore, certificateIn, certificateText, type OpenOrder } from './store.ts';
@@ -13,7 +13,7 @@ const COMMON_NAME_LIMIT = 64;
 /** No other challenge can mend these. */
 const OF_THE_NAME = new Set(['dns', 'caa']);
 
-interface Work extends Connection {
+interface Work extends AcmeSession {
   readonly asked: CertificateOrder;
   readonly store: AcmeStore;
   readonly clock: Clock;
