@@ -1,6 +1,6 @@
 import { fleetProcesses } from '../scripts/lib/end-fleet.mjs';
 import { type Fleet, IDUNN } from '../tests/e2e/lib/fleet.ts';
-import { NO_RELEASE, RELEASE, releasedCommand, vendorReleasedSdk } from '../tests/e2e/lib/released.ts';
+import { builtRelease, NO_RELEASE, RELEASE, releasedCommand, vendorReleasedSdk } from '../tests/e2e/lib/released.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 import { journal, json } from '../tests/e2e/lib/world.ts';
 import { type JournalEvent, judge } from './lib/judge.ts';
@@ -41,6 +41,13 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   const begunMs = performance.now();
   const exchanged = await exchange(fleet, note);
   const exchangeMs = round(performance.now() - begunMs);
+  // The release replaces no router, and its own command must get on with the new one.
+  await idunn(fleet, 'upgrade', '--back');
+  const returned = (await programsOf(fleet)).daemon?.script?.startsWith(builtRelease()) === true;
+  fleet.command = releasedCommand();
+  await forEachTarget(fleet, 'verify');
+  fleet.command = IDUNN;
+  await idunn(fleet, 'upgrade');
   const ackedInExchange = Math.min(embedded.acked, attended.acked);
   await forEachTarget(fleet, 'verify');
   const pidsUnchanged = (await served()).every(({ pid }, index) => pid > 0 && pid === before[index]?.pid);
@@ -73,6 +80,7 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
     },
     claims: [
       claim(`${PROGRAMS.join(', ')}: each was exchanged`, exchanged.length === PROGRAMS.length),
+      claim(`--back returned to the daemon of ${RELEASE}`, returned),
       claim('both workloads kept their pids across the exchange', pidsUnchanged),
       claim('both wrote enough during the exchange to show it', ackedInExchange >= 100),
       claim('the new daemon then restarted and deployed both', replaced),
@@ -85,20 +93,14 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   };
 }
 
-/** Upgrades as docs/installing.md says, and waits until the old programs are gone. Answers those that run new code. */
+/** Runs `idunn upgrade`, which waits until the old programs are replaced. Answers those that run other code. */
 async function exchange(fleet: Fleet, note: ProofRun['note']): Promise<readonly string[]> {
   const old = await programsOf(fleet);
-  if (old.daemon === undefined) throw new Error('the released daemon does not run');
-  process.kill(old.daemon.pid, 'SIGTERM');
   fleet.command = IDUNN;
-  await fleet.daemon();
+  await idunn(fleet, 'upgrade');
   await until(
     () => processesOf(fleet).flatMap(({ pid }) => PROGRAMS.filter((name) => old[name]?.pid === pid)),
     (left) => left.length === 0,
-  );
-  await until(
-    () => fleet.client.status(),
-    (status) => status.ok && status.value.targets.every(({ health }) => health === 'healthy'),
   );
   const now = await programsOf(fleet);
   note(PROGRAMS.map((name) => `${name} ${old[name]?.pid} → ${now[name]?.pid}`).join(', '));
@@ -127,8 +129,11 @@ async function deploy(fleet: Fleet, version: number): Promise<void> {
 }
 
 /** Throws with the output of a command that fails. */
+async function idunn(fleet: Fleet, ...words: readonly string[]): Promise<void> {
+  const { code, out, err } = await fleet.idunn(...words);
+  if (code !== 0) throw new Error(`idunn ${words.join(' ')} ended with ${code}:\n${out}${err}`);
+}
+
 async function forEachTarget(fleet: Fleet, command: string): Promise<void> {
-  for (const { code, out, err } of await Promise.all(TARGETS.map((target) => fleet.idunn(command, target)))) {
-    if (code !== 0) throw new Error(`idunn ${command} ended with ${code}:\n${out}${err}`);
-  }
+  await Promise.all(TARGETS.map((target) => idunn(fleet, command, target)));
 }

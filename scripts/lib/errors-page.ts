@@ -8,6 +8,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   drivers: 'Drivers',
   backup: 'Backups and restores',
   adopt: 'Adopting a systemd service',
+  upgrade: 'Upgrades, and backups of a fleet',
   secrets: 'Secrets',
   setup: 'Setting up a server',
   router: 'The built-in router',

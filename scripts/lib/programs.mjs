@@ -4,6 +4,7 @@ export const PROGRAMS = [
   'attendant/rehearser',
   'daemon/check-files',
   'daemon/main',
+  'daemon/maintenance/main',
   'drivers/acme/orderer',
   'drivers/backup/archiver',
   'drivers/bubblewrap/egress/forwarder',

@@ -3,12 +3,37 @@ import { backupPath, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { type Finish, reason, withTransactionOptions } from './program-options.ts';
 
+const WHAT = 'a target; use --fleet instead for Idunn’s own records, keys and configuration';
+
+/** `--fleet` behind the command and no target, with or without a directory. Anything in between is a usage error. */
+function isOfFleet(
+  { argv }: Environment,
+  command: Command,
+  target: string | undefined,
+  onlyOfTargets: readonly string[],
+): target is undefined {
+  const options = command.opts();
+  if (target !== undefined) {
+    if (options['wholeFleet'] === true) command.error('error: name a target or --fleet, not both');
+    if (options['confirm'] !== undefined) command.error('error: --confirm goes only with --fleet');
+    return false;
+  }
+  const isNamed = argv.slice(argv.indexOf(command.name())).some((word) => /^--fleet(?:=|$)/.test(word));
+  if (!isNamed) command.error("error: missing required argument 'target', or --fleet");
+  const odd = command.options.find(
+    (one) => onlyOfTargets.includes(one.attributeName()) && one.attributeName() in options,
+  );
+  if (odd !== undefined) command.error(`error: ${odd.long} does not go with --fleet`);
+  return true;
+}
+
 /** The commands that copy a service's state out and back in. */
 export function backupCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('backup')
-    .description('write a verified copy of a target’s state, while it runs or is down')
-    .argument('<target>', 'a target', targetName)
+    .description('write a verified copy of a target’s state, or with --fleet of Idunn’s own records and keys')
+    .argument('[target]', WHAT, targetName)
+    .addOption(new Option('--whole-fleet').hideHelp())
     .option(
       '--to <file>',
       'a new .tar.gz file, or a directory for it (default: the target’s backup directory)',
@@ -23,7 +48,11 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       ]),
     )
     .addOption(reason)
-    .action(async (target: string, _options, command: Command) => {
+    .action(async (target: string | undefined, _options, command: Command) => {
+      if (isOfFleet(environment, command, target, ['list'])) {
+        const { backUpFleet } = await import('./commands/fleet-backup.ts');
+        return finish(await backUpFleet(environment, command.optsWithGlobals()));
+      }
       const { backup } = await import('./commands/backup.ts');
       finish(await backup(environment, target, command.optsWithGlobals()));
     });
@@ -31,9 +60,15 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
     idunn
       .command('restore')
       .description('stop a target, replace its state by a backup, and start it again; the old state is kept')
-      .argument('<target>', 'a target', targetName)
+      .argument('[target]', WHAT, targetName)
+      .addOption(new Option('--whole-fleet').hideHelp())
+      .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')
       .requiredOption('--from <file>', 'a file that idunn backup wrote, in this fleet or another', backupPath),
-  ).action(async (target: string, _options, command: Command) => {
+  ).action(async (target: string | undefined, _options, command: Command) => {
+    if (isOfFleet(environment, command, target, ['operationId', 'detach', 'timeout'])) {
+      const { restoreFleet } = await import('./commands/fleet-backup.ts');
+      return finish(await restoreFleet(environment, command.optsWithGlobals()));
+    }
     const { restore } = await import('./commands/restore.ts');
     finish(await restore(environment, target, command.optsWithGlobals()));
   });

@@ -28,6 +28,7 @@ import { releaseCommands } from './program-release.ts';
 import { accessCommands } from './program-remote.ts';
 import { secretCommands } from './program-secret.ts';
 import { setupCommand } from './program-setup.ts';
+import { upgradeCommands } from './program-upgrade.ts';
 
 const EXAMPLES = `
 First steps:
@@ -241,6 +242,7 @@ export function program(environment: Environment, finish: Finish): Command {
     });
   backupCommands(idunn, environment, finish);
   adoptCommand(idunn, environment, finish);
+  upgradeCommands(idunn, environment, finish);
   authorizeCommand(idunn, environment, finish);
   certificateCommands(idunn, environment, finish);
   jobCommands(idunn, environment, finish);

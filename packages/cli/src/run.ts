@@ -47,10 +47,11 @@ export async function run(environment: Environment): Promise<number> {
 /** A file that the system does not let us read or write is nothing of ours: no trace, but what to do. */
 const unusable = ({ message }: Error) => refusal('files-unusable', message);
 
-/** `--fleet` names a directory; for a stop, with nothing after it, it means every target of the fleet. */
+/** `--fleet` names a directory; for a stop, a backup or a restore, with nothing after it, it means the whole fleet. */
 function wholeFleet(argv: readonly string[]): readonly string[] {
   const isStop = argv.some((word, index) => (word === 'freeze' || word === 'hold') && VERBS.has(argv[index + 1] ?? ''));
-  if (!isStop) return argv;
+  const isBackup = argv.some((word) => word === 'backup' || word === 'restore') && !argv.includes('--');
+  if (!isStop && !isBackup) return argv;
   return argv.map((word, index) =>
     word === '--fleet' && (argv[index + 1] ?? '-').startsWith('-') ? '--whole-fleet' : word,
   );

@@ -20,6 +20,7 @@ import type { ExecEvent, ExecInput, ExecRequest } from './schemas/exec.ts';
 import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { JobRun, Jobs } from './schemas/job.ts';
+import type { MaintenanceRequest } from './schemas/maintenance.ts';
 import type { PlanAnswer } from './schemas/plan.ts';
 import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { Releases } from './schemas/releases.ts';
@@ -126,6 +127,8 @@ export interface Client {
   removal(target: string, options: { deleteState: boolean }): Promise<Answer<Removal>>;
   /** Ends the observer, the helpers and the daemon of a fleet whose targets are all down. */
   endFleet(request: FleetEndRequest): Promise<Answer<FleetEnding>>;
+  /** Enters an upgrade, or a backup of the fleet, in the history. */
+  recordMaintenance(request: MaintenanceRequest): Promise<Answer<{ readonly recorded: true }>>;
   /** Prometheus text. */
   metrics(): Promise<Answer<string>>;
 }
@@ -188,6 +191,7 @@ export function createClient(socket: DaemonAddress): Client {
     takeBuild: (target, directory) => post('/v1/builds', { target, directory }),
     removal: (target, options) => get(`/v1/targets/${encodeURIComponent(target)}/removal${query(options)}`),
     endFleet: (request) => post('/v1/fleet/end', request),
+    recordMaintenance: (request) => post('/v1/fleet/maintenance', request),
     metrics: () => askText({ socket, method: 'GET', path: '/metrics' }),
   };
 }

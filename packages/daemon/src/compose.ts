@@ -13,6 +13,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { uidOf } from '@idunn/release';
 import { Rehearsed } from './adopt/rehearsed.ts';
 import { EventLog } from './api/event-log.ts';
+import { maintenanceRoute } from './api/maintenance-route.ts';
 import type { ApiParts } from './api/parts.ts';
 import { apiServer } from './api/server.ts';
 import { attendWatched } from './attendant/attending.ts';
@@ -105,13 +106,21 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     if (event.event !== 'progress') ground.log.info({ event }, event.event);
   });
   const parts = {
-    ...apiParts(ground, drivers, engine, certificates, () => metrics.text()),
+    ...apiParts(
+      ground,
+      drivers,
+      engine,
+      certificates,
+      () => metrics.text(),
+      () => keeper.isCurrent(),
+    ),
     backups: backups.parts,
     ending,
   };
   const adopt: ApiParts['adopt'] = async (...asked) =>
     (await import('./adopt/actions.ts')).act({ ground, drivers, engine, rehearsed }, ...asked);
   const server = apiServer({ ...parts, adopt }, events, ground.log);
+  maintenanceRoute(server, parts, ground.store, ground.machine.clock);
   return ok({
     async start() {
       const begunMs = ground.machine.clock.monotonicMs();

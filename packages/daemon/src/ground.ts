@@ -98,7 +98,7 @@ export async function openGround(
 }
 
 /** Checked before, so that nothing is made through another user's link, and after: in /tmp anybody may come first. */
-async function makeDirectories(directories: Directories, uid: number): Promise<Outcome<'trusted'>> {
+export async function makeDirectories(directories: Directories, uid: number): Promise<Outcome<'trusted'>> {
   const before = await checkTrusted(directories, uid);
   if (!before.ok) return before;
   // Other users pass through here to what is theirs in it.

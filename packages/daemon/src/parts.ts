@@ -1,6 +1,7 @@
 import type { EngineApi } from '@idunn/authority';
 import { API_VERSION, type DoctorCheck, type FleetAnswer, type TargetStatus, type Version } from '@idunn/client';
-import { isDigest, ok, refusal, refused } from '@idunn/kernel';
+import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
+import { ownInstallation } from '@idunn/kernel/helper';
 import { peerOf } from '@idunn/kernel/ownership';
 import { type Fleet, loginOf } from '@idunn/release';
 import { readHistory } from './api/history.ts';
@@ -29,9 +30,6 @@ import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
 
-/** The program's own version, as its manifest says. */
-export const DAEMON_VERSION = '0.1.0';
-
 /** What the API speaks for, over the real parts. */
 export function apiParts(
   ground: Ground,
@@ -39,17 +37,27 @@ export function apiParts(
   engine: EngineApi,
   certificates: CertificateService,
   metrics: () => Promise<string>,
+  isObserverCurrent: () => boolean,
 ): Omit<ApiParts, 'backups' | 'ending'> {
   const { machine, fleet, store, keyring, directories, authority } = ground;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
-  const helpers = async (): Promise<Version['helpers']> => {
+  const { version, build } = ownInstallation();
+  const helpers = async (): Promise<Pick<Version, 'helpers' | 'outdated'>> => {
     const router = await drivers.router.look();
     const observer = await engine.target(OBSERVER_TARGET);
     const attendant = await drivers.attendant.status();
+    const isCurrent = {
+      router: router.ok && !router.value.outdated,
+      observer: isObserverCurrent(),
+      attendant: attendant.kind === 'absent' || (attendant.kind === 'seen' && !attendant.value.outdated),
+    };
     return {
-      routerPid: router.ok ? router.value.pid : null,
-      observerPid: observer?.admitted?.processes[0]?.pid ?? null,
-      attendantPid: attendant.kind === 'seen' ? attendant.value.pid : null,
+      helpers: {
+        routerPid: router.ok ? router.value.pid : null,
+        observerPid: observer?.admitted?.processes[0]?.pid ?? null,
+        attendantPid: attendant.kind === 'seen' ? attendant.value.pid : null,
+      },
+      outdated: Object.entries(isCurrent).flatMap(([name, is]) => (is ? [] : name)),
     };
   };
   const verify = createVerifier({
@@ -80,14 +88,16 @@ export function apiParts(
       return {
         schema: 'idunn.version/v1',
         api: API_VERSION,
-        version: DAEMON_VERSION,
+        version,
+        build,
+        storeFormat: STORE_FORMAT,
         fleet: fleet.last.fleet.id,
         machine: machine.name,
         directory: fleet.directory,
         pid: process.pid,
         node: process.versions.node,
         startedAt,
-        helpers: await helpers(),
+        ...(await helpers()),
       };
     },
     async fleet() {
@@ -163,7 +173,7 @@ async function doctorChecks({ store, machine, directories, fleet }: Ground, driv
       check: 'record store',
       verdict: 'bad',
       detail: error instanceof Error ? error.message : String(error),
-      remedy: `Keep a copy of ${directories.state} before anything else, then restore it from a backup.`,
+      remedy: `Keep a copy of ${directories.state} before anything else, then run idunn restore --fleet.`,
     }),
   );
   const { clock } = machine;

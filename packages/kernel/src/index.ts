@@ -72,6 +72,7 @@ export {
 } from './store/batch.ts';
 export { chained, EMPTY_HISTORY, type HistoryHead, historyEntrySchema } from './store/history.ts';
 export { type RecordCodec, type RecordKind, recordCodec } from './store/kinds.ts';
+export { STORE_FORMAT } from './store/limits.ts';
 export {
   type Batch,
   type CommitResult,
@@ -86,8 +87,8 @@ export {
   StoreFault,
 } from './store/port.ts';
 export { resultCodeOf } from './store/sqlite/faults.ts';
+export { entriesBeyond, formatOf, lockStore, returnToCopy, saveCopy } from './store/sqlite/offline.ts';
 export { openRecordStore, type SqliteRecordStore } from './store/sqlite/open.ts';
-export { STORE_FORMAT } from './store/sqlite/schema.ts';
 export { systemClock } from './system/clock.ts';
 export { randomIds } from './system/ids.ts';
 export { keepSocket } from './system/kept-socket.ts';

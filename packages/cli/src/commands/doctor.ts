@@ -11,6 +11,7 @@ import { installedUnit } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { renderDoctor } from '../render/doctor.ts';
 import { printJson, printLines } from '../render/print.ts';
+import { versionChecks } from '../upgrade/difference.ts';
 
 /** `idunn doctor`: looks, changes nothing, and fails when something is bad. A daemon adds what only it can see. */
 export async function doctor(environment: Environment, options: CommonOptions): Promise<number> {
@@ -29,6 +30,7 @@ export async function doctor(environment: Environment, options: CommonOptions): 
     await diskSpace('runtime', directories.runtime),
     await keyPermissions(directories),
     ...(await setupChecks(opened.value)),
+    ...(await versionChecks(opened.value)),
     ...(await daemonChecks(opened.value)),
   ];
   const answer: Doctor = { schema: 'idunn.doctor/v1', checks };

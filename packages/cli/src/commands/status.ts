@@ -5,6 +5,7 @@ import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderStatus } from '../render/status.ts';
 import { fit } from '../render/table.ts';
+import { ALIGN, differenceTo } from '../upgrade/difference.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
@@ -44,8 +45,14 @@ async function narrowed(
   };
 }
 
-const render = ({ environment, located, style }: Context, value: Status): string[] =>
-  renderStatus(value, `found by ${located.by}`, environment.nowMs(), style);
+function render({ environment, located, style, server }: Context, value: Status): string[] {
+  // A laptop's command need not be the server's.
+  const difference = server === undefined ? differenceTo(value.daemon) : null;
+  return [
+    ...renderStatus(value, `found by ${located.by}`, environment.nowMs(), style),
+    ...(difference === null ? [] : ['', `${style.note('note')} ${difference}`, `  ${ALIGN}`]),
+  ];
+}
 
 /** Drawn anew when something happened, and every second on a terminal so that ages stay true. */
 async function watch(context: Context, target: string | undefined): Promise<number> {

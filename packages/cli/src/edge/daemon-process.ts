@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -88,25 +88,6 @@ export async function startDetached(
       'rest.',
   );
   return answer.ok ? answer : { ok: false, refusal: { ...answer.refusal, detail: { lastOutput: lines } } };
-}
-
-/** A daemon takes up what runs before it answers, which a slow disk may draw out. */
-const START_LIMIT_MS = 300_000;
-
-/** Has the command of another version start its daemon in the background. */
-export function startThrough(command: string, fleet: string): Promise<Answer<'started'>> {
-  const words = ['--fleet', fleet, 'daemon', '--detach', '--json'];
-  return new Promise((resolve) => {
-    execFile(command, words, { timeout: START_LIMIT_MS }, (error, out, err) => {
-      if (error === null) return resolve(answered('started'));
-      if (out.includes('"idunn.refusal/v1"'))
-        return resolve({ ok: false, refusal: (JSON.parse(out) as Problem).refusal });
-      const reason = `${command} did not start the daemon`;
-      const remedy = 'Run idunn upgrade, which makes the version of this command the fleet’s.';
-      const lastOutput = (err || error.message).trimEnd().split('\n').slice(-SHOWN_LINES);
-      resolve({ ok: false, refusal: { code: 'daemon-start-failed', reason, remedy, detail: { lastOutput } } });
-    });
-  });
 }
 
 /**

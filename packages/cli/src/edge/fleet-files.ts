@@ -14,6 +14,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
+  ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
   ['state', /^(?:acme|pushes|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];
 

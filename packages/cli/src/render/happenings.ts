@@ -92,6 +92,14 @@ function tell(entries: Entries): Told {
       return jobOf(entries);
     case 'incident.opened':
       return { what: `incident ${text(body['code'])}`, outcome: last === first ? 'open' : 'closed' };
+    case 'upgrade.done':
+    case 'upgrade.failed': {
+      const [from = '', to = ''] = [body['from'], body['to']]
+        .map(objectIn)
+        .map(({ version, build }) => words(text(version), text(build).slice(0, 7)));
+      const what = words(body['back'] === true ? 'upgrade --back' : 'upgrade', `to ${to}`, from && `from ${from}`);
+      return { what, outcome: withCode(first.kind.slice('upgrade.'.length), codeIn(body)) };
+    }
     case 'continuity.deferred':
       return { what: 'restart', outcome: withCode('deferred', text(body['code'])) };
     default: {

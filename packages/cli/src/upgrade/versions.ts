@@ -3,39 +3,41 @@ import { chmod, copyFile, mkdir, open, readdir, readFile, rename, rm, stat, syml
 import { dirname, join } from 'node:path';
 import { type FleetDirectories, fleetIdIn } from '@idunn/client';
 import { STORE_FORMAT } from '@idunn/kernel';
-import { type Installation, ownInstallation } from '@idunn/kernel/helper';
+import { type IdunnInstallation, ownInstallation } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 
 /** A version that a fleet can run. A package is copied, so its root is the copy; the others stay where they are. */
-export interface KeptVersion extends Installation {
+export interface KeptVersion extends IdunnInstallation {
   /** The newest format of the record store that it opens. */
   readonly storeFormat: number;
+  /** From before `idunn upgrade`: its daemon does not name its build, and its command cannot check a fleet. */
+  readonly unnamed?: true;
 }
 
 export type VersionLink = 'current' | 'previous';
 
-export interface FleetPlace {
+export interface FleetLocation {
   readonly located: { readonly directory: string };
   readonly directories: FleetDirectories;
 }
 
 /** Among the releases, because programs with users of their own start through Idunn's launcher. */
-export const versionsOf = async ({ located, directories }: FleetPlace, id?: string): Promise<string> =>
+export const versionsOf = async ({ located, directories }: FleetLocation, id?: string): Promise<string> =>
   join(directories.releases, '.idunn', id ?? (await fleetIdIn(located.directory)) ?? '');
 
 /** The command of the version that the fleet runs. The path stays the same over upgrades; it need not exist yet. */
-export const currentCommand = async (fleet: FleetPlace, id?: string): Promise<string> =>
+export const currentCommand = async (fleet: FleetLocation, id?: string): Promise<string> =>
   commandOf(await versionsOf(fleet, id), 'current');
 
 /** Makes this command's version the fleet's, unless the fleet has one. Answers `currentCommand`. */
-export async function ensureCurrent(fleet: FleetPlace): Promise<string> {
+export async function ensureCurrent(fleet: FleetLocation): Promise<string> {
   const versions = await versionsOf(fleet);
   if ((await linked(versions, 'current')) === null) await point(versions, 'current', await keepOwn(versions));
   return commandOf(versions, 'current');
 }
 
 /** The command that starts the fleet's daemon; `null` if this one does. A clone does until a version is chosen. */
-export async function daemonStarter(fleet: FleetPlace): Promise<string | null> {
+export async function daemonStarter(fleet: FleetLocation): Promise<string | null> {
   const [versions, own] = [await versionsOf(fleet), ownInstallation()];
   if (own.kind === 'package') await ensureCurrent(fleet);
   const current = await linked(versions, 'current');

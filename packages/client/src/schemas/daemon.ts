@@ -10,6 +10,12 @@ export const version = z.object({
   schema: z.literal('idunn.version/v1'),
   api: z.int(),
   version: z.string(),
+  /** Tells two builds of one version apart. Like the next two, it is absent from a daemon before `idunn upgrade`. */
+  build: z.exactOptional(z.string()),
+  /** The format of its record store. */
+  storeFormat: z.exactOptional(z.int()),
+  /** The helpers that do not run its build yet. */
+  outdated: z.exactOptional(z.array(z.string())),
   fleet: z.string(),
   machine: z.string(),
   directory: z.string(),

@@ -11,6 +11,7 @@ export * from './exec.ts';
 export * from './history.ts';
 export * from './incidents.ts';
 export * from './job.ts';
+export * from './maintenance.ts';
 export * from './plan.ts';
 export * from './push.ts';
 export * from './releases.ts';

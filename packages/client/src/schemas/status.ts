@@ -157,7 +157,7 @@ export const status = z.object({
   machine: z.string(),
   /** The fleet's directory on the daemon's machine. */
   directory: z.string(),
-  daemon: z.object({ version: z.string(), pid: z.int(), startedAt: instant }),
+  daemon: z.object({ version: z.string(), build: z.exactOptional(z.string()), pid: z.int(), startedAt: instant }),
   /**
    * How far leases and seals protect the least isolated target. `same-user`: against crashes and bugs, not
    * against a hostile workload. `user-per-target`: against those of other targets, not between a candidate and its own

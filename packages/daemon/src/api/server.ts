@@ -200,7 +200,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
 }
 
 async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
-  const { version, pid, startedAt, fleet, machine, directory } = await parts.version();
+  const { version, build, pid, startedAt, fleet, machine, directory } = await parts.version();
   // The files first: the engine answers for what they name now. One that cannot be read hides nothing that runs.
   const bound = await parts.fleet();
   const views = await parts.engine.targets();
@@ -211,7 +211,7 @@ async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
     fleet,
     machine,
     directory,
-    daemon: { version, pid, startedAt },
+    daemon: { version, ...(build === undefined ? {} : { build }), pid, startedAt },
     separation: weakestOf(views, runsAs),
     faults: bound.ok ? bound.value.faults : [],
     incidents: parts.engine

@@ -12,6 +12,8 @@ export interface ObserverKeeper {
   ensure(): void;
   /** Tells the keeper what the engine told. */
   hear(event: EngineEvent): void;
+  /** Whether the observer that is installed has been admitted. */
+  isCurrent(): boolean;
   stop(): void;
   /** Undoes `stop`. */
   resume(): void;
@@ -36,6 +38,7 @@ export function observerKeeper(parts: {
   let retryMs = RETRY_MS.first;
   let cancelRetry: (() => void) | null = null;
   let stopped = false;
+  let isCurrent = false;
 
   async function submit(): Promise<void> {
     if (stopped) return;
@@ -78,6 +81,7 @@ export function observerKeeper(parts: {
     transaction = null;
     const good = outcome === 'admitted' || outcome === 'unchanged';
     log(`the observer: ${outcome}`, refusal);
+    isCurrent ||= good;
     if (good) retryMs = RETRY_MS.first;
     if (good && again) {
       again = false;
@@ -94,6 +98,7 @@ export function observerKeeper(parts: {
 
   return {
     ensure: () => void submit(),
+    isCurrent: () => isCurrent,
     hear(event) {
       if (event.event === 'outcome' && event.transaction === transaction) ended(event.outcome, event.refusal);
     },

@@ -14,6 +14,7 @@ import { remoteErrors } from './remote.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
 import { setupErrors } from './setup.ts';
+import { upgradeErrors } from './upgrade.ts';
 import { workloadErrors } from './workload.ts';
 
 /** Each room's part of the catalogue. */
@@ -25,6 +26,7 @@ export const catalogueByRoom = {
   drivers: driversErrors,
   backup: backupErrors,
   adopt: adoptErrors,
+  upgrade: upgradeErrors,
   secrets: secretsErrors,
   router: routerErrors,
   certificates: certificatesErrors,
@@ -44,6 +46,7 @@ const parts = {
   ...driversErrors,
   ...backupErrors,
   ...adoptErrors,
+  ...upgradeErrors,
   ...secretsErrors,
   ...routerErrors,
   ...certificatesErrors,

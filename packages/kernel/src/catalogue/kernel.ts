@@ -113,7 +113,7 @@ export const kernelErrors = entries({
   },
   'store-unreadable': {
     reason: 'The record store, or a record in it, cannot be read.',
-    remedy: 'Stop the daemon and restore the state directory from its last backup; nothing was changed.',
+    remedy: 'Stop the daemon and run idunn restore --fleet with its last backup; nothing was changed.',
     blame: 'system',
     retry: 'final',
   },

@@ -1,4 +1,4 @@
 export { installedBuild } from './build.ts';
-export { type Installation, installationAt, installationOf, ownInstallation } from './installation.ts';
+export { type IdunnInstallation, installationAt, installationOf, ownInstallation } from './installation.ts';
 export { readLines, writeLine } from './lines.ts';
 export { type HelperLaunch, startHelper } from './start.ts';

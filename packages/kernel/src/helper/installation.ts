@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { digestJson } from '../digest.ts';
 
 /** One Idunn on a disk. */
-export interface Installation {
+export interface IdunnInstallation {
   readonly version: string;
   /** Twelve hexadecimal digits, which tell two builds of one version apart. */
   readonly build: string;
@@ -14,37 +14,37 @@ export interface Installation {
 }
 
 /** The installation that this process runs from, as it is on the disk now. */
-export function ownInstallation(): Installation {
+export function ownInstallation(): IdunnInstallation {
   const own = installationOf(fileURLToPath(import.meta.url));
   if (own === null) throw new TypeError('this program lies in no installation of Idunn');
   return own;
 }
 
 /** The installation that holds a module of Idunn; `null` if there is none, or none any more. */
-export function installationOf(module: string): Installation | null {
+export function installationOf(module: string): IdunnInstallation | null {
   const [, bundle] = /^(.*)\/node_modules\/@idunn\/[^/]+\/dist\//.exec(module) ?? [];
   const [, clone] = /^(.*)\/packages\/[^/]+\/(?:dist|src|bin)\//.exec(module) ?? [];
   return (bundle === undefined ? null : bundleIn(bundle)) ?? (clone === undefined ? null : cloneIn(clone));
 }
 
 /** What is installed at the root of an installation now. */
-export const installationAt = ({ kind, root }: Pick<Installation, 'kind' | 'root'>): Installation | null =>
+export const installationAt = ({ kind, root }: Pick<IdunnInstallation, 'kind' | 'root'>): IdunnInstallation | null =>
   kind === 'clone' ? cloneIn(root) : bundleIn(kind === 'package' ? join(root, 'dist') : root);
 
-function bundleIn(directory: string): Installation | null {
+function bundleIn(directory: string): IdunnInstallation | null {
   const file = join(directory, 'version.json');
   if (!existsSync(file)) return null;
-  const { version, build } = JSON.parse(readFileSync(file, 'utf8')) as Installation;
+  const { version, build } = JSON.parse(readFileSync(file, 'utf8')) as IdunnInstallation;
   return existsSync(join(directory, `node_modules/node-linux-${process.arch}/bin/node`))
     ? { version, build, kind: 'package', root: resolve(directory, '..') }
     : { version, build: short([directory, build]), kind: 'bundle', root: directory };
 }
 
 /** The compiler writes a package's build information whenever it changes the package. */
-function cloneIn(root: string): Installation | null {
+function cloneIn(root: string): IdunnInstallation | null {
   const manifest = join(root, 'packages/daemon/package.json');
   if (!existsSync(manifest)) return null;
-  const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as Installation;
+  const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as IdunnInstallation;
   const stamps = readdirSync(join(root, 'packages'))
     .toSorted()
     .map(

@@ -10,3 +10,5 @@ export const MAX_WAITING = 10_000;
 export const MAX_GROUP = 128;
 /** Largest database file of a store, unless its owner says otherwise. */
 export const MAX_STORE_BYTES = 16 * 1024 ** 3;
+/** The format of the SQLite store that this version writes, and the newest that it opens. */
+export const STORE_FORMAT: number = 1;

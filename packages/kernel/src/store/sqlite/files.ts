@@ -25,7 +25,7 @@ export function removeFile(file: string): void {
   if (existsSync(file)) unlinkSync(file);
 }
 
-function sync(path: string): void {
+export function sync(path: string): void {
   const descriptor = openSync(path, 'r');
   try {
     fsyncSync(descriptor);

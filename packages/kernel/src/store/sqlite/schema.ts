@@ -14,8 +14,6 @@ const BUSY_TIMEOUT_MS = 2_000;
 export type StoreMigration = (database: DatabaseSync) => void;
 /** The first leads from format 1 to 2, and so on. The list only grows, and each format has a golden store. */
 const MIGRATIONS: readonly StoreMigration[] = [];
-/** The format that this version writes, and the newest that it opens. */
-export const STORE_FORMAT: number = MIGRATIONS.length + 1;
 
 /** Format 1. A new store runs the migrations too, so it cannot differ from a migrated one. */
 const TABLES = `
@@ -93,7 +91,7 @@ function migrate(database: DatabaseSync, steps: readonly StoreMigration[], forma
 }
 
 /** Writes a verified, durable copy. It replaces that of an earlier attempt, for the store may have changed since. */
-function keepCopy(database: DatabaseSync, file: string, format: number): void {
+export function keepCopy(database: DatabaseSync, file: string, format: number): void {
   const draft = `${file}.draft`;
   try {
     removeFile(draft);

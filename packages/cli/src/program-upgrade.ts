@@ -1,0 +1,28 @@
+import { type Command, Option } from 'commander';
+import type { Environment } from './edge/environment.ts';
+import { type Finish, reason } from './program-options.ts';
+
+/** The command that changes the version of Idunn that runs a fleet. */
+export function upgradeCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  idunn
+    .command('upgrade')
+    .description('move the fleet to this command’s version of Idunn, or to a package; no service is touched')
+    .argument('[package]', 'a .tgz file, or a git address or name that npm can install')
+    .option('--back', 'return to the version before the last upgrade')
+    .option('--check', 'say from what to what and check the version, but change nothing')
+    .option('--confirm <name>', 'where --back forgets records: the fleet’s id, instead of typing it')
+    .addOption(reason)
+    .addOption(new Option('--named').hideHelp())
+    .action(async (spec: string | undefined, { back }: { back?: boolean }, command: Command) => {
+      if (spec !== undefined && back === true) command.error('error: --back takes no package');
+      const { upgrade } = await import('./commands/upgrade.ts');
+      finish(await upgrade(environment, spec, command.optsWithGlobals()));
+    });
+  idunn
+    .command('__check-fleet', { hidden: true })
+    .description('read the fleet’s files and a copy of its records, for the upgrade to this version')
+    .action(async (_options, command: Command) => {
+      const { checkFleet } = await import('./commands/upgrade.ts');
+      finish(await checkFleet(environment, command.optsWithGlobals()));
+    });
+}

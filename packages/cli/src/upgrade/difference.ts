@@ -1,0 +1,31 @@
+import type { DoctorCheck, Status } from '@idunn/client';
+import { ownInstallation } from '@idunn/kernel/helper';
+import type { Context } from '../context.ts';
+import { good, note } from '../doctor/check.ts';
+import { nameOf } from './choose.ts';
+import { pendingIn } from './standing.ts';
+import { versionsOf } from './versions.ts';
+
+export const ALIGN =
+  'idunn upgrade moves the fleet to this command’s version; npm install --global changes the command.';
+
+/** In words; `null` if command and daemon are one build. */
+export function differenceTo({ version, build }: Pick<Status['daemon'], 'version' | 'build'>): string | null {
+  const own = ownInstallation();
+  const daemon = build === undefined ? `an earlier build of ${version}` : nameOf({ version, build });
+  return own.build === build ? null : `the daemon is ${daemon}, and this command is ${nameOf(own)}`;
+}
+
+/** For `idunn doctor`. */
+export async function versionChecks(context: Context): Promise<readonly DoctorCheck[]> {
+  const pending = await pendingIn(await versionsOf(context)).catch(() => null);
+  if (pending !== null) {
+    const remedy = `Unless it is still running, run idunn upgrade${pending.back ? ' --back' : ''} again.`;
+    return [note('version', `the move to ${nameOf(pending.to)} is not finished`, remedy)];
+  }
+  const daemon = await context.client.version();
+  if (!daemon.ok) return [];
+  const difference = differenceTo(daemon.value);
+  if (difference !== null) return [note('version', difference, ALIGN)];
+  return [good('version', `command and daemon are ${nameOf(ownInstallation())}`)];
+}

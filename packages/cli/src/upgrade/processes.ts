@@ -1,0 +1,93 @@
+import { readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { FleetDirectories, Version } from '@idunn/client';
+import { type IdunnInstallation, installationOf } from '@idunn/kernel/helper';
+import { removeTree } from '@idunn/kernel/ownership';
+
+export interface SeenProcess {
+  readonly pid: number;
+  readonly words: readonly string[];
+  readonly executable: string;
+}
+
+const DAEMON = /\/daemon\/(?:dist\/main\.js|src\/main\.ts)$/;
+
+/** `null` if it has ended, or is not ours to look at. */
+async function processOf(pid: number): Promise<SeenProcess | null> {
+  try {
+    const words = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
+    return { pid, words, executable: await readlink(`/proc/${pid}/exe`) };
+  } catch {
+    return null;
+  }
+}
+
+export async function processes(): Promise<readonly SeenProcess[]> {
+  const found: SeenProcess[] = [];
+  for (const name of (await readdir('/proc')).filter((one) => /^\d+$/.test(one))) {
+    const one = await processOf(Number(name));
+    if (one !== null) found.push(one);
+  }
+  return found;
+}
+
+const identityOf = (path: string): Promise<{ readonly file: string; readonly uid: number } | null> =>
+  stat(path).then(
+    ({ dev, ino, uid }) => ({ file: `${dev}:${ino}`, uid }),
+    () => null,
+  );
+
+/** Our own processes of a program whose first option names this very directory, and not its namesake in a container. */
+async function runningOn(program: RegExp, option: string, directory: string): Promise<readonly number[]> {
+  const own = await identityOf(directory);
+  const pids: number[] = [];
+  for (const { pid, words } of await processes()) {
+    const at = words.findIndex((word) => program.test(word));
+    if (at === -1 || words[at + 1] !== option) continue;
+    const its = await identityOf(`/proc/${pid}/root${resolve(words[at + 2] ?? '')}`);
+    const owner = (await identityOf(`/proc/${pid}`))?.uid;
+    if (own !== null && its?.file === own.file && owner === process.geteuid?.()) pids.push(pid);
+  }
+  return pids;
+}
+
+/** The fleet's daemons, also one that does not answer yet or any more. */
+export const daemonsOf = (fleet: string): Promise<readonly number[]> => runningOn(DAEMON, '--fleet', fleet);
+
+/** Ends the observer and deletes its activation. The next daemon starts the one of its own records. */
+export async function endObserver({ state, runtime }: FleetDirectories): Promise<void> {
+  for (const pid of await runningOn(/\/observer\/dist\/main\.js$/, '--store', join(state, 'observer'))) {
+    const environment = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '');
+    const line = environment.split('\0').find((one) => one.startsWith('IDUNN_ACTIVATION_DIRECTORY='));
+    const name = /\/([0-9a-f]+)$/.exec(line ?? '')?.[1];
+    // The files first: whoever is killed in between still finds the process, and by it the files.
+    if (name !== undefined) for (const part of ['own', 'a']) await removeTree(join(runtime, part, name));
+    signal(pid, 'SIGKILL');
+  }
+}
+
+export function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch {
+    // It has just ended.
+  }
+}
+
+export interface RunningDaemon {
+  /** `null` if its files have been replaced or deleted since it started. */
+  readonly installation: IdunnInstallation | null;
+  readonly node: string;
+  /** Started by `idunn daemon --detach`. */
+  readonly isDetached: boolean;
+}
+
+/** Where a daemon that answers runs from. */
+export async function examine({ pid, build, startedAt }: Version): Promise<RunningDaemon> {
+  const { words = [], executable = '' } = (await processOf(pid)) ?? {};
+  const main = words.find((word) => DAEMON.test(word)) ?? '';
+  const [found, status] = [installationOf(main), await stat(main).catch(() => null)];
+  const isSame = build === undefined ? (status?.ctimeMs ?? Infinity) < Date.parse(startedAt) : build === found?.build;
+  const installation = isSame && !executable.endsWith(' (deleted)') ? found : null;
+  return { installation, node: executable, isDetached: words.includes('--ready-descriptor') };
+}

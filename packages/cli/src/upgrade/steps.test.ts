@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { answered, declined } from '@idunn/client';
+import { chooseMove, type Wish } from './choose.ts';
+import { carryOut, type Intent, type UpgradeEffects, type UpgradeEnding } from './steps.ts';
+import type { KeptVersion } from './versions.ts';
+
+const version = (build: string, storeFormat: number): KeptVersion => ({
+  version: '0.1.0',
+  build,
+  kind: 'package',
+  root: `/${build}`,
+  storeFormat,
+});
+const [OLD, NEW, BROKEN] = [version('old', 1), version('new', 2), version('broken', 2)];
+
+/** A machine whose daemon migrates the store at its start, and refuses a newer one. */
+class Machine {
+  intent: Intent | null = null;
+  current: KeptVersion | null = OLD;
+  previous: KeptVersion | null = null;
+  daemon: KeptVersion | null = OLD;
+  format = 1;
+  /** The format of the copy that each build has left. */
+  readonly copies = new Map<string, number>();
+  readonly history = new Set<string>();
+
+  start(): boolean {
+    assert.equal(this.daemon, null, 'two daemons');
+    if (this.current === null || this.current.storeFormat < this.format) return false;
+    this.format = this.current.storeFormat;
+    if (this.current !== BROKEN) this.daemon = this.current;
+    return this.daemon !== null;
+  }
+
+  /** One command, which is killed after so many effects. `null` if it was, or had nothing to do. */
+  async command(wish: Wish, lives = Infinity): Promise<UpgradeEnding | null> {
+    const killed = new Error('killed');
+    const effect =
+      <A extends unknown[], R>(act: (...args: A) => R) =>
+      (...args: A): Promise<R> => {
+        const result = act(...args);
+        return --lives === 0 ? Promise.reject(killed) : Promise.resolve(result);
+      };
+    const effects: UpgradeEffects = {
+      save: effect((intent) => void (this.intent = intent)),
+      current: effect(() => this.current),
+      point: effect((link, to) => void (this[link] = to)),
+      runs: effect((one) => this.daemon === one),
+      stop: effect(() => answered((this.daemon = null))),
+      saveRecords: effect(({ build }) => {
+        assert.equal(this.daemon, null, 'the records were copied under a daemon');
+        return answered(this.copies.set(build, this.format));
+      }),
+      fitRecords: effect(({ build, storeFormat }) => {
+        assert.equal(this.daemon, null, 'the records were exchanged under a daemon');
+        if (this.format <= storeFormat) return answered(false);
+        this.format = this.copies.get(build) ?? this.format;
+        return answered(this.copies.delete(build));
+      }),
+      start: effect(() => (this.start() ? answered(true) : declined('daemon-start-failed', '', ''))),
+      settle: effect(() => answered([])),
+      record: effect(({ id, failure }) => void this.history.add(`${id} ${failure?.code ?? 'done'}`)),
+    };
+    const from = this.daemon ?? this.current;
+    const move = chooseMove({ pending: this.intent, from, fallback: from, previous: this.previous }, wish);
+    if (!move.ok) return assert.fail(move.refusal.reason);
+    const intent = { id: `to-${move.value.to.build}-${lives}`, reason: null, ...move.value };
+    return carryOut(effects, wish.kind === 'back' ? { ...intent, mayForget: true } : intent).catch((error: unknown) =>
+      error === killed ? null : Promise.reject(error),
+    );
+  }
+
+  get state() {
+    const { intent, current, previous, daemon, format } = this;
+    return { intent, current, previous, daemon, format };
+  }
+}
+
+/** Kills `first` after each effect, with and without a reboot, and hands over each machine that has work left. */
+async function eachDeath(begin: () => Promise<Machine>, first: Wish, then: (machine: Machine) => Promise<void>) {
+  for (const reboots of [false, true]) {
+    for (let lives = 1; ; lives++) {
+      const machine = await begin();
+      await machine.command(first, lives);
+      if (machine.intent === null) {
+        assert.ok(lives > 8);
+        break;
+      }
+      if (reboots) {
+        machine.daemon = null;
+        machine.start();
+      }
+      await then(machine);
+    }
+  }
+}
+
+const fresh = (): Promise<Machine> => Promise.resolve(new Machine());
+const [UP, BACK]: readonly [Wish, Wish] = [{ kind: 'own', version: NEW }, { kind: 'back' }];
+const AS_BEFORE = { intent: null, current: OLD, previous: null, daemon: OLD, format: 1 };
+
+test('I6: an upgrade that is killed at any step is finished by the next, and is entered once', () =>
+  eachDeath(fresh, UP, async (machine) => {
+    assert.equal((await machine.command(UP))?.outcome, 'done');
+    assert.deepEqual(machine.state, { intent: null, current: NEW, previous: OLD, daemon: NEW, format: 2 });
+    assert.deepEqual([machine.history.size, machine.copies.get(OLD.build)], [1, 1]);
+  }));
+
+test('I6: a version that does not come up is given up, wherever the command is killed', () =>
+  eachDeath(fresh, { kind: 'own', version: BROKEN }, async (machine) => {
+    assert.equal((await machine.command({ kind: 'own', version: BROKEN }))?.outcome, 'rolled-back');
+    assert.deepEqual(machine.state, AS_BEFORE);
+    assert.match([...machine.history].join(), /^\S+ daemon-start-failed$/);
+  }));
+
+test('I6: the way back is finished by the next, and never turns round', async () => {
+  const upgraded = async (): Promise<Machine> => {
+    const machine = new Machine();
+    await machine.command(UP);
+    return machine;
+  };
+  await eachDeath(upgraded, BACK, async (machine) => {
+    assert.equal((await machine.command(BACK))?.outcome, 'done');
+    assert.deepEqual(machine.state, AS_BEFORE);
+  });
+});
+
+test('--back withdraws an upgrade that was killed', () =>
+  eachDeath(fresh, UP, async (machine) => {
+    assert.equal((await machine.command(BACK))?.outcome, 'done');
+    assert.deepEqual(machine.state, AS_BEFORE);
+  }));
+
+test('the last version that worked stays the way back when another upgrade follows a killed one', () =>
+  eachDeath(fresh, { kind: 'own', version: BROKEN }, async (machine) => {
+    await machine.command(UP);
+    assert.deepEqual([machine.daemon, machine.previous], [NEW, OLD]);
+  }));

@@ -1,0 +1,39 @@
+import { askedEntry, WHOLE_FLEET } from '@idunn/authority';
+import { maintenanceRequest } from '@idunn/client/schemas';
+import { type Clock, type JsonObject, ok, type RecordStore, StoreFault } from '@idunn/kernel';
+import type { FastifyInstance } from 'fastify';
+import { readBody, send } from './answer.ts';
+import type { ApiParts } from './parts.ts';
+import { whoAsks } from './requester.ts';
+
+/** An upgrade that is told twice is found among so many of the fleet's newest entries. */
+const RECENT_ENTRIES = 100;
+
+/** `POST /v1/fleet/maintenance`: enters in the history what a command has done beside the daemon. */
+export function maintenanceRoute(
+  server: FastifyInstance,
+  parts: Pick<ApiParts, 'requester'>,
+  store: Pick<RecordStore, 'history' | 'commit'>,
+  clock: Clock,
+): void {
+  server.post('/v1/fleet/maintenance', async (request, reply) => {
+    const read = readBody(maintenanceRequest, request.body);
+    if (!read.ok) return send(reply, read);
+    const { kind, ...body } = read.value;
+    const recent = await store.history({ subject: WHOLE_FLEET, limit: RECENT_ENTRIES, newestFirst: true });
+    const isRepeat =
+      'upgrade' in body &&
+      recent.some((one) => one.kind === kind && (one.body as JsonObject)['upgrade'] === body.upgrade);
+    if (!isRepeat) {
+      const entry = askedEntry(await whoAsks(parts, request), {
+        kind,
+        subject: WHOLE_FLEET,
+        atMs: clock.wallMs(),
+        body,
+      });
+      const result = await store.commit({ mutations: [], history: [entry] });
+      if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `${kind}: ${result.kind}`);
+    }
+    return send(reply, ok({ recorded: true }));
+  });
+}

@@ -1,0 +1,48 @@
+// What a backup of a fleet holds. Everything is taken unless a rule here leaves it out, so nothing new is forgotten.
+import { WHOLE_FLEET } from '@idunn/authority';
+import type { Fleet, StateContract } from '@idunn/release';
+import { RECORDS } from './site.ts';
+
+/** The fleet's directory and its state directory are the stores of an ordinary backup, under an id of no target. */
+export const FLEET_STATE: StateContract = {
+  stateId: WHOLE_FLEET,
+  schema: 'idunn.fleet-backup/v1',
+  accepts: ['idunn.fleet-backup/v1'],
+  root: '/',
+  stores: [
+    { id: 'configuration', kind: 'files', path: 'configuration' },
+    { id: 'idunn', kind: 'files', path: 'idunn' },
+    { id: 'records', kind: 'sqlite', path: `idunn/${RECORDS}` },
+  ],
+  lease: 'file',
+  fence: 'tree-empty',
+};
+
+/** What describes the processes and units of one machine. */
+export const OF_PROCESSES = /^(?:adoptions|observer|(?:router|attendant)\.json(?:\..+)?)$/;
+/** Work under way, other backups, and the side files and copies of the store. */
+const OF_NO_WORTH = /^(?:\..*|rehearsals|copies|backups|.*\.tar\.gz|records\.sqlite[-.].+)$/;
+
+/** Whether an entry of the state directory is taken. */
+export const isOwnState = (name: string): boolean => !OF_PROCESSES.test(name) && !OF_NO_WORTH.test(name);
+
+/** Whether an entry of the fleet's directory is taken. */
+export const isConfiguration = (name: string): boolean => !/^\.|\.tar\.gz$/.test(name);
+
+/** Directories that may lie in the two and are no part of them: Idunn's others, states, backups and repositories. */
+export const foreignPlaces = ({ root, directories, bindings }: Fleet): readonly string[] => [
+  root,
+  ...Object.values(directories),
+  ...[...bindings.values()].flatMap(({ binding }) =>
+    pathsIn(binding).flatMap(({ field, path }) => (/(?:root|origin)$/.test(field) ? path : [])),
+  ),
+];
+
+const PATH_FIELD = /(?:^|[._])(?:origin|root|file|certificate|key|source)$|interpreter.*\.path$/;
+
+/** The paths of this machine that a binding names, each with its field. */
+export function pathsIn(value: unknown, field = ''): readonly { readonly field: string; readonly path: string }[] {
+  if (typeof value === 'string') return value.startsWith('/') && PATH_FIELD.test(field) ? [{ field, path: value }] : [];
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([name, below]) => pathsIn(below, field === '' ? name : `${field}.${name}`));
+}

@@ -1,0 +1,47 @@
+// What is done to a fleet's own files beside its daemon, or without one. Reads one JSON document on standard input and
+// prints one on standard output.
+import { homedir } from 'node:os';
+import { text } from 'node:stream/consumers';
+import type { MaintenanceOrders } from '@idunn/client';
+import { type Outcome, ownUser, refusal, refused, StoreFault, systemClock, systemTimers } from '@idunn/kernel';
+import { backUpFleet } from './backup.ts';
+import { checkFleet, recordedSince, returnRecords, saveRecords } from './records.ts';
+import { restoreFleet } from './restore.ts';
+import type { Site } from './site.ts';
+import { verifyFleetBackup } from './unpack.ts';
+
+type Kind = keyof MaintenanceOrders;
+type Work<K extends Kind> = (
+  site: Site,
+  ask: MaintenanceOrders[K]['ask'],
+) => Promise<Outcome<MaintenanceOrders[K]['answer']>>;
+
+const WORK: { readonly [K in Kind]: Work<K> } = {
+  check: checkFleet,
+  saveRecords,
+  recordedSince,
+  returnRecords,
+  backup: backUpFleet,
+  verify: verifyFleetBackup,
+  restore: restoreFleet,
+};
+
+interface Orders<K extends Kind> {
+  readonly kind: K;
+  readonly directory: string;
+  readonly ask: MaintenanceOrders[K]['ask'];
+}
+
+function follow<K extends Kind>({ kind, directory, ask }: Orders<K>): Promise<Outcome<unknown>> {
+  const account = { root: process.geteuid?.() === 0, home: homedir(), environment: process.env };
+  return WORK[kind]({ directory, account, user: ownUser(), clock: systemClock(), timers: systemTimers }, ask);
+}
+
+// Keys pass through here.
+process.umask(0o077);
+const outcome = await follow(JSON.parse(await text(process.stdin)) as Orders<Kind>).catch((error: unknown) => {
+  if (error instanceof StoreFault) return refused(refusal(error.code, error.message));
+  if (error instanceof Error && 'syscall' in error) return refused(refusal('files-unusable', error.message));
+  throw error;
+});
+process.stdout.write(`${JSON.stringify(outcome)}\n`);

@@ -1,0 +1,82 @@
+import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
+import { cp, mkdir, open, readdir, rename, rmdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { removeTree } from '@idunn/kernel/ownership';
+import { isOwnState, OF_PROCESSES } from './content.ts';
+import { namesIn, RECORDS } from './site.ts';
+
+/** Lies in the state directory while a restore is under way. */
+const RESTORING = '.restoring';
+
+/** Keys that an interrupted restore has brought are its own to replace. */
+export const hasRecordsOrKeys = (state: string): boolean =>
+  existsSync(join(state, RECORDS)) || (existsSync(join(state, 'keys')) && !existsSync(join(state, RESTORING)));
+
+/** Moves in what a directory of the same disk lacks. Answers the files that it has with other content. */
+export async function addMissing(from: string, to: string): Promise<string[]> {
+  const kept: string[] = [];
+  for (const name of await namesIn(from)) {
+    const [source, place] = [join(from, name), join(to, name)];
+    const [ours, theirs] = [lstatSync(source), statSync(place, { throwIfNoEntry: false })];
+    if (theirs === undefined) {
+      await syncTree(source);
+      await rename(source, place);
+    } else if (ours.isDirectory() && theirs.isDirectory()) kept.push(...(await addMissing(source, place)));
+    else if (!ours.isFile() || !theirs.isFile() || !readFileSync(source).equals(readFileSync(place))) kept.push(place);
+  }
+  await sync(to);
+  return kept;
+}
+
+/** A log without its store would be applied to another, and a key in rotation belongs to the records beside it. */
+const GOES_WITH_RECORDS = /^(?:records\.sqlite(?:-wal|-shm)?|secrets\.key.*)$/;
+
+/**
+ * Replaces records and keys, under the store's lock. The records go first and come last, so a daemon never finds those
+ * of one fleet with the keys of another. Answers the directory with what was there; `null` if nothing was.
+ */
+export async function exchange(
+  from: string,
+  state: string,
+  { resumes, nowMs }: { readonly resumes: boolean; readonly nowMs: number },
+  move: typeof rename = rename,
+): Promise<string | null> {
+  const [incoming, outgoing] = [join(state, RESTORING, 'new'), join(state, RESTORING, 'old')];
+  const names = (await namesIn(from)).filter(isOwnState);
+  await removeTree(incoming);
+  for (const directory of [incoming, outgoing]) await mkdir(directory, { recursive: true });
+  for (const name of names)
+    await cp(join(from, name), join(incoming, name), { recursive: true, verbatimSymlinks: true });
+  await syncTree(join(state, RESTORING));
+
+  const goes = (name: string): boolean =>
+    names.includes(name) || GOES_WITH_RECORDS.test(name) || (!resumes && OF_PROCESSES.test(name));
+  for (const name of recordsLast((await namesIn(state)).filter(goes)).toReversed()) {
+    // What an interrupted restore has put aside stays there.
+    await move(join(state, name), join(outgoing, existsSync(join(outgoing, name)) ? `${name}.${nowMs}` : name));
+  }
+  for (const name of recordsLast(names)) {
+    await sync(state);
+    await move(join(incoming, name), join(state, name));
+  }
+  const time = new Date(nowMs).toISOString().replaceAll(':', '-');
+  const replaced = (await namesIn(outgoing)).length === 0 ? null : join(state, `.replaced-${time}`);
+  await (replaced === null ? rmdir(outgoing) : move(outgoing, replaced));
+  await removeTree(join(state, RESTORING));
+  await sync(state);
+  return replaced;
+}
+
+const recordsLast = (names: readonly string[]): readonly string[] =>
+  names.toSorted((a, b) => Number(a === RECORDS) - Number(b === RECORDS));
+
+async function syncTree(path: string): Promise<void> {
+  const status = lstatSync(path);
+  if (status.isDirectory()) for (const name of await readdir(path)) await syncTree(join(path, name));
+  if (!status.isSymbolicLink()) await sync(path);
+}
+
+async function sync(path: string): Promise<void> {
+  await using handle = await open(path, 'r');
+  await handle.sync();
+}

@@ -1,0 +1,58 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { FleetCheck } from '@idunn/client';
+import { entriesBeyond, formatOf, type Outcome, ok, returnToCopy, StoreFault, saveCopy } from '@idunn/kernel';
+import { openFleet } from '../fleet/fleet-source.ts';
+import { OBSERVER_TARGET } from '../ground.ts';
+import { copyStores, RECORDS, type Site, scratchIn, withCopy } from './site.ts';
+
+/** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
+export async function checkFleet(site: Site): Promise<Outcome<FleetCheck>> {
+  const opened = await openFleet(site.directory, site.account);
+  if (!opened.ok) return opened;
+  const { fleet, faults } = opened.value.last;
+  const { state } = fleet.directories;
+  const faulty = faults.map(({ file, line, message }) => ({ file, line, message }));
+  const storeFormat = formatOf(join(state, RECORDS));
+  if (storeFormat === null) return ok({ faulty, storeFormat, unreadable: null });
+  await using scratch = await scratchIn(state);
+  const to = join(scratch.path, 'copy');
+  const copied = await copyStores(site, {
+    from: state,
+    to,
+    stores: [{ id: 'records', kind: 'sqlite', path: RECORDS }],
+  });
+  if (!copied.ok) return copied;
+  const unreadable = await withCopy(site, join(to, RECORDS), () => Promise.resolve(null)).catch((error: unknown) => {
+    // A full disk says nothing about the records.
+    if (!(error instanceof StoreFault) || !/unreadable|version-unknown/.test(error.code)) throw error;
+    return error.message.replaceAll(to, state);
+  });
+  return ok({ faulty, storeFormat, unreadable });
+}
+
+/** Works on the store, and on the copy of it that a build has left. */
+const onCopy =
+  <T>(act: (file: string, copy: string) => T) =>
+  async ({ directory, account }: Site, { build }: { readonly build: string }): Promise<Outcome<T>> => {
+    const opened = await openFleet(directory, account);
+    if (!opened.ok) return opened;
+    const file = join(opened.value.last.fleet.directories.state, RECORDS);
+    return ok(act(file, `${file}.of-${build}`));
+  };
+
+export const saveRecords = onCopy((file, copy): null => {
+  saveCopy(file, copy);
+  return null;
+});
+
+export const returnRecords = onCopy(returnToCopy);
+
+/** Steps of a command that has an entry of its own, and the upgrade itself. */
+const NO_LOSS = /^(?:transaction|upgrade)\./;
+
+export const recordedSince = onCopy((file, copy): readonly string[] | null => {
+  if (!existsSync(copy)) return null;
+  const lost = entriesBeyond(file, copy).filter((one) => one.subject !== OBSERVER_TARGET && !NO_LOSS.test(one.kind));
+  return lost.map(({ subject, kind }) => `${subject} ${kind}`);
+});

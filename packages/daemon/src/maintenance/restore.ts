@@ -1,0 +1,103 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { askedEntry, deleteRecords, RECORD_KINDS, recordsOf, WHOLE_FLEET } from '@idunn/authority';
+import type { FleetBackup, FleetRestore } from '@idunn/client';
+import { lockStore, type Outcome, ok, type RecordStore, refusal, refused, StoreFault } from '@idunn/kernel';
+import { type Fleet, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
+import { openFleet } from '../fleet/fleet-source.ts';
+import { makeDirectories } from '../ground.ts';
+import { listRecords } from '../records.ts';
+import { pathsIn } from './content.ts';
+import { addMissing, exchange, hasRecordsOrKeys } from './place.ts';
+import { ALL_KINDS, RECORDS, type Site, scratchIn, withCopy } from './site.ts';
+import { unpackFleet } from './unpack.ts';
+
+interface RestoreOrder {
+  readonly file: string;
+  /** The fleet's id, where records or keys may be replaced. */
+  readonly confirm: string | null;
+  readonly reason: string | null;
+}
+
+/** Puts a fleet's backup in place, and starts nothing. It can be repeated after an interruption. */
+export async function restoreFleet(
+  site: Site,
+  { file, confirm, reason }: RestoreOrder,
+): Promise<Outcome<FleetRestore>> {
+  const { directory } = site;
+  await using scratch = await scratchIn(directory);
+  const [configuration, own] = [join(scratch.path, 'all/configuration'), join(scratch.path, 'all/idunn')];
+  const backup = await unpackFleet(site, file, join(scratch.path, 'all'));
+  if (!backup.ok) return backup;
+
+  // A fleet.toml that is here names the directories of this machine.
+  const fleetFile = join(existsSync(join(directory, 'fleet.toml')) ? directory : configuration, 'fleet.toml');
+  const parsed = parseFleet(await readFile(fleetFile), join(directory, 'fleet.toml'));
+  if (!parsed.ok) return parsed;
+  const { id } = parsed.value.fleet;
+  if (id !== backup.value.fleet) {
+    const why = `${file} is a backup of the fleet ${backup.value.fleet}, and ${directory} holds the fleet ${id}.`;
+    return refused(refusal('fleet-exists', why));
+  }
+  const directories = resolveDirectories(directory, parsed.value.fleet, site.account);
+  const { state } = directories;
+  const made = await makeDirectories(directories, site.user.uid);
+  if (!made.ok) return made;
+  using held = new DisposableStack();
+  held.use(lockStore(join(state, RECORDS)));
+  if (confirm !== id && hasRecordsOrKeys(state)) {
+    const remedy = `To put them aside and go back to the backup, add --confirm ${id}.`;
+    return refused(refusal('fleet-exists', `${state} holds records or keys of the fleet ${id}.`, { remedy }));
+  }
+
+  const resumes = await withCopy(site, join(own, RECORDS), async (store) => {
+    const isHome = await hasRelease(store, directories.releases);
+    if (!isHome) await forgetDeployments(store);
+    await enter(site, store, backup.value, reason);
+    return isHome;
+  });
+  const kept = await addMissing(configuration, directory);
+  const replaced = await exchange(own, state, { resumes, nowMs: site.clock.wallMs() });
+  const opened = await openFleet(directory, site.account);
+  if (!opened.ok) return opened;
+  const targets = opened.value.last.targets.map((target) => needsOf(opened.value.last.fleet, target));
+  return ok({ schema: 'idunn.fleet-restore/v1', backup: backup.value, directory, resumes, kept, replaced, targets });
+}
+
+const hasRelease = async (store: RecordStore, releases: string): Promise<boolean> =>
+  (await listRecords(store, 'incarnation', null)).some(({ release }) =>
+    existsSync(join(releaseDirectory(releases, release.release), 'release.json')),
+  );
+
+/**
+ * The records of processes and releases are true of one machine only. Without them nothing starts here until somebody
+ * asks for it, who can first make sure that the old machine has stopped (I1).
+ */
+async function forgetDeployments(store: RecordStore): Promise<void> {
+  for (const kind of ALL_KINDS.filter((one) => one.space === 'journal' || RECORD_KINDS.includes(one))) {
+    await deleteRecords(
+      store,
+      (await recordsOf(store, kind, null)).map(({ key }) => key),
+    );
+  }
+}
+
+async function enter(
+  { user, clock }: Site,
+  store: RecordStore,
+  backup: FleetBackup,
+  reason: string | null,
+): Promise<void> {
+  const by = { actor: `user:${user.name}`, tenant: 'local', ...(reason === null ? {} : { reason }) };
+  const body = { file: backup.file, digest: backup.digest, takenAt: backup.takenAt };
+  const entry = askedEntry(by, { kind: 'fleet.restored', subject: WHOLE_FLEET, atMs: clock.wallMs(), body });
+  const { kind } = await store.commit({ mutations: [], history: [entry] });
+  if (kind !== 'committed') throw new StoreFault('store-write-failed', `the entry of the restore: ${kind}`);
+}
+
+function needsOf({ bindings }: Fleet, target: string): FleetRestore['targets'][number] {
+  const binding = bindings.get(target)?.binding;
+  const missing = pathsIn(binding).filter(({ path }) => !existsSync(path));
+  return { target, stateRoot: binding?.state?.root ?? null, missing };
+}

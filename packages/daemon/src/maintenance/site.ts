@@ -1,0 +1,77 @@
+import { existsSync } from 'node:fs';
+import { mkdir, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { RECORD_KINDS, recordsOf } from '@idunn/authority';
+import { runCopier } from '@idunn/drivers';
+import {
+  type Clock,
+  type Outcome,
+  ok,
+  openRecordStore,
+  refusal,
+  refused,
+  type SqliteRecordStore,
+  type Timers,
+} from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { DirectoryOwner, StateStore } from '@idunn/release';
+import { DAEMON_KINDS } from '../ground.ts';
+
+/** Where the work is done, and by whom. */
+export interface Site {
+  /** The fleet's directory. */
+  readonly directory: string;
+  readonly account: DirectoryOwner;
+  readonly user: { readonly name: string; readonly uid: number };
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+export const RECORDS = 'records.sqlite';
+export const ALL_KINDS = [...RECORD_KINDS, ...DAEMON_KINDS] as const;
+
+export const namesIn = (directory: string): Promise<readonly string[]> =>
+  readdir(directory).then(
+    (names) => names.toSorted(),
+    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? [] : Promise.reject(error)),
+  );
+
+/** A private directory until it is disposed of. Those of processes that were killed go first: they hold keys. */
+export async function scratchIn(parent: string): Promise<AsyncDisposable & { readonly path: string }> {
+  for (const name of await namesIn(parent)) {
+    const pid = Number(/^\.idunn-scratch-(\d+)$/.exec(name)?.[1] ?? 0);
+    if (pid === process.pid || (pid > 0 && !existsSync(`/proc/${pid}`))) await removeTree(join(parent, name));
+  }
+  const path = join(parent, `.idunn-scratch-${process.pid}`);
+  await mkdir(path, { mode: 0o700 });
+  return { path, [Symbol.asyncDispose]: () => removeTree(path) };
+}
+
+/** The verified copy of databases and directories that may be written meanwhile. Answers its flaws. */
+export async function copyStores(
+  { timers }: Site,
+  orders: { readonly from: string; readonly to: string; readonly stores: readonly StateStore[] },
+): Promise<Outcome<readonly string[]>> {
+  const site = { activation: 'maintenance', timers, signal: new AbortController().signal };
+  const copied = await runCopier({ ...orders, limitBytes: Number.MAX_SAFE_INTEGER, isKept: true }, site);
+  if (copied.kind === 'copied') return ok(copied.flaws ?? []);
+  return 'because' in copied
+    ? refused(refusal('files-unusable', `${orders.from} could not be copied: ${copied.because}.`))
+    : refused(refusal('backup-no-space', `There is no room for ${copied.bytes} bytes in ${orders.to}.`));
+}
+
+/** Opens a private copy of a store as a daemon would, and reads every record and the history. Throws `StoreFault`. */
+export async function withCopy<T>(
+  { clock }: Site,
+  file: string,
+  use: (store: SqliteRecordStore) => Promise<T>,
+): Promise<T> {
+  const store = await openRecordStore({ file, kinds: ALL_KINDS, clock });
+  try {
+    for (const kind of ALL_KINDS) await recordsOf(store, kind, null);
+    await store.verifyHistory();
+    return await use(store);
+  } finally {
+    await store.close();
+  }
+}

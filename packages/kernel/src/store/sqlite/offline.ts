@@ -1,0 +1,87 @@
+// What is done to the files of a store by a process that has not opened it as its daemon.
+import { existsSync, linkSync, renameSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { holdLock } from '../../system/process-lock.ts';
+import { StoreFault } from '../port.ts';
+import { createPrivateFile, sync } from './files.ts';
+import { keepCopy } from './schema.ts';
+
+const BUSY_TIMEOUT_MS = 2_000;
+
+/** `null` if there is no store. */
+export const formatOf = (file: string): number | null =>
+  existsSync(file)
+    ? read(file, (database) => Number(database.prepare('PRAGMA user_version').get()?.['user_version']))
+    : null;
+
+/** The history entries that a store has beyond one of its copies, each subject and kind once. */
+export function entriesBeyond(
+  file: string,
+  copy: string,
+): readonly { readonly subject: string; readonly kind: string }[] {
+  const last = read(copy, (database) => Number(database.prepare('SELECT sequence FROM head').get()?.['sequence']));
+  const since = "SELECT DISTINCT subject, entry ->> 'kind' AS kind FROM history WHERE sequence > ? ORDER BY 1, 2";
+  const rows = read(file, (database) => database.prepare(since).all(last));
+  return rows.map((row) => ({ subject: String(row['subject']), kind: String(row['kind']) }));
+}
+
+/** Keeps every daemon from the store until it is disposed of. Throws `StoreFault` `store-locked`. */
+export function lockStore(file: string): Disposable {
+  createPrivateFile(`${file}.lock`);
+  const lock = holdLock(`${file}.lock`);
+  if (lock.kind === 'failed') throw new StoreFault('store-unreadable', `${file} cannot be locked: ${lock.because}.`);
+  if (lock.kind === 'elsewhere') throw new StoreFault('store-locked', `A daemon uses the record store ${file}.`);
+  return { [Symbol.dispose]: () => lock.release() };
+}
+
+/** Writes a verified copy of a store that no daemon uses, in the place of an earlier one. */
+export function saveCopy(file: string, copy: string): void {
+  const format = formatOf(file);
+  if (format === null) return;
+  using held = new DisposableStack();
+  held.use(lockStore(file));
+  using database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
+  keepCopy(database, copy, format);
+}
+
+/**
+ * Puts a copy in the place of a store, and answers where that is kept; `null` if there is no copy, or none any more.
+ * One rename does it, so a crash leaves one store or the other.
+ */
+export function returnToCopy(file: string, copy: string): string | null {
+  if (formatOf(copy) === null) return null;
+  using held = new DisposableStack();
+  held.use(lockStore(file));
+  const aside = freeName(`${file}.left`);
+  // Its log must be gone: it would be applied to the copy.
+  const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
+  try {
+    database.exec('PRAGMA journal_mode = DELETE');
+  } finally {
+    database.close();
+  }
+  linkSync(file, aside);
+  renameSync(copy, file);
+  sync(dirname(file));
+  return aside;
+}
+
+function freeName(name: string): string {
+  for (let count = 1; ; count++) {
+    const free = count === 1 ? name : `${name}.${count}`;
+    if (!existsSync(free)) return free;
+  }
+}
+
+function read<T>(file: string, query: (database: DatabaseSync) => T): T {
+  let database: DatabaseSync | undefined;
+  try {
+    database = new DatabaseSync(file, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
+    return query(database);
+  } catch (cause) {
+    throw new StoreFault('store-unreadable', `The record store ${file} cannot be read: ${String(cause)}.`, { cause });
+  } finally {
+    database?.close();
+  }
+}
