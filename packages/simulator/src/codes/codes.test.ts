@@ -45,6 +45,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'removal-frozen': 'the answer to a removal; down.test.ts reaches it',
   'removal-incomplete': 'an incident of a removal; down.test.ts reaches it',
   'target-being-removed': 'the answer during a removal; down.test.ts reaches it',
+  'certificate-order-failed': 'the daemon reports it; the simulated proxy serves no TLS',
   'route-certificate-expiring': 'the simulated proxy serves no TLS',
   'route-certificate-unusable': 'the simulated proxy serves no TLS',
   'router-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',
