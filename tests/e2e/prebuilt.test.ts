@@ -100,12 +100,14 @@ test('a target reuses the result of a step, and then is deployed from what was b
     assert.deepEqual(files.requests, []);
   });
 
+  let uploaded = '';
   await t.test('a directory is uploaded, and the records say who brought it', async () => {
     await writeFile(join(dist, 'server.cjs'), program('uploaded'));
     await symlink('server.cjs', join(dist, 'latest'));
     await said(0, 'up', '--artifact', `app=${dist}`);
     assert.equal(await serves(), 'uploaded');
-    assert.match(await said(0, 'inspect'), /app: sha256:\w{64} uploaded by \w+:\S+; not built by Idunn/);
+    const brought = /app: (sha256:\w{64}) uploaded by \w+:\S+; not built by Idunn/.exec(await said(0, 'inspect'));
+    uploaded = brought?.[1] ?? assert.fail('inspect does not say who brought it');
     assert.match(await said(0, 'verify'), /prebuilt app/);
     const statement = Buffer.from(JSON.parse(await sealed('provenance.json')).payload, 'base64').toString();
     assert.match(statement, /"buildType":"urn:idunn:prebuilt:v1".*"broughtBy":"\w+:/);
@@ -116,6 +118,8 @@ test('a target reuses the result of a step, and then is deployed from what was b
   await t.test('a new commit comes by URL, and only with the digest that is named', async () => {
     await fleet.commit({ 'app/notes': 'more' });
     assert.match(await said(3, 'up'), /prebuilt-missing/);
+    // Sealing has deleted the upload, as it has for a command that was queued behind it with the same file.
+    await said(0, 'up', '--artifact', `app=${uploaded}`);
     assert.match(await said(5, 'up', '--artifact', byUrl('/app/a.tgz', digestBytes(''))), /input-digest-mismatch/);
     await said(0, 'up', '--artifact', byUrl('/app/a.tgz'));
     assert.equal(await serves(), 'downloaded');

@@ -51,14 +51,15 @@ function buildRows({ inputs, steps }: PlanAnswer, { artifacts, build }: SealedRe
   ];
 }
 
-function sealRows({ release, sealedAt, transaction, directory, receipt }: DossierAnswer): Row[] {
+function sealRows({ plan, release, sealedAt, transaction, directory, receipt }: DossierAnswer): Row[] {
+  const sealer = plan.prebuilt === undefined ? 'builder' : 'sealer';
   return [
     ['release', release.release],
     ['installed', directory],
     ['plan', release.plan],
     ['binding', release.bindingDigest],
-    ['builder', release.sealedBy],
-    ['provenance', `${release.provenance}, signed by the builder`],
+    [sealer, release.sealedBy],
+    ['provenance', `${release.provenance}, signed by the ${sealer}`],
     ['sealed', `${sealedAt} in ${transaction}`],
     ...(receipt === null ? [] : [['ready', `${receipt}, the observer’s receipt that it was admitted on`] as const]),
   ];

@@ -145,6 +145,11 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
         // The last note may name a file, which is of no use when it is cut.
         printLines(out, [line.phase === 'complete' ? text : fit(text, out.columns)]);
       }
+      const { step } = progress;
+      // A step that did not run is over at once, and would never be seen.
+      if (step !== null && step.step !== before.step?.step && step.text.startsWith('reused ')) {
+        printLines(out, [fit(`      ${step.step}: ${printable(step.text)}`, out.columns)]);
+      }
       if (progress.outcome !== null && before.outcome === null) {
         printLines(out, renderOutcome(progress.outcome, style, progress.request));
       }

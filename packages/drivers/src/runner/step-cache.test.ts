@@ -44,7 +44,7 @@ fs.linkSync('modules/run', 'modules/linked');
 fs.symlinkSync('run', 'modules/latest');
 `;
 
-async function app(context: TestContext, more = '') {
+async function app(context: TestContext, more = '', kind = 'host-native') {
   const work = await temporary(context);
   const tools = join(work, 'tools');
   await mkdir(tools);
@@ -53,7 +53,7 @@ async function app(context: TestContext, more = '') {
   await repository.write('install.cjs', INSTALL);
   await repository.write('pins/lock', 'one');
   const binding = bindingText(repository.path, first).replace('allowed_', `environment = { PATH = "${tools}" }\n$&`);
-  const made = await bench(context, { bindings: { app: binding + more } });
+  const made = await bench(context, { bindings: { app: binding.replace('host-native', kind) + more } });
   const { cache, releases } = made.fleet.directories;
   const notes: string[] = [];
   let commits = 0;
@@ -110,6 +110,13 @@ test('a cached step sees only its inputs, and runs again only when something tha
     clock: systemClock(),
   });
   assert.deepEqual(await readdir(join(fleet.directories.cache, 'steps')), []);
+});
+
+test('a sandboxed step is cached like any other', async (t) => {
+  const { build } = await app(t, '', 'bubblewrap');
+  const [first, second] = [await build(), await build()];
+  assert.equal(second.run, first.run);
+  assert.equal(await text(join(second.directory, 'app/modules/lock')), 'one+');
 });
 
 test('F27: an entry that a death left half made, or that was changed, is never used', async (t) => {

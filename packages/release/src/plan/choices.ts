@@ -46,7 +46,7 @@ export function withChoices(plan: Plan, binding: Binding, choices: BuildChoices,
 }
 
 /** What an earlier plan was brought, if it is of the same commit, recipe and authorized build as this one. */
-export function prebuiltIn(earlier: Plan | null, plan: Plan): readonly PrebuiltArtifact[] {
+function prebuiltIn(earlier: Plan | null, plan: Plan): readonly PrebuiltArtifact[] {
   const subjectOf = ({ source }: Plan): string =>
     `${source.commit} ${source.recipeDigest} ${source.authorization?.build ?? ''}`;
   return earlier !== null && subjectOf(earlier) === subjectOf(plan) ? (earlier.prebuilt?.artifacts ?? []) : [];

@@ -2,7 +2,7 @@ import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { ArtifactSpec, Plan } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
-import { prebuiltIn, whyIncomplete } from '../plan/choices.ts';
+import { whyIncomplete } from '../plan/choices.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -58,16 +58,18 @@ export async function placePrebuilt(
   return ok(NO_STEPS);
 }
 
-/** The release that served last, if it is intact and was made of the same file. So no file is kept beside it. */
+/**
+ * The release that served last, if it is intact and was made of the same file by the same recipe. So no file is kept
+ * beside it, also for a queued deployment of another commit that was built to the same bytes.
+ */
 async function releaseWith(
   ports: ReleaseServicePorts,
   plan: Plan,
   { id, sha256 }: PrebuiltArtifact,
 ): Promise<SealedRelease | null> {
   const served = await ports.served(plan.target);
-  if (served === null || !prebuiltIn(served.plan, plan).some((one) => one.id === id && one.sha256 === sha256)) {
-    return null;
-  }
+  if (served?.plan.source.recipeDigest !== plan.source.recipeDigest) return null;
+  if (served.plan.prebuilt?.artifacts.some((one) => one.id === id && one.sha256 === sha256) !== true) return null;
   const verified = await ports.releases.verify(served.release);
   return verified.ok ? verified.value : null;
 }
