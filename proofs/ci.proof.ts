@@ -1,7 +1,8 @@
-import { copyFileSync, readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Fleet, makeFleet, type Ran } from '../tests/e2e/lib/fleet.ts';
-import { addNotes } from '../tests/e2e/lib/notes.ts';
+import { addNotes, type NotesTarget, notesServer } from '../tests/e2e/lib/notes.ts';
 import { documentedJobs, NO_SSHD, type Sshd, startSshd, type Variables } from '../tests/e2e/lib/sshd.ts';
 import { commandEntries } from '../tests/house/lib/surface/commands.ts';
 import { type AskBridge, apiPaths, BRIDGE_COMMAND, rawClient, worksRemotely } from './lib/bridge.ts';
@@ -48,12 +49,14 @@ export const proof: Proof = {
       await trial.ssh();
       const recorded = (await trial.asked()).slice(before.length);
       const [served, actor] = [await notes.served(), await trial.underAnotherName()];
+      const brought = await trial.bring(notes);
       const { denied, through, blocked } = trial;
       return {
-        figures: { routes, commands, denied, actor, through, recorded, blocked },
+        figures: { routes, commands, denied, actor, brought, through, recorded, blocked },
         claims: [
           claim('the documented job deploys with the key', served === 'from ci'),
           claim('the history names the key, whatever name it claims', /^(?:login|user):[^/]+\/key:ci$/.test(actor)),
+          claim('it deploys a pushed commit and an uploaded artifact', brought.join() === 'pushed,uploaded'),
           claim('nothing else gets through', through.length === 0),
           claim('the attempts left nothing in the history', before.length > 0 && recorded.length === 0),
           claim('the same ways are open to an unrestricted key', blocked.length === 0),
@@ -93,6 +96,22 @@ class Trial {
     const { code, out, err } = await this.#sshd.start(variables, ['sh', '-c', documentedJobs().generic]).ended;
     if (code !== 0) throw new Error(`the job failed: ${out}${err}`);
     return /tx-\w+/.exec(out)?.[0] ?? '';
+  }
+
+  /** Deploys a commit that only the laptop has, then a directory of the laptop; answers what served after each. */
+  async bring(notes: NotesTarget): Promise<string[]> {
+    const binding = join(this.#fleet.directory, 'bindings/notes.toml');
+    const up = async (...words: string[]): Promise<string> => {
+      const { code, out, err } = await this.#sshd.start(this.#key, ['idunn', 'up', 'notes', ...words]).ended;
+      return code === 0 ? notes.served() : out + err;
+    };
+    writeFileSync(binding, readFileSync(binding, 'utf8').replace(/^origin = [^]*?^ref = .*$/m, 'push = true'));
+    const commit = await notes.release('pushed', `// ${randomBytes(2 * 1024 * 1024).toString('hex')}`);
+    const pushed = await up('--from', this.#fleet.repository);
+    appendFileSync(binding, '\n[prebuilt]\nupload = true\n');
+    mkdirSync(join(this.#sshd.laptop, 'dist'));
+    writeFileSync(join(this.#sshd.laptop, 'dist/server.mjs'), notesServer('uploaded'));
+    return [pushed, await up('--ref', commit, '--artifact', 'app=dist')];
   }
 
   /** The entries of the history that a key asked for, oldest first. */

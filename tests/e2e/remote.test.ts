@@ -107,8 +107,11 @@ test('a fleet over ssh', { skip: NO_SSHD }, async (t) => {
 
   await t.test('a person’s commands work, and none touches the laptop’s files', async () => {
     const files = readdirSync(sshd.laptop);
-    const logs = start(ada, 'logs', 'notes', '-f');
-    await hears(logs, /serving two/);
+    const [logs, interrupted] = [start(ada, 'logs', 'notes', '-f'), start(ada, 'logs', 'notes', '-f')];
+    await Promise.all([hears(logs, /serving two/), hears(interrupted, /serving two/)]);
+    // Ctrl-C reaches ssh too.
+    process.kill(-(interrupted.child.pid ?? assert.fail()), 'SIGINT');
+    assert.doesNotMatch((await interrupted.ended).err, /Error/);
     sshd.cut();
     ends(await logs.ended, 1, /host-lost/);
     ends(await idunn(ada, 'rollback', 'notes', '--reason', `it's "$HOME"; \`id\``), 0, /admitted/);

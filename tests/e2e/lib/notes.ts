@@ -4,7 +4,7 @@ import type { Fleet } from './fleet.ts';
 
 const NODE = realpathSync(process.execPath);
 
-const server = (text: string): string => `import { createServer } from 'node:http';
+export const notesServer = (text: string): string => `import { createServer } from 'node:http';
 console.log('serving ${text}');
 createServer((_, response) => response.end('${text}')).listen(Number(process.argv[2]), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));
@@ -21,7 +21,7 @@ export async function addNotes(fleet: Fleet): Promise<NotesTarget> {
   const port = Number(new URL(fleet.url).port) + 18;
   await addAttended(fleet, {
     target: 'notes',
-    files: { 'server.mjs': server('nothing'), 'build.mjs': '' },
+    files: { 'server.mjs': notesServer('nothing'), 'build.mjs': '' },
     service: 'path = "server.mjs"\ninterpreter = "node"\nargs = ["{endpoint-port}"]\nprotocol = "http"\nrouted = true',
     health: 'kind = "http"\npath = "/"',
     recipe: `[runner.build]\nprograms = ["node"]
@@ -35,7 +35,7 @@ argv = ["node", "notes/build.mjs"]
     binding: `[runner.build]\nkind = "host-native"\nallowed_programs = { node = "${NODE}" }\n`,
   });
   return {
-    release: (text, build = '') => fleet.commit({ 'notes/server.mjs': server(text), 'notes/build.mjs': build }),
+    release: (text, build = '') => fleet.commit({ 'notes/server.mjs': notesServer(text), 'notes/build.mjs': build }),
     served: async () => (await fetch(`http://127.0.0.1:${port}`)).text(),
   };
 }

@@ -72,7 +72,8 @@ function serve({ environment, client }: Context, restriction: Restriction | null
   const api = createServer({ requestTimeout: 0 }, (asked, answer) => {
     relay(options, asked, answer).catch(() => answer.destroy());
   });
-  const session = performServerHandshake(joined(process.stdin, process.stdout), {
+  const pipe = joined(process.stdin, process.stdout);
+  const session = performServerHandshake(pipe, {
     settings: { initialWindowSize: WINDOW_BYTES, maxConcurrentStreams: CONNECTIONS_LIMIT },
   });
   session.on('connect', () => session.setLocalWindowSize(4 * WINDOW_BYTES));
@@ -83,7 +84,7 @@ function serve({ environment, client }: Context, restriction: Restriction | null
     stream.respond();
     api.emit('connection', stream);
   });
-  const cancel = restriction === null ? null : environment.after(RESTRICTED_MS, () => session.destroy());
+  const cancel = restriction === null ? null : environment.after(RESTRICTED_MS, () => pipe.destroy());
   return new Promise((done) => {
     const end = (): void => {
       cancel?.();

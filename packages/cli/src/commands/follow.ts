@@ -88,6 +88,7 @@ function leave(
   else {
     environment.err.write(
       `${sentenceOf(because)} ${target} continues in ${transaction}.\n` +
+        (because === 'server-gone' ? `  last try:    ${server?.whyDown()?.reason}\n` : '') +
         (because === 'daemon-gone' ? '  start it:    idunn daemon --detach\n' : '') +
         `  look again:  ${idunn} ${request.kind} ${about}${choiceOf(request)} --operation-id ${request.operationId}\n` +
         `  or:          ${idunn} status --watch\n`,

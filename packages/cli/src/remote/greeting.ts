@@ -57,8 +57,21 @@ export function readThrough(input: Readable, pattern: RegExp): Promise<{ found: 
   return promise;
 }
 
-/** Node takes a pair of its own streams here; its types know only those of the web. */
-export const joined = (readable: Readable, writable: Writable): Duplex => Duplex.from({ readable, writable } as never);
+/**
+ * Two pipes as one connection, which is destroyed as soon as either ends. It is never half closed: Node's HTTP/2 fails
+ * an assertion if it writes to a stream whose shutdown is under way. Destroy it to end its session.
+ */
+export function joined(input: Readable, output: Writable): Duplex {
+  const pipe = new Duplex({
+    read: () => void input.resume(),
+    write: (bytes: Buffer, _encoding, done) => void output.write(bytes, () => done()),
+  });
+  const end = (): void => void pipe.destroy();
+  input.on('data', (bytes: Buffer) => pipe.push(bytes) || input.pause());
+  input.on('end', end).on('close', end).on('error', end);
+  output.on('error', end);
+  return pipe;
+}
 
 /** `undefined` for what is no JSON. */
 export function jsonOf(text: string): unknown {

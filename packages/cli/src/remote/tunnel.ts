@@ -67,7 +67,6 @@ export class SshTunnel implements Tunnel {
   }
 
   close(): void {
-    if (this.#last?.ok === true) this.#last.value.session.destroy();
     this.#closed.abort();
   }
 
