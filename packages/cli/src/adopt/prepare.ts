@@ -60,7 +60,7 @@ export async function prepare(context: Context, seen: Look, target: string): Pro
     state: state === null ? null : { root: state.root, stateSchema: state.stateSchema },
     stores: stores.value,
     databases: data.databases,
-    expectedDowntimeMs: Math.round(rehearsal.value.dataMs + (rehearsal.value.startMs ?? 0)),
+    expectedDowntimeMs: Math.round(rehearsal.value.dataMs + rehearsal.value.ownMs + (rehearsal.value.startMs ?? 0)),
     stamp: null,
     failure: null,
   };

@@ -1,11 +1,11 @@
 import type { Answer, TransactionAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { holdersOf, listensOf, processesIn, stampOf } from './edge/processes.ts';
-import { bar, dropInOf, lift, show, systemctl } from './edge/systemd.ts';
+import { bar, dropInOf, isBarred, lift, show, systemctl } from './edge/systemd.ts';
 import type { Adoption, Step, StepResult } from './phases.ts';
-import { systemctlOf } from './service.ts';
+import { commandOf, systemctlOf } from './service.ts';
 import { type Ended, patiently, pause, statusOf, transact } from './transact.ts';
-import { decline, failure } from './why.ts';
+import { type Declined, decline, failure } from './why.ts';
 
 /** How much longer than expected a side may take to serve, in milliseconds. */
 const OVERDUE_MS = 120_000;
@@ -37,10 +37,11 @@ export class Steps {
   }
 
   /** Without the daemon this fails at once: the unit can come back, and its files are as they were. */
-  async copy({ unit, target, commit, stores, databases }: Adoption): Promise<StepResult> {
+  async copy(adoption: Adoption): Promise<StepResult> {
+    const { unit, target, commit, stores, databases } = adoption;
     const context = this.#context;
-    const [holder] = holdersOf(databases, stores);
-    if (holder !== undefined) return decline('adopt-state-in-use', `${holder.says}.`);
+    const inUse = await whyInUse(adoption);
+    if (inUse !== null) return inUse;
     const stamp = stampOf(databases);
     if (stores.length === 0) return DONE;
     for (;;) {
@@ -99,12 +100,12 @@ export class Steps {
   }
 
   async return(adoption: Adoption): Promise<StepResult> {
-    const { id, target, state, stores, databases } = adoption;
+    const { id, target, state, stores } = adoption;
     const context = this.#context;
     const down = await this.#down(adoption);
     if (!down.ok) return down;
-    const [holder] = holdersOf(databases, stores);
-    if (holder !== undefined) return decline('adopt-state-in-use', `${holder.says}.`);
+    const inUse = await whyInUse(adoption);
+    if (inUse !== null) return inUse;
     if (state !== null) {
       const request = { action: 'return', id, target, ...state, dryRun: false } as const;
       const returned = await patiently(context, () => context.client.adopt({ ...request, stores: [...stores] }));
@@ -142,10 +143,24 @@ export class Steps {
   }
 
   /** The drop-in stays: the unit would serve the data of the day of its adoption. */
-  async finish({ unit }: Adoption): Promise<StepResult> {
-    if ((await show(unit))['UnitFileState'] === 'enabled') await systemctl(unit, 'disable', '--', unit.name);
+  async finish({ unit, target }: Adoption): Promise<StepResult> {
+    const properties = await show(unit);
+    if (properties['LoadState'] !== 'loaded') return DONE;
+    if (!isBarred(properties)) await bar(dropInOf(this.#context.environment, unit), unit, target);
+    if (properties['UnitFileState'] === 'enabled') await systemctl(unit, 'disable', '--', unit.name);
     return DONE;
   }
+}
+
+/** The originals are read or replaced only while nothing else can write them (I1). */
+export async function whyInUse({ unit, target, databases, stores }: Adoption): Promise<Declined | null> {
+  if (!isBarred(await show(unit))) {
+    const reason = `${unit.name} or Idunn’s drop-in for it is gone, so its data may have writes of its own.`;
+    const remedy = `Compare the two by hand. To keep ${target}, stop the unit and run ${commandOf(unit)} --finish.`;
+    return decline('adopt-state-in-use', reason, remedy);
+  }
+  const [holder] = holdersOf(databases, stores);
+  return holder === undefined ? null : decline('adopt-state-in-use', `${holder.says}.`);
 }
 
 function expect(ended: Answer<Ended>, ...outcomes: readonly Ended['outcome'][]): StepResult {

@@ -60,10 +60,20 @@ export async function writeFiles(
   const place = { ...placed.value, stateRoot, host, trustsLoopback: true, ...users };
   const isForeign = environment.root && owner.uid !== 0;
   const doubts = [...proposed.value.doubts, ...(isForeign ? [foreignOrigin(facts.repository, owner.uid, fleet)] : [])];
-  const site = { directory, facts, fleet: place, site: isDynamic ? setUp : null, ...(isForeign ? { owner } : {}) };
+  const site = {
+    directory,
+    facts,
+    fleet: place,
+    site: isDynamic ? setUp : null,
+    isAdopted: true,
+    ...(isForeign ? { owner } : {}),
+  };
   const report = await writeProposal(environment, { ...proposed.value, doubts }, site, options.print === true);
   if (!report.ok) return report;
-  const next = [...report.value.next.slice(0, -2), againWords(commandOf(unit), place.flag, options)];
+  // Git refuses root in the repository of another user.
+  const asOwner = (words: string): string =>
+    isForeign && words.startsWith('git ') ? `sudo -u '#${owner.uid}' ${words}` : words;
+  const next = [...report.value.next.slice(0, -2).map(asOwner), againWords(commandOf(unit), place.flag, options)];
   return { ok: true, value: { ...report.value, next } };
 }
 

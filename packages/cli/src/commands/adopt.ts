@@ -1,13 +1,15 @@
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Answer } from '@idunn/client';
 import { answerOf, carryOut } from '../adopt/carry-out.ts';
-import { holdersOf, stampOf } from '../adopt/edge/processes.ts';
+import { stampOf } from '../adopt/edge/processes.ts';
 import { Adoptions } from '../adopt/edge/record.ts';
 import { dropInOf, isBarred, show } from '../adopt/edge/systemd.ts';
 import { type AdoptOptions, type Look, look } from '../adopt/look.ts';
 import { type Adoption, type Phase, takeUp } from '../adopt/phases.ts';
 import { prepare } from '../adopt/prepare.ts';
 import { commandOf, type UnitName } from '../adopt/service.ts';
+import { whyInUse } from '../adopt/steps.ts';
 import { statusOf } from '../adopt/transact.ts';
 import { type Declined, decline, failure } from '../adopt/why.ts';
 import { writeFiles } from '../adopt/write-files.ts';
@@ -41,6 +43,10 @@ async function run(environment: Environment, asked: UnitName, start: readonly st
   const properties = await show(asked);
   const unit = { ...asked, name: properties['Id'] ?? asked.name };
   const opened = await openContext(environment, options);
+  if (opened.ok && !environment.root && (await stat(opened.value.located.directory)).uid !== environment.user.uid) {
+    const remedy = 'Name a fleet of your own with --fleet; idunn setup --fleet DIRECTORY creates one.';
+    return decline('adopt-not-permitted', `The fleet in ${opened.value.located.directory} is not yours.`, remedy);
+  }
   const records = opened.ok ? new Adoptions(opened.value.directories.state) : null;
   const find = async (): Promise<Adoption | undefined> =>
     (await records?.all())?.find((one) => one.unit.name === unit.name && one.unit.user === unit.user);
@@ -134,7 +140,7 @@ async function goOn(context: Context, records: Adoptions, open: Adoption, option
 
 /** What would fail the way back is found while the target still serves. An adoption is finished only while it does. */
 async function checkTurn(context: Context, open: Adoption, phase: Phase): Promise<Answer<unknown> | null> {
-  const { id, target, state, stores, databases } = open;
+  const { id, target, state, stores } = open;
   if (phase === 'finish') {
     const status = await statusOf(context, target);
     if (!status.ok || status.value?.health === 'healthy') return status;
@@ -142,8 +148,8 @@ async function checkTurn(context: Context, open: Adoption, phase: Phase): Promis
     return decline('adopt-not-open', `${target} is ${status.value?.health ?? 'gone'}, not healthy.`, remedy);
   }
   if (phase !== 'return') return null;
-  const [holder] = holdersOf(databases, stores);
-  if (holder !== undefined) return decline('adopt-state-in-use', `${holder.says}.`);
+  const inUse = await whyInUse(open);
+  if (inUse !== null) return inUse;
   if (state === null) return context.client.version();
   return context.client.adopt({ action: 'return', id, target, ...state, stores: [...stores], dryRun: true });
 }

@@ -75,6 +75,8 @@ export interface ProposalPlace {
   readonly fleet: FleetPlacement & BindingResources;
   /** The fleet that `idunn setup` made, if users are to be created in it. */
   readonly site: Awaited<ReturnType<typeof setUpFleet>>;
+  /** Its stores are copied in later. */
+  readonly isAdopted?: boolean;
   /** Who gets the files in the work tree, where that is not the one who writes them. */
   readonly owner?: { readonly uid: number; readonly gid: number };
 }
@@ -172,7 +174,7 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
 async function write(
   files: InitReport['files'],
   { stores }: Proposal,
-  { directory, owner, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
+  { directory, owner, isAdopted, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
   for (const { path } of files) {
     if (!(await exists(path))) continue;
@@ -189,7 +191,8 @@ async function write(
     }
     if (stores.length > 0) await makeOwnDirectory(stateRoot);
     // A program expects the directory that it is told to write in.
-    for (const { kind, path } of stores) if (kind === 'files') await makeOwnDirectory(join(stateRoot, path));
+    const directories = isAdopted === true ? [] : stores.filter(({ kind }) => kind === 'files');
+    for (const { path } of directories) await makeOwnDirectory(join(stateRoot, path));
     return answered(true);
   } catch (error) {
     return declined(

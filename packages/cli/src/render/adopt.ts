@@ -13,7 +13,7 @@ export const renderNotes = (notes: readonly string[], style: Style): string[] =>
 /** What an adoption will do, and what it costs. */
 export function renderPreview({ adoption, rehearsal, notes }: Prepared, style: Style): string[] {
   const { unit, target, commit, listen, state, stores, expectedDowntimeMs } = adoption;
-  const { dataMs, startMs } = rehearsal;
+  const { dataMs, ownMs, startMs } = rehearsal;
   const start = startMs === null ? 'its start was not rehearsed' : `${duration(startMs)} for the start`;
   return [
     style.bold(`Adopting ${unit.name} as ${target} will:`),
@@ -26,7 +26,7 @@ export function renderPreview({ adoption, rehearsal, notes }: Prepared, style: S
       `serve it on port ${listen.port}`,
     ]),
     `${style.bold(`Downtime: about ${duration(expectedDowntimeMs)}`)}, plus the time that the unit takes to exit.`,
-    `  Measured on a copy: ${duration(dataMs)} for ${bytes(rehearsal.bytes)} of data, and ${start}.`,
+    `  Measured: ${duration(dataMs)} for ${bytes(rehearsal.bytes)} of data, ${duration(ownMs)} for Idunn, ${start}.`,
     `The originals stay as they are. If a step fails, the unit comes back. ${commandOf(unit)} --back undoes it later.`,
     ...renderNotes(notes, style),
   ];

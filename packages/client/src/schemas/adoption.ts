@@ -44,6 +44,8 @@ export const adoptionRehearsal = z.object({
   bytes: z.int(),
   /** Copying, verifying and restoring the data. */
   dataMs: z.number(),
+  /** Idunn's own steps: planning, and starting its helpers. */
+  ownMs: z.number(),
   /** Starting the program until it is healthy; `null` for one that embeds Idunn, which is not rehearsed. */
   startMs: z.number().nullable(),
 });

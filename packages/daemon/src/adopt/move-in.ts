@@ -2,12 +2,17 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/client';
-import { fileNameOf, outermost, packOriginals, whyNoWayBack, withOriginals } from '@idunn/drivers';
+import { fileNameOf, outermost, packOriginals, startHelper, whyNoWayBack, withOriginals } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
 import { BackupKeeper } from '../backups/keeper.ts';
 import { backupDirectory, backupSettings } from '../backups/settings.ts';
 import type { AdoptionMeans, RequestOf } from './actions.ts';
+
+/** While nobody serves, the target is planned for the backup, the restore and the deployment. */
+const PLANS = 3;
+/** Programs that start then and not in a rehearsal: for the lease rows, the launcher, and the attendant. */
+const HELPERS = 3;
 
 type StatefulPlan = Plan & { readonly state: StateContract };
 
@@ -38,8 +43,11 @@ export async function rehearseMove(
 ): Promise<Outcome<AdoptionRehearsal>> {
   const { ground, drivers, rehearsed } = means;
   const { target, stores } = request;
+  const { clock, ids } = ground.machine;
+  const askedMs = clock.monotonicMs();
   const plan = await planOf(means, request, signal);
   if (!plan.ok) return plan;
+  const planMs = clock.monotonicMs() - askedMs;
   const { launch, state, health, rehearsal } = plan.value;
   for (const store of stores) {
     const why = whyUnfit(plan.value, store) ?? (await whyNoWayBack(store));
@@ -54,7 +62,6 @@ export async function rehearseMove(
   const sealed = await drivers.release.seal(plan.value, signal, () => {});
   if (!sealed.ok) return sealed;
   const { release } = sealed.value;
-  const { clock, ids } = ground.machine;
   const { scratch } = drivers.backup;
   const id = ids.fresh('adopt');
   const begunMs = clock.monotonicMs();
@@ -70,12 +77,15 @@ export async function rehearseMove(
     // A restore first backs up what an earlier adoption has left in the state root.
     const backups = stores.some(({ path }) => existsSync(join(state.root, path))) ? 2 : 1;
     const dataMs = (packedMs - begunMs) * backups + checkedMs - packedMs;
-    if (rehearsal === null) return ok({ bytes: bytes.value, dataMs, startMs: null });
+    await startHelper(dirname(root), scratch.siteOf(id, signal));
+    const helpedMs = clock.monotonicMs();
+    const measured = { bytes: bytes.value, dataMs, ownMs: PLANS * planMs + HELPERS * (helpedMs - checkedMs) };
+    if (rehearsal === null) return ok({ ...measured, startMs: null });
     const asked = { requestId: id, target, release, launch, state: { ...state, root }, health, rehearsal };
     const passed = await drivers.workload.rehearse(asked, signal);
     if (!passed.ok) return passed;
     rehearsed.add(target, release);
-    return ok({ bytes: bytes.value, dataMs, startMs: clock.monotonicMs() - checkedMs });
+    return ok({ ...measured, startMs: clock.monotonicMs() - helpedMs });
   });
 }
 

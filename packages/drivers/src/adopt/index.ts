@@ -1,3 +1,3 @@
 export { outermost } from '../copy/stores.ts';
-export { type ForeignStore, packOriginals, withOriginals } from './originals.ts';
+export { type ForeignStore, packOriginals, startHelper, withOriginals } from './originals.ts';
 export { returnStores, whyNoWayBack } from './return-stores.ts';

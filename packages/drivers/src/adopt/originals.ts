@@ -1,6 +1,7 @@
 import { lstat, mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import type { BackupFacts } from '../backup/manifest.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
 import type { Scratch } from '../backup/scratch.ts';
@@ -62,8 +63,13 @@ async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, si
   // SQLite opens files by name, so root reads a living database only with the rights of its owner.
   const as = isLive && process.geteuid?.() === 0 && uid !== 0 ? { uid, gid, stateGid: null } : null;
   if (as !== null) await giveTo(dirname(to), as);
-  const copied = await runCopier(as === null ? (isLive ? orders : asBytes) : { ...orders, as }, site);
+  let copied = await runCopier(as === null ? (isLive ? orders : asBytes) : { ...orders, as }, site);
   await takeBack(dirname(to));
+  // A dynamic user reaches its files only through a mount of its unit.
+  if (copied.kind === 'denied' && as !== null) {
+    await removeTree(to);
+    copied = await runCopier(asBytes, site);
+  }
   if (copied.kind === 'no-space' || copied.kind === 'too-large') {
     throw new Error(`${store.original} has ${copied.bytes} bytes, more than is free in ${dirname(to)}`);
   }
@@ -87,3 +93,7 @@ export async function packOriginals(
   syncDirectory(dirname(file));
   return ok(packed.value.contentBytes);
 }
+
+/** Has a helper program copy nothing, which takes as long as starting one does. */
+export const startHelper = (place: string, site: CopySite): Promise<unknown> =>
+  runCopier({ from: place, to: join(place, 'nothing'), stores: [], limitBytes: 0 }, site);
