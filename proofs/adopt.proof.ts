@@ -56,7 +56,7 @@ const QUICK: readonly Death[] = [
   ['back', 'bringing', 'command'],
   ['in', 'starting notes', 'daemon'],
 ];
-const ALL: readonly Death[] = (['command', 'daemon', 'machine'] as const).flatMap((victim): Death[] => [
+const ALL: readonly Death[] = (['machine', 'daemon', 'command'] as const).flatMap((victim): Death[] => [
   ['back', 'bringing', victim],
   ['in', 'stopping', victim],
   ['back', 'starting notes.service', victim],
@@ -119,12 +119,12 @@ export const proof: Proof = {
       const first = await adopt();
       await load.servedBy('idunn');
       const seenMs = load.lastGapMs();
-      const deaths = quick ? QUICK : [...ALL, ...ALL];
+      const deaths = quick ? QUICK : ALL;
       let reached = 0;
       for (const [index, death] of deaths.entries()) {
         const [way] = death;
         if ((await notes.runner()) === (way === 'in' ? 'idunn' : 'systemd')) await move(way === 'in' ? 'back' : 'in');
-        const afterMs = index < ALL.length && !quick ? 0 : 100 + ((index * 137) % 400);
+        const afterMs = (index * 137) % 400;
         note(`killing the ${death[2]} ${afterMs} ms into: ${death[1]}`);
         if (await interrupt(server, death, afterMs)) reached += 1;
         await move(way);

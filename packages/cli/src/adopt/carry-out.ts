@@ -11,7 +11,7 @@ import type { Adoptions } from './edge/record.ts';
 import { dropInOf } from './edge/systemd.ts';
 import { type Adoption, drive } from './phases.ts';
 import { commandOf } from './service.ts';
-import { Steps } from './steps.ts';
+import { AdoptionSteps } from './steps.ts';
 
 type Ending = Pick<AdoptionAnswer, 'outcome' | 'downtimeMs' | 'notes' | 'refusal'>;
 
@@ -33,7 +33,7 @@ export async function carryOut(
   notes: readonly string[],
 ): Promise<number> {
   const { environment, json, style } = context;
-  const steps = new Steps(context);
+  const steps = new AdoptionSteps(context);
   const begunMs = environment.nowMs();
   surviveHangUp();
   let interrupts = 0;

@@ -8,14 +8,14 @@ import type { Listen, UnitName } from './service.ts';
  *                   │        │
  *                release ⇢ return → resume        the way back
  */
-export type Phase = Step | 'adopted';
+export type AdoptionPhase = Step | 'adopted';
 export type Step = 'stop' | 'copy' | 'start' | 'finish' | 'release' | 'return' | 'resume';
 
 /** The durable record of one adoption. It holds no secret. */
 export interface Adoption {
   readonly schema: 'idunn.adoption-record/v1';
   readonly id: string;
-  readonly phase: Phase;
+  readonly phase: AdoptionPhase;
   readonly unit: UnitName;
   readonly controlGroup: string;
   readonly listen: Listen;
@@ -53,7 +53,7 @@ export function afterStep(adoption: Adoption, step: Step, result: StepResult): N
     return { kind: 'record', adoption: { ...adoption, phase: FOLLOWS[step], stamp: result.stamp ?? adoption.stamp } };
   }
   const { refusal } = result;
-  const back = (phase: Phase): Next => ({
+  const back = (phase: AdoptionPhase): Next => ({
     kind: 'record',
     adoption: { ...adoption, phase, failure: adoption.failure ?? refusal },
   });
@@ -65,7 +65,7 @@ export function afterStep(adoption: Adoption, step: Step, result: StepResult): N
 }
 
 /** The phase in which a command takes up an open adoption; `null` if it cannot do what is asked there. Pure. */
-export function takeUp(phase: Phase, wish: 'on' | 'back' | 'finish'): Phase | null {
+export function takeUp(phase: AdoptionPhase, wish: 'on' | 'back' | 'finish'): AdoptionPhase | null {
   if (wish === 'on') return phase;
   // A way back that is stuck can be given up, once the target serves again.
   if (wish === 'finish') return phase === 'adopted' || phase === 'finish' || phase === 'return' ? 'finish' : null;

@@ -4,7 +4,7 @@ import { holdersOf, listensOf, processesIn, stampOf } from './edge/processes.ts'
 import { bar, dropInOf, isBarred, lift, show, systemctl } from './edge/systemd.ts';
 import type { Adoption, Step, StepResult } from './phases.ts';
 import { commandOf, systemctlOf } from './service.ts';
-import { type Ended, patiently, pause, statusOf, transact } from './transact.ts';
+import { type Concluded, patiently, pause, statusOf, transact } from './transact.ts';
 import { type Declined, decline, failure } from './why.ts';
 
 /** How much longer than expected a side may take to serve, in milliseconds. */
@@ -12,7 +12,7 @@ const OVERDUE_MS = 120_000;
 const DONE = { ok: true } as const;
 
 /** The effects of an adoption. Each step looks first, so it can be repeated after a death at any point (I6). */
-export class Steps {
+export class AdoptionSteps {
   readonly #context: Context;
   /** When this command stopped the side that served, and when it saw the other serve. */
   stoppedAtMs: number | null = null;
@@ -163,7 +163,7 @@ export async function whyInUse({ unit, target, databases, stores }: Adoption): P
   return holder === undefined ? null : decline('adopt-state-in-use', `${holder.says}.`);
 }
 
-function expect(ended: Answer<Ended>, ...outcomes: readonly Ended['outcome'][]): StepResult {
+function expect(ended: Answer<Concluded>, ...outcomes: readonly Concluded['outcome'][]): StepResult {
   if (!ended.ok) return ended;
   const { outcome, refusal: why } = ended.value;
   if (outcomes.includes(outcome)) return DONE;

@@ -26,14 +26,14 @@ export async function statusOf({ client }: Context, target: string): Promise<Ans
   return status.ok ? { ok: true, value: status.value.targets.find((one) => one.target === target) } : status;
 }
 
-export type Ended = NonNullable<TransactionAnswer['result']> & { readonly repeated: boolean };
+export type Concluded = NonNullable<TransactionAnswer['result']> & { readonly repeated: boolean };
 
 /** Submits a command and waits for its outcome. `meanwhile` sees it at each look. */
 export async function transact(
   context: Context,
   request: CommandRequest,
   meanwhile: (view: TransactionAnswer) => Promise<void> = async () => {},
-): Promise<Answer<Ended>> {
+): Promise<Answer<Concluded>> {
   const { client, environment } = context;
   const receipt = await client.command(request);
   if (!receipt.ok) return receipt;

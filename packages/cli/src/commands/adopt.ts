@@ -6,7 +6,7 @@ import { stampOf } from '../adopt/edge/processes.ts';
 import { Adoptions } from '../adopt/edge/record.ts';
 import { dropInOf, isBarred, show } from '../adopt/edge/systemd.ts';
 import { type AdoptOptions, type Look, look } from '../adopt/look.ts';
-import { type Adoption, type Phase, takeUp } from '../adopt/phases.ts';
+import { type Adoption, type AdoptionPhase, takeUp } from '../adopt/phases.ts';
 import { prepare } from '../adopt/prepare.ts';
 import { commandOf, type UnitName } from '../adopt/service.ts';
 import { whyInUse } from '../adopt/steps.ts';
@@ -139,7 +139,7 @@ async function goOn(context: Context, records: Adoptions, open: Adoption, option
 }
 
 /** What would fail the way back is found while the target still serves. An adoption is finished only while it does. */
-async function checkTurn(context: Context, open: Adoption, phase: Phase): Promise<Answer<unknown> | null> {
+async function checkTurn(context: Context, open: Adoption, phase: AdoptionPhase): Promise<Answer<unknown> | null> {
   const { id, target, state, stores } = open;
   if (phase === 'finish') {
     const status = await statusOf(context, target);
