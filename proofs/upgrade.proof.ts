@@ -41,16 +41,10 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   const begunMs = performance.now();
   const exchanged = await exchange(fleet, note);
   const exchangeMs = round(performance.now() - begunMs);
-  // The release replaces no router, and its own command must get on with the new one.
-  await idunn(fleet, 'upgrade', '--back');
-  const returned = (await programsOf(fleet)).daemon?.script?.startsWith(builtRelease()) === true;
-  fleet.command = releasedCommand();
-  await forEachTarget(fleet, 'verify');
-  fleet.command = IDUNN;
-  await idunn(fleet, 'upgrade');
   const ackedInExchange = Math.min(embedded.acked, attended.acked);
   await forEachTarget(fleet, 'verify');
   const pidsUnchanged = (await served()).every(({ pid }, index) => pid > 0 && pid === before[index]?.pid);
+  const returned = quick ? [] : [await backAndForward(fleet)];
 
   // A restart launches what the release planned and sealed.
   await forEachTarget(fleet, 'restart');
@@ -80,7 +74,7 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
     },
     claims: [
       claim(`${PROGRAMS.join(', ')}: each was exchanged`, exchanged.length === PROGRAMS.length),
-      claim(`--back returned to the daemon of ${RELEASE}`, returned),
+      ...returned.map((holds) => claim(`after --back, the daemon of ${RELEASE} ran and restarted both`, holds)),
       claim('both workloads kept their pids across the exchange', pidsUnchanged),
       claim('both wrote enough during the exchange to show it', ackedInExchange >= 100),
       claim('the new daemon then restarted and deployed both', replaced),
@@ -88,7 +82,7 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
       claim('no acknowledged write was lost', lost === 0),
       claim('no write was doubled', doubled === 0),
       claim('the hash chain is intact and epochs only rise', events.chainIntact && events.epochsRise),
-      claim('only the restart and the deployments moved the lease', events.epochs === rounds + 2),
+      claim('only restarts and deployments moved the lease', events.epochs === rounds + 2 + returned.length),
     ],
   };
 }
@@ -105,6 +99,18 @@ async function exchange(fleet: Fleet, note: ProofRun['note']): Promise<readonly 
   const now = await programsOf(fleet);
   note(PROGRAMS.map((name) => `${name} ${old[name]?.pid} → ${now[name]?.pid}`).join(', '));
   return PROGRAMS.filter((name) => old[name] && now[name] && old[name].script !== now[name].script);
+}
+
+/** The release replaces no router, so it must get on with the new one. Answers whether its own daemon ran. */
+async function backAndForward(fleet: Fleet): Promise<boolean> {
+  await idunn(fleet, 'upgrade', '--back');
+  const script = (await programsOf(fleet)).daemon?.script;
+  fleet.command = releasedCommand();
+  await forEachTarget(fleet, 'verify');
+  await forEachTarget(fleet, 'restart');
+  fleet.command = IDUNN;
+  await idunn(fleet, 'upgrade');
+  return script?.startsWith(builtRelease()) === true;
 }
 
 const processesOf = ({ directory, runtime }: Fleet) => fleetProcesses({ fleet: directory, runtime });
