@@ -30,10 +30,11 @@ test('a server is set up for root and for a user, and everything is back after a
       .checks.flatMap(({ check, verdict }) => (verdict === 'bad' ? [check] : []));
   const changes = async (session: Session, ...words: string[]) =>
     (JSON.parse((await idunn(session, 'setup', '--json', ...words)).out) as { changes: unknown[] }).changes;
-  const services = () => sh(`pgrep --full 'almanac[.]py|worker[.]py|src/main[.]js|router/dist/main'`);
+  const services = () => sh(`pgrep --full 'almanac[.]py|worker[.]py|src/main[.]js|router/dist/main.* main '`);
   const get = (address: string) => sh(`curl --silent --fail --max-time 30 http://127.0.0.1:${address}`);
   await makeRepositories(server.path('/opt/src'));
   await sh('useradd --create-home ada; cp -r /opt/src/almanac /home/ada; chown -R ada: /home/ada');
+  await sh('useradd bob; chown -R bob: /opt/src/almanac; echo "bob ALL=(ALL) NOPASSWD: ALL" > /etc/sudoers.d/bob');
 
   await t.test('without a terminal or --yes nothing is made', async () => {
     const refused = await idunn(ROOT, 'setup');
@@ -45,14 +46,15 @@ test('a server is set up for root and for a user, and everything is back after a
   });
 
   await t.test('a bare machine gets a fleet, and init and up then work with a user for each target', async () => {
-    await sh('umask 077; idunn setup --yes');
+    await sh('umask 077; sudo idunn setup --yes', { user: 'bob' });
     assert.deepEqual(await faults(ROOT), []);
     assert.deepEqual(await changes(ROOT), []);
     await sh(`idunn init; cat >> deployment/idunn/recipe.toml; ${COMMIT}`, {
       directory: '/opt/src/shop',
       input: EVERY_SECOND,
     });
-    await sh(`idunn init; ${COMMIT}; mkdir /srv/ghostlight`, { directory: '/opt/src/almanac' });
+    await sh(`sudo idunn init; ${COMMIT}; sudo mkdir /srv/ghostlight`, { user: 'bob', directory: '/opt/src/almanac' });
+    assert.equal(await sh('find /opt/src/almanac ! -user bob'), '');
     const commit = (await sh('git -C /opt/src/ghostlight rev-parse HEAD')).trim();
     const binding = ghostlightBinding('/opt/src/ghostlight', commit);
     await writeFile(server.path('/etc/idunn/bindings/ghostlight.toml'), binding);

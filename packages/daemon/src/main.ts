@@ -84,6 +84,7 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   if (!ground.ok) return ground;
   const { log, fleet, operatorSocket } = ground.value;
   let status = 0;
+  let stopping = false;
   const daemon = await compose(ground.value, () => {
     if (values.systemd === true) status = FLEET_ENDED_STATUS;
     end();
@@ -95,6 +96,7 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   const end: () => void = ending({
     timers: machine.timers,
     stop: () => {
+      stopping = true;
       log.info('stopping; what runs stays up');
       return daemon.value.stop();
     },
@@ -115,7 +117,12 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
     process.stderr.write(`${error.stack ?? error.message}\n`);
     process.exit(70);
   });
-  const started = await daemon.value.start();
+  const started = await daemon.value.start().catch((error: unknown) => {
+    // A stop may overtake the start, as at a shutdown during the boot, and close what the start still needs.
+    if (!stopping) throw error;
+    return null;
+  });
+  if (started === null || stopping) return ok('serving');
   if (!started.ok) {
     await daemon.value.stop();
     return started;

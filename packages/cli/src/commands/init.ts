@@ -5,6 +5,7 @@ import { controlGroups } from '../doctor/programs.ts';
 import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readFacts } from '../edge/repository.ts';
+import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { domainDoubts } from '../init/domains.ts';
@@ -217,13 +218,14 @@ async function nextWords(
   const at = directory === environment.directory ? '' : ` -C ${pasted(directory)}`;
   const from = push ? ` --from ${directory === environment.directory ? '.' : pasted(directory)}` : '';
   const flag = fleet.flag === null ? '' : ` --fleet ${pasted(fleet.flag)}`;
+  const idunn = `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
   return [
     `git${at} add ${named}`,
     `git${at} commit -m "Say how ${target} is deployed"`,
-    ...(serves ? [] : [`idunn${flag} daemon --detach`]),
-    `idunn${flag} plan ${target}${from}`,
-    `idunn${flag} up ${target}${from}`,
+    ...(serves ? [] : [`${idunn} daemon --detach`]),
+    `${idunn} plan ${target}${from}`,
+    `${idunn} up ${target}${from}`,
   ];
 }
 

@@ -2,9 +2,11 @@ import { type Answer, answered, type Client, createClient, declined, operatorSoc
 import { catalogue } from '@idunn/kernel';
 import { type CommonOptions, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { sudoCaller } from '../edge/sudo-caller.ts';
 import { systemdRuns } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { OBSERVER } from '../observer-target.ts';
+import { shellLine } from '../remote/host.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderChanges, renderKept, withoutPasswords } from '../render/setup.ts';
 import { signsOf, styleOf } from '../render/style.ts';
@@ -63,11 +65,12 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
   await observerLinked(environment, client);
   const running = await client.version();
   if (!running.ok) return refuse(environment, json, running.refusal);
-  const flag = options.fleet === undefined ? '' : ` --fleet ${fleet.directory}`;
+  const flag = options.fleet === undefined ? '' : ` --fleet ${shellLine([fleet.directory])}`;
+  const idunn = `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   say(
     '',
     `The daemon answers, pid ${running.value.pid}, and starts at boot as ${unit.name}.`,
-    `Next: idunn${flag} ${facts.bindings.length === 0 ? 'init, in the repository of a service' : 'doctor'}`,
+    `Next: ${idunn} ${facts.bindings.length === 0 ? 'init, in the repository of a service' : 'doctor'}`,
   );
   return finish(true);
 }

@@ -14,6 +14,9 @@ const SETUP = 'Run idunn setup.';
 /** Whether the fleet comes back after a reboot. */
 export async function setupChecks({ environment, located }: Context): Promise<readonly DoctorCheck[]> {
   if ((await installedUnit(environment, located.directory)) === null) {
+    if ((await installedUnit({ ...environment, root: true }, located.directory)) !== null) {
+      return [unknown('unit', 'root runs this fleet, so only sudo idunn doctor can check it')];
+    }
     const remedy = (await systemdRuns()) ? SETUP : 'Have this machine’s init system run idunn daemon.';
     return [note('start at boot', 'no unit of idunn setup starts the daemon after a reboot', remedy)];
   }

@@ -116,14 +116,17 @@ async function runningDaemon({ directories }: SetupPlace, unit: Unit): Promise<A
   return answered({ pid, idle, keptBy: await keeperOf(pid, unit) });
 }
 
-/** Another unit whose main process is the daemon, or the command that waits for it. */
+/** Another unit whose main process is the daemon or a command that waits for it: the installed one, or the fleet's. */
 async function keeperOf(pid: number, unit: Unit): Promise<string | null> {
   const group = /^0::(.*\.service)(?:\/idunn-daemon)?$/m.exec(await proc(pid, 'cgroup'))?.[1];
   if (group === undefined || basename(group) === unit.name) return null;
   const manager = group.includes('/user@') ? 'user' : 'system';
   const main = (await properties({ ...unit, manager }, basename(group), 'MainPID'))?.['MainPID'];
-  const parent = /^PPid:\s*(\d+)$/m.exec(await proc(pid, 'status'))?.[1];
-  return main !== undefined && (main === String(pid) || main === parent) ? basename(group) : null;
+  const parent = await parentOf(pid);
+  return [pid, parent, await parentOf(parent)].includes(Number(main) || -1) ? basename(group) : null;
 }
+
+const parentOf = async (pid: number): Promise<number> =>
+  Number(/^PPid:\s*(\d+)$/m.exec(await proc(pid, 'status'))?.[1] ?? 0);
 
 const proc = (pid: number, file: string): Promise<string> => readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '');

@@ -12,8 +12,10 @@ import {
   fleetDirectories,
   fleetIdIn,
   locateFleet,
+  POINTER_FILE,
 } from '@idunn/client';
 import type { Environment } from '../edge/environment.ts';
+import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists } from '../edge/write-once.ts';
 import { idOf } from '../init/place.ts';
 import { comment, listOf, paragraphs, quoted } from '../init/write/toml.ts';
@@ -50,8 +52,8 @@ export async function placeSetup(environment: Environment, option: string | unde
       'Name that fleet with --fleet, put its fleet.toml back, or name a directory with another name.',
     );
   }
-  const caller = root ? variable('SUDO_USER') : undefined;
-  const text = fleetText(id, directories, caller === undefined || caller === 'root' ? [] : [caller]);
+  const caller = sudoCaller(environment);
+  const text = fleetText(id, directories, caller === null ? [] : [caller.name]);
   return answered({ fleet: { id, directory: await resolved(place), text }, directories });
 }
 
@@ -87,7 +89,7 @@ const underSystemd = (environment: Environment): Account => ({
 });
 
 const hasPointer = async (at: string): Promise<boolean> =>
-  (await exists(join(at, '.idunn.toml'))) || (dirname(at) !== at && hasPointer(dirname(at)));
+  (await exists(join(at, POINTER_FILE))) || (dirname(at) !== at && hasPointer(dirname(at)));
 
 /** The real path that a directory will have. */
 const resolved = (path: string): Promise<string> =>

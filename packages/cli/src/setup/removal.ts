@@ -30,7 +30,7 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
     kept.push({ what: 'running services', because: 'idunn daemon --detach watches them, idunn fleet down ends them' });
   }
   if (fleet.text === null) {
-    kept.push({ what: 'the fleet’s files, records and states', because: 'idunn fleet remove deletes the records' });
+    kept.push({ what: 'the fleet’s files and every state', because: 'only idunn fleet remove deletes records' });
   }
   if (record === null) return { changes, kept };
 

@@ -76,7 +76,8 @@ async function scopeOf(fleet: string, hierarchy: Hierarchy, timers: Timers): Pro
   const { stdout } = await promisify(execFile)('systemctl', words, { timeout: ANSWER_MS });
   const standing = stdout.trim();
   // At shutdown the daemon stops first, or it would restart what systemd ends; disks and network go last.
-  const properties = ['Delegate=yes', `Before=idunn-${fleet}.service`, 'After=basic.target network.target'];
+  const order = [`Before=idunn-${fleet}.service`, 'After=basic.target network.target'];
+  const properties = ['Delegate=yes', `Description=Idunn, the services of ${fleet}`, ...order];
   const set = properties.map((property) => `--property=${property}`);
   const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, ...set, 'cat'];
   const [program, args] = standing === '' ? ['systemd-run', scope] : ['cat', []];
