@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Answer, answered, createClient, declined, fleetDirectories, operatorSocket } from '@idunn/client';
 import { type CommonOptions, refuse } from '../context.ts';
@@ -65,7 +66,10 @@ async function initialise(
     proposal.target,
   );
   if (!fleet.ok) return fleet;
-  const place = { directory, facts: facts.value, fleet: { ...options, ...fleet.value }, site };
+  // Whoever ran sudo in a work tree of their own has to edit and check out its new files.
+  const caller = sudoCaller(environment);
+  const owned = caller !== null && (await stat(directory)).uid === caller.uid ? { owner: caller } : {};
+  const place = { directory, facts: facts.value, fleet: { ...options, ...fleet.value }, site, ...owned };
   return writeProposal(environment, proposal, place, options.print === true);
 }
 

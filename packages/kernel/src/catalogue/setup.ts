@@ -14,13 +14,13 @@ export const setupErrors = entries({
     retry: 'retryable',
   },
   'systemd-missing': {
-    reason: 'systemd does not run on this machine, so idunn setup has no unit to write.',
+    reason: 'This machine does not run systemd, so idunn setup has no unit to write.',
     remedy: 'Run idunn init --fleet DIRECTORY, and have this machine’s init system or container run idunn daemon.',
     blame: 'user',
     retry: 'final',
   },
   'unit-failed': {
-    reason: 'systemd did not do what it was asked with the daemon’s unit.',
+    reason: 'The daemon’s systemd unit could not be stopped.',
     remedy: 'Run systemctl status with the unit’s name, correct the cause, and run the command again.',
     blame: 'system',
     retry: 'retryable',
