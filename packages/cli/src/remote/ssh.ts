@@ -18,7 +18,7 @@ import { destinationOf, type SshHost } from './host.ts';
 import { remoteRefusal, whyNoGreeting } from './no-greeting.ts';
 
 /** Which fleet of which server. */
-export interface Destination extends BridgeWish {
+export interface SshDestination extends BridgeWish {
   readonly host: SshHost;
   /** A file for ssh to read in place of the user's configuration. */
   readonly configuration: string | null;
@@ -50,7 +50,7 @@ const LAST_WORDS_MS = 500;
 /** Starts one ssh and the bridge behind it. Both end with the session, or when `signal` aborts. */
 export async function dial(
   environment: Pick<Environment, 'after'>,
-  { host, configuration, fleet }: Destination,
+  { host, configuration, fleet }: SshDestination,
   { mayAsk, signal }: { readonly mayAsk: boolean; readonly signal: AbortSignal },
 ): Promise<Answer<Bridged>> {
   const options = [...OPTIONS, ...(mayAsk ? [] : ['BatchMode=yes'])].flatMap((option) => ['-o', option]);

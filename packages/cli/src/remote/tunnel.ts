@@ -4,7 +4,7 @@ import { type Answer, answered, type Located, type RefusalAnswer, type Tunnel } 
 import type { Environment } from '../edge/environment.ts';
 import { shellLine } from './host.ts';
 import { remoteRefusal } from './no-greeting.ts';
-import { type Bridged, type Destination, dial } from './ssh.ts';
+import { type Bridged, dial, type SshDestination } from './ssh.ts';
 
 /** Pauses after attempts that failed. A firewall may shut out whoever knocks more often. */
 const FIRST_PAUSE_MS = 1_000;
@@ -19,14 +19,14 @@ export class SshTunnel implements Tunnel {
   /** The start of a command line that reaches the same fleet. */
   readonly idunn: string;
   readonly #environment: Environment;
-  readonly #destination: Destination;
+  readonly #destination: SshDestination;
   readonly #closed = new AbortController();
   #last: Answer<Bridged> | null = null;
   #dialling: Promise<Answer<Bridged>> | null = null;
   #notBeforeMs = 0;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(environment: Environment, destination: Destination) {
+  constructor(environment: Environment, destination: SshDestination) {
     this.name = destination.host.url;
     const fleet = destination.fleet === null ? [] : ['--fleet', destination.fleet];
     this.idunn = shellLine(['idunn', '--host', this.name, ...fleet]);
