@@ -33,5 +33,5 @@ export type * from './schemas/index.ts';
 export { EventStreamParser, type StreamMessage } from './transport/event-stream.ts';
 export { type Followed, type FollowRequest, follow } from './transport/follow.ts';
 export { daemonUnreachable } from './transport/request.ts';
-export type { DaemonAddress, Tunnel } from './transport/tunnel.ts';
+export type { DaemonAddress, DaemonTunnel } from './transport/tunnel.ts';
 export { upload } from './transport/upload.ts';

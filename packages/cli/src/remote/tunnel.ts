@@ -1,6 +1,6 @@
 import { addAbortListener } from 'node:events';
 import type { Duplex } from 'node:stream';
-import { type Answer, answered, type Located, type RefusalAnswer, type Tunnel } from '@idunn/client';
+import { type Answer, answered, type DaemonTunnel, type Located, type RefusalAnswer } from '@idunn/client';
 import type { Environment } from '../edge/environment.ts';
 import { shellLine } from './host.ts';
 import { remoteRefusal } from './no-greeting.ts';
@@ -14,7 +14,7 @@ const LAST_PAUSE_MS = 10_000;
 const FINAL: ReadonlySet<string> = new Set(['host-login-refused', 'host-key-untrusted']);
 
 /** One ssh for all requests of a command. Where it is lost, the next request starts another. */
-export class SshTunnel implements Tunnel {
+export class SshTunnel implements DaemonTunnel {
   readonly name: string;
   /** The start of a command line that reaches the same fleet. */
   readonly idunn: string;

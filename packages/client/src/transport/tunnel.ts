@@ -3,7 +3,7 @@ import type { Answer } from '../answer.ts';
 import type { RefusalAnswer } from '../schemas/common.ts';
 
 /** A way to a daemon whose socket is on another machine. */
-export interface Tunnel {
+export interface DaemonTunnel {
   /** For people. */
   readonly name: string;
   /** A connection for one request. It is not waited for once `signal` aborts. */
@@ -13,7 +13,7 @@ export interface Tunnel {
 }
 
 /** Where a daemon answers: the path of its socket, or a tunnel to it. */
-export type DaemonAddress = string | Tunnel;
+export type DaemonAddress = string | DaemonTunnel;
 
 export const nameOfAddress = (address: DaemonAddress): string => (typeof address === 'string' ? address : address.name);
 
