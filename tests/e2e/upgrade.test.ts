@@ -93,6 +93,7 @@ test('a fleet is upgraded, taken back, backed up and restored', async (t) => {
 
   const [own, world] = [join(fleet.work, 'fleet.tar.gz'), join(fleet.work, 'world.tar.gz')];
   await t.test('the backup of a running fleet is private, and is restored over no fleet unasked', async () => {
+    await ends(0, fleet.idunn('secret', 'set', 'ghostlight', 'token', '--generate'));
     writeFileSync(join(fleet.work, 'state/of-a-later-version'), 'kept');
     assert.match(await ends(0, fleet.idunn('backup', '--fleet', '--to', own)), /keys and secrets.*0600/);
     assert.equal(statSync(own).mode & 0o777, 0o600);
@@ -140,6 +141,8 @@ test('a fleet is upgraded, taken back, backed up and restored', async (t) => {
         await keyIds(idunn('key', 'list', '--json')),
         await keyIds(fleet.idunn('key', 'list', '--json')),
       );
+      // A rotation decrypts every stored secret.
+      assert.match(await ends(0, idunn('secret', 'rotate', '--key')), /\b1 (?:stored )?secret/);
       assert.match(await ends(0, idunn('history')), /takeover[^]*fleet +.*restored/);
 
       const pids = () => server.sh(`curl -fsS ${fleet.url}/version | grep -o '"pid":[0-9]*'`);
