@@ -76,7 +76,7 @@ export async function bootServer(scope: Pick<Scope, 'after'>, options: ServerOpt
     path: (path) => join(`/proc/${booted.leader}/root`, path),
     run: (argv, session) => execute(words(argv, session), session?.input ?? ''),
     async sh(lines, session) {
-      const { code, out, err } = await server.run(['bash', '-euo', 'pipefail', '-c', lines], session);
+      const { code, out, err } = await server.run(['bash', '--norc', '-euo', 'pipefail', '-c', lines], session);
       if (code !== 0) throw new Error(`${lines}\nended with ${code}:\n${out}${err}`);
       return out;
     },
@@ -153,6 +153,8 @@ async function boot(disk: string, { shared = [], network, controlGroups = 2 }: S
     `--machine=${basename(dirname(disk))}`,
     '--link-journal=no',
     '--resolv-conf=off',
+    // A sandbox of root's brings up a loopback of its own.
+    '--capability=CAP_NET_ADMIN',
     ...(network === 'own' ? ['--private-network'] : []),
     ...shared.map((path) => `--bind=${path}`),
     '/lib/systemd/systemd',
