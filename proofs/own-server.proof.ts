@@ -92,7 +92,10 @@ async function ownServer(scope: Scope, { quick, note }: ProofRun): ReturnType<Pr
       claim('the reboot was one: requests failed during it', failedInReboot > 0),
       claim('every acknowledged write is there', lost === 0),
       claim('each name got one certificate, and kept it', pebble.issued() === apps.length),
-      claim('the upgrade replaced the daemon and the router', before.own.every((pid) => !after.own.includes(pid))),
+      claim(
+        'the upgrade replaced the daemon and the router',
+        before.own.every((pid) => !after.own.includes(pid)),
+      ),
       claim('the upgrade touched no app', before.apps.length >= apps.length && `${before.apps}` === `${after.apps}`),
     ],
   };

@@ -48,12 +48,16 @@ export function installDebianPackages() {
     throw new Error(`Missing Debian packages; run: sudo apt-get install ${names.join(' ')}`);
   console.log(`installing ${names.join(', ')}`);
   runs('apt-get', ['update']);
-  if (!runs('apt-get', ['install', '--yes', '--no-install-recommends', ...names])) {
-    throw new Error(`The Debian packages ${names.join(', ')} could not be installed.`);
-  }
+  // Running the tests must not open ports 22 and 80 of the machine. Offline, systemctl starts nothing.
+  const servers = missing.flatMap(({ unit }) => unit ?? []);
+  const offline = { ...process.env, SYSTEMD_OFFLINE: '1' };
+  const installed = runs('apt-get', ['install', '--yes', '--no-install-recommends', ...names], offline);
+  for (const unit of servers) runs('systemctl', ['disable', unit], offline);
+  if (!installed) throw new Error(`The Debian packages ${names.join(', ')} could not be installed.`);
 }
 
-const runs = (program, args) => spawnSync(program, args, { cwd: ROOT, stdio: 'inherit' }).status === 0;
+const runs = (program, args, env = process.env) =>
+  spawnSync(program, args, { cwd: ROOT, stdio: 'inherit', env }).status === 0;
 
 /** True when npm's own note of what it installed has every package of the lock that this machine needs. */
 function isInstalled() {

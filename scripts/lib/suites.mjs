@@ -121,9 +121,10 @@ export const EXCLUSIVE = {
 export const WHOLE_BUDGET_S = 15 * 60;
 
 /**
- * Debian packages that a suite needs, each with a program that shows whether it is there.
+ * Debian packages that a suite needs, each with a program that shows whether it is there. `unit` is a server
+ * that the package would start and enable; the tests start their own.
  *
- * @type {readonly { package: string, program: string, because: string }[]}
+ * @type {readonly { package: string, program: string, because: string, unit?: string }[]}
  */
 export const DEBIAN_PACKAGES = [
   { package: 'git', program: 'git', because: 'sources are read by git plumbing' },
@@ -136,11 +137,12 @@ export const DEBIAN_PACKAGES = [
   { package: 'python3', program: 'python3', because: 'almanac, an example that knows nothing of Idunn, is tried' },
   { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
   { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
-  { package: 'nginx', program: 'nginx', because: 'a guide puts it in front of a route' },
+  { package: 'nginx', program: '/usr/sbin/nginx', because: 'a guide puts it in front of a route', unit: 'nginx' },
   { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
-  { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh' },
+  { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh', unit: 'ssh' },
   { package: 'sudo', program: 'sudo', because: 'an ordinary user sets a server up' },
   { package: 'libpam-systemd', program: 'loginctl', because: 'a user of a booted server has a systemd of its own' },
+  { package: 'python3-pip', program: '/usr/bin/pip', because: 'a published app is installed from PyPI' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];

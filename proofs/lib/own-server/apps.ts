@@ -75,6 +75,11 @@ export const NODE_RED: App = {
     'npm install --package-lock-only --save-exact node-red@4.1.0',
   ],
   init: '',
-  write: (id) => ({ method: 'POST', path: '/flow', headers: JSON_BODY, body: JSON.stringify({ label: id, nodes: [] }) }),
+  write: (id) => ({
+    method: 'POST',
+    path: '/flow',
+    headers: JSON_BODY,
+    body: JSON.stringify({ label: id, nodes: [] }),
+  }),
   read: { method: 'GET', path: '/flows' },
 };
