@@ -96,7 +96,10 @@ async function ownServer(scope: Scope, { quick, note }: ProofRun): ReturnType<Pr
         'the upgrade replaced the daemon and the router',
         before.own.every((pid) => !after.own.includes(pid)),
       ),
-      claim('the upgrade touched no app', before.apps.length >= apps.length && `${before.apps}` === `${after.apps}`),
+      claim(
+        'the upgrade touched no app',
+        before.apps.length >= apps.length && before.apps.join() === after.apps.join(),
+      ),
     ],
   };
 }

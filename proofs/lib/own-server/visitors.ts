@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
+import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type App, type Ask, nameOf } from './apps.ts';
 
@@ -25,7 +27,7 @@ export class Visitors {
   constructor(app: App, site: Site) {
     this.app = app;
     this.#site = site;
-    this.#loops = [this.#loop(this.#kept), this.#loop(false)];
+    this.#loops = [this.#loop(this.#kept), this.#loop(new Agent())];
   }
 
   async stop(): Promise<void> {
@@ -40,7 +42,7 @@ export class Visitors {
     return this.acked.filter((id) => !stored.includes(id)).length;
   }
 
-  async #loop(agent: Agent | false): Promise<void> {
+  async #loop(agent: Agent): Promise<void> {
     while (!this.#stopped) {
       const [id, begunMs] = [randomUUID(), performance.now()];
       await ask(this.app, this.#site, this.app.write(id), agent).then(
@@ -53,18 +55,15 @@ export class Visitors {
 }
 
 /** Answers the body of a success. Rejects otherwise, and if the certificate is not the root's for the app's name. */
-export function ask(app: App, site: Site, { body, ...asked }: Ask, agent: Agent | false = false): Promise<string> {
+export async function ask(app: App, site: Site, { body, ...asked }: Ask, agent = new Agent()): Promise<string> {
   const name = nameOf(app);
-  const to = { host: site.address, servername: name, ca: site.root, agent, timeout: ANSWER_MS };
-  return new Promise((resolve, reject) => {
-    const sent = request({ ...to, ...asked, headers: { ...asked.headers, host: name } }, (answer) => {
-      answer.toArray().then((chunks) => {
-        const [status, text] = [answer.statusCode ?? 0, Buffer.concat(chunks).toString()];
-        if (status >= 200 && status < 300) resolve(text);
-        else reject(new Error(`${name}${asked.path}: ${status} ${text.slice(0, 200)}`));
-      }, reject);
-    });
-    sent.on('timeout', () => sent.destroy(new Error(`${name}: no answer`)));
-    sent.on('error', reject).end(body);
+  const to = { host: site.address, servername: name, ca: site.root, agent, signal: AbortSignal.timeout(ANSWER_MS) };
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    request({ ...to, ...asked, headers: { ...asked.headers, host: name } }, resolve)
+      .on('error', reject)
+      .end(body);
   });
+  const [status, said] = [answer.statusCode ?? 0, await text(answer)];
+  if (status < 200 || status > 299) throw new Error(`${name}${asked.path}: ${status} ${said.slice(0, 200)}`);
+  return said;
 }
