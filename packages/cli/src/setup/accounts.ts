@@ -1,6 +1,6 @@
 import type { BoundNeeds } from '@idunn/client';
 import { digestJson } from '@idunn/kernel';
-import { type Argv, OWN_ACCOUNTS, type SetupAccount, type SetupChange, type SetupRecord } from './model.ts';
+import { OWN_ACCOUNTS, type SetupAccount, type SetupArgv, type SetupChange, type SetupRecord } from './model.ts';
 
 export interface WantedAccount extends SetupAccount {
   readonly purpose: string;
@@ -31,7 +31,7 @@ export function wantedAccounts(bindings: readonly BoundNeeds[]): WantedAccount[]
 
 export function createAccount({ name, purpose, group }: WantedAccount): SetupChange {
   const groups = group === null || group === name ? ['--user-group'] : ['--gid', group];
-  const argv: Argv = [
+  const argv: SetupArgv = [
     'useradd',
     '--system',
     ...groups,

@@ -1,14 +1,14 @@
 import type { BoundNeeds } from '@idunn/client';
 import type { Unit } from '../edge/unit.ts';
 
-export type Argv = readonly [string, ...string[]];
+export type SetupArgv = readonly [string, ...string[]];
 
 /** One effect on the machine. `root` ones go through sudo for anybody else. */
 export type SetupAction =
   | { readonly kind: 'directory'; readonly path: string }
   | { readonly kind: 'write'; readonly path: string; readonly text: string; readonly mode: '0600' | '0644' }
   | { readonly kind: 'delete'; readonly path: string }
-  | { readonly kind: 'run'; readonly argv: Argv; readonly root?: true; readonly input?: string }
+  | { readonly kind: 'run'; readonly argv: SetupArgv; readonly root?: true; readonly input?: string }
   | { readonly kind: 'keep-version' }
   | { readonly kind: 'await-manager' }
   | { readonly kind: 'end-daemon'; readonly pid: number }
