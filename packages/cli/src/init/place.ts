@@ -45,7 +45,7 @@ export async function placeInFleet(
       return declined(
         code,
         reason,
-        'On a server, run idunn setup first. Elsewhere run idunn init --fleet DIRECTORY, which makes a fleet there.',
+        'On a server, run idunn setup first. Elsewhere run idunn init --fleet DIRECTORY: a fleet is made there.',
       );
     }
     directory = located.value.directory;
