@@ -5,6 +5,8 @@ import type { PushParts } from './api/push-routes.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import type { Ground } from './ground.ts';
 
+const DEFAULT_MAX_BYTES = 1_024 ** 3;
+
 /** Pushed commits, for the targets whose bindings allow them now. */
 export function pushParts(ground: Ground, git: GitSource): PushParts {
   async function sourceOf(target: string): Promise<Outcome<Binding['source']>> {
@@ -23,13 +25,13 @@ export function pushParts(ground: Ground, git: GitSource): PushParts {
     async take(push, pack, signal) {
       const source = await sourceOf(push.target);
       if (!source.ok) return source;
-      const { minimum_revision: minimumRevision } = source.value;
+      const { minimum_revision: minimumRevision, push_max_bytes: limitBytes = DEFAULT_MAX_BYTES } = source.value;
       if (minimumRevision.length !== push.commit.length) {
         const reason = `${push.commit} is in another object format than the minimum revision ${minimumRevision}.`;
         return refused(refusal('minimum-revision-unproven', reason));
       }
       try {
-        return await git.push({ ...push, minimumRevision }, pack, signal);
+        return await git.push({ ...push, minimumRevision, limitBytes }, pack, signal);
       } catch (error) {
         // A disk that refuses a write is an answer (F28).
         if (!(error instanceof Error && 'syscall' in error)) throw error;

@@ -3,6 +3,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { PUSHED_ORIGIN, type SourceRequest } from '@idunn/release';
 import { Turns } from '../turns.ts';
 import type { Git } from './process.ts';
+import { PushRoom } from './push-room.ts';
 import { PushStore } from './push-store.ts';
 import { PushedCache } from './pushed-cache.ts';
 import { acceptPush, knownCommits, type Push, type Pushed, pushedHead } from './pushes.ts';
@@ -30,6 +31,7 @@ export function createPushes(
   open: (signal: AbortSignal) => Promise<Outcome<{ readonly git: Git; readonly caches: string }>>,
 ): PushedCommits {
   const turns = new Turns();
+  const room = new PushRoom();
   function storeOf(target: string): PushStore {
     if (root === null) throw new TypeError('this source keeps no pushed commits');
     return new PushStore(join(root, target));
@@ -50,8 +52,8 @@ export function createPushes(
       async push(push, bytes, signal) {
         const store = storeOf(push.target);
         try {
-          return await store.withPack(bytes, (pack) =>
-            inTurn(push.target, signal, (pushed) => acceptPush(pushed, push, pack)),
+          return await room.lend(push, store, bytes, (bounded) =>
+            store.withPack(bounded, (pack) => inTurn(push.target, signal, (pushed) => acceptPush(pushed, push, pack))),
           );
         } finally {
           await turns.take(push.target, () => store.sweep());

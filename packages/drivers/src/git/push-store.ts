@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
@@ -40,6 +41,14 @@ export class PushStore {
     const decoded = decodeJson(text);
     const parsed = indexSchema.safeParse('value' in decoded ? decoded.value : null);
     return parsed.success ? ok(parsed.data) : this.damaged(`${INDEX} cannot be read`);
+  }
+
+  /** Of the packs that count. One that is missing is named where it is needed. */
+  async keptBytes(): Promise<number> {
+    const index = await this.index();
+    const packs = index.ok ? index.value.packs : [];
+    const found = await Promise.all(packs.map((pack) => stat(join(this.directory, pack)).catch(() => null)));
+    return found.reduce((sum, file) => sum + (file?.size ?? 0), 0);
   }
 
   damaged(why: string): Outcome<never> {

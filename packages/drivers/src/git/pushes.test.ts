@@ -19,7 +19,7 @@ async function pushBench(t: TestContext, format: 'sha1' | 'sha256' = 'sha1') {
     execFileSync('git', ['-C', from, 'pack-objects', '-q', '--stdout', ...words], { input: `${lines.join('\n')}\n` });
   const send = (commit: string, pack: Buffer, more = {}) =>
     source.push(
-      { target: 'app', commit, minimumRevision: first, preview: false, ...more },
+      { target: 'app', commit, minimumRevision: first, preview: false, limitBytes: 1e6, ...more },
       Readable.from([pack]),
       never(),
     );
@@ -89,10 +89,29 @@ test('what is not a whole, admitted commit is refused, and nothing of it is kept
     yield whole.subarray(0, 20);
     throw new Error('broke off');
   }
-  const asked = { target: 'app', commit: second, minimumRevision: first, preview: false };
+  const asked = { target: 'app', commit: second, minimumRevision: first, preview: false, limitBytes: 1e6 };
   await assert.rejects(source.push(asked, broken(), never()), /broke off/);
   assert.deepEqual(await files(), kept);
   assert.equal(await head(), first);
+});
+
+test('kept packs and those that arrive at once share one limit', async (t) => {
+  const { first, packOf, send, change, head, files, source } = await pushBench(t);
+  const second = await change('second');
+  const [whole, more] = [packOf([first]), packOf([second, `^${first}`])];
+  const limitBytes = whole.length + more.length;
+  valueOf(await send(first, whole, { limitBytes }));
+  const kept = await files();
+  assert.equal(codeOf(await send(second, more, { limitBytes: limitBytes - 1 })), 'pushes-too-large');
+  assert.deepEqual([await files(), await head()], [kept, first]);
+  async function* slow(): AsyncGenerator<Buffer> {
+    yield more.subarray(0, 1);
+    assert.equal(codeOf(await send(second, more, { limitBytes })), 'pushes-too-large');
+    valueOf(await send(second, more));
+    yield more.subarray(1);
+  }
+  const asked = { target: 'app', commit: second, minimumRevision: first, preview: false, limitBytes };
+  assert.equal(codeOf(await source.push(asked, slow(), never())), 'pushes-too-large');
 });
 
 test('a shallow clone is taken where earlier pushes hold the history that it lacks', async (t) => {

@@ -20,6 +20,8 @@ export interface Push {
   readonly minimumRevision: string;
   /** Kept for a plan only: a plain deployment does not turn to it. */
   readonly preview: boolean;
+  /** For the target's kept packs and those that arrive, together. */
+  readonly limitBytes: number;
 }
 
 /** The pushed commits of one target, while nobody else works on them. */

@@ -52,6 +52,8 @@ const source = z.strictObject({
   ...accessShape,
   /** Whether commits may be pushed from a clone. */
   push: z.boolean().optional(),
+  /** For all pushed commits of the target together. */
+  push_max_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
   minimum_revision: objectId,
   selection: z.enum(['ref-head', 'pinned-object', 'signed-authorization']).default('ref-head'),
   /** With `pinned-object`: the commit that is deployed. */

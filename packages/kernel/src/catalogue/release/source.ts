@@ -111,6 +111,12 @@ export const sourceErrors = entries({
     blame: 'user',
     retry: 'retryable',
   },
+  'pushes-too-large': {
+    reason: 'The pushed commits of the target would take more room than its binding allows.',
+    remedy: 'Raise source.push_max_bytes in the binding, or delete the directory that is named and push again.',
+    blame: 'user',
+    retry: 'final',
+  },
   'pushes-damaged': {
     reason: 'The files that keep the pushed commits of a target are damaged.',
     remedy: 'Delete the directory that is named, and push again. Sealed releases are not affected.',
