@@ -60,6 +60,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'host-key-untrusted',
   'host-login-refused',
   'host-lost',
+  'host-sudo-refused',
   'host-unreachable',
   'host-version-mismatch',
   'ladder-operation-failed',

@@ -18,7 +18,7 @@ const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(co
 export function hostOption(idunn: Command, environment: Environment, finish: Finish): void {
   // The ladder's generations have a --host of their own, which a global option would take from them.
   const isLadder = environment.argv.some((word, at, all) => word === 'ladder' && ROUTED.has(all[at + 1] ?? ''));
-  if (!isLadder) idunn.option('--host <url>', 'act on a server: ssh://[USER@]SERVER[:PORT]', hostName);
+  if (!isLadder) idunn.option('--host <url>', 'act on a server: ssh[+sudo]://[USER@]SERVER[:PORT]', hostName);
   const variable = (name: string): string | null => environment.variable(name) || null;
   const endWith = (code: number): never => {
     finish(code);

@@ -8,6 +8,7 @@ import type { Environment } from '../edge/environment.ts';
 import { readUpTo } from '../edge/secret-input.ts';
 import { EXIT } from '../exit.ts';
 import { publicKeyOf, restrictedKeysIn, restrictedLine, withLine, withoutKey } from '../remote/authorized-keys.ts';
+import { isAnothersDaemon } from '../remote/no-greeting.ts';
 import type { Restriction } from '../remote/permit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
@@ -52,10 +53,14 @@ export async function addAccess(
     else printLines(environment.out, [line.value]);
     return EXIT.done;
   }
+  // The key logs in as this user, so it could never deploy. A daemon that is only away is no hindrance.
+  const reached = await opened.value.client.version();
+  if (!reached.ok && isAnothersDaemon(reached.refusal)) return refuse(environment, json, reached.refusal);
   const file = fileOf(environment, options);
   const add = (text: string): Outcome<string> => withLine(text, line.value, name, key.value);
   const added = await changeAuthorizedKeys(file, environment.user.uid, add);
-  return tell(environment, options, added, `The key ${name} in ${file} may run idunn up ${target}, and nothing else.`);
+  const may = `The key ${name} in ${file} may run idunn up ${target}, and nothing else.`;
+  return tell(environment, options, added, may, `Use it with IDUNN_HOST=ssh://${environment.user.name}@SERVER.`);
 }
 
 /** `idunn access list`. */

@@ -10,6 +10,9 @@ import type { Answer, Located } from '@idunn/client';
 /** The only words that the server's shell sees. Nothing of the user's is among them. */
 export const BRIDGE_COMMAND = `sh -c 'PATH="$PATH:$HOME/.local/bin" exec idunn bridge'`;
 
+/** Plain, so that a line of sudoers can name it. Standard input is the bridge's, so sudo may not ask. */
+export const SUDO_BRIDGE_COMMAND = 'sudo -n idunn bridge';
+
 export const BRIDGE_VERSION = 1;
 
 export interface BridgeWish {

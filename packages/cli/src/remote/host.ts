@@ -5,17 +5,19 @@ export interface SshHost {
   /** A host name, an address, or an alias of the user's ssh configuration. */
   readonly name: string;
   readonly port: string | null;
+  /** `ssh+sudo://`: the user logs in, and root acts. */
+  readonly sudo: boolean;
 }
 
 /** Nothing that ssh could take for an option, or that a `ProxyCommand` would hand to a shell. */
-const HOST_URL = /^ssh:\/\/(?:(\w[\w.@-]*)@)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::([1-9]\d{0,4}))?\/?$/i;
+const HOST_URL = /^ssh(\+sudo)?:\/\/(?:(\w[\w.@-]*)@)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::([1-9]\d{0,4}))?\/?$/i;
 
-export const HOST_FORM = 'Expected ssh://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
+export const HOST_FORM = 'Expected ssh[+sudo]://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
 
 export function hostOf(url: string): SshHost | null {
-  const [found, user = null, name, address, port = null] = HOST_URL.exec(url.trim()) ?? [];
+  const [found, sudo, user = null, name, address, port = null] = HOST_URL.exec(url.trim()) ?? [];
   if (found === undefined || Number(port) > 65_535) return null;
-  return { url: found.replace(/\/$/, ''), user, name: name ?? address ?? '', port };
+  return { url: found.replace(/\/$/, ''), user, name: name ?? address ?? '', port, sudo: sudo !== undefined };
 }
 
 /** The arguments of ssh that lead to the server. */

@@ -29,6 +29,9 @@ export const remoteRefusal = (code: Code, reason: string): RefusalAnswer => ({
   remedy: refusal(code, reason).remedy,
 });
 
+export const isAnothersDaemon = ({ code, reason }: RefusalAnswer): boolean =>
+  code === 'daemon-unreachable' && reason.endsWith('belongs to another user');
+
 function causeOf(url: string, { exitCode, err }: SshEnd): [Code, string] {
   if (exitCode === SSH_FAILED && /Host key verification failed/.test(err)) {
     const has = /HOST IDENTIFICATION HAS CHANGED/.test(err) ? 'differs from the known one' : 'is not known';
@@ -38,9 +41,14 @@ function causeOf(url: string, { exitCode, err }: SshEnd): [Code, string] {
     return ['host-login-refused', `${url} refused the login`];
   }
   if (exitCode === SSH_FAILED || exitCode === null) return ['host-unreachable', `ssh did not reach ${url}`];
-  if (exitCode === NOT_FOUND) return ['host-idunn-missing', `idunn is not on the PATH of ${url}`];
+  if (/^sudo: idunn: /m.test(err)) return ['host-idunn-missing', `idunn is not on the PATH of sudo on ${url}`];
+  if (exitCode === NOT_FOUND && !/\bsudo\b/.test(err))
+    return ['host-idunn-missing', `idunn is not on the PATH of ${url}`];
   if (/unknown command 'bridge'/.test(err))
     return ['host-version-mismatch', `the Idunn of ${url} is too old for --host`];
+  if (exitCode !== 'given-up' && /\bsudo(?:ers|-rs)?\b|not allowed to execute/.test(err)) {
+    return ['host-sudo-refused', `sudo did not run idunn on ${url}`];
+  }
   if (exitCode === 'given-up') return ['host-answer-unexpected', `${url} stayed silent, or printed without end`];
   return ['host-answer-unexpected', `the shell of ${url} exited with ${exitCode} before Idunn answered`];
 }

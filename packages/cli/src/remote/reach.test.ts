@@ -31,6 +31,8 @@ test('a command for the server’s files is refused with its ssh line, and touch
     assert.equal(await run(typed), 3);
     assert.ok(err.splice(0).join('').endsWith(`${line}\n`));
   }
+  assert.equal(await run(environment(['--host', HOST.replace('ssh', 'ssh+sudo'), ...words])), 3);
+  assert.ok(err.join('').endsWith(`${line.replace('"idunn', '"sudo idunn')}\n`));
   assert.deepEqual([await readdir(fleet), asked], [before, []]);
 });
 

@@ -35,9 +35,10 @@ export interface TypedCommand {
 export function notRemote({ command, argv, host, configuration, fleet }: TypedCommand): RefusalAnswer {
   const own = argv.includes('--') ? argv.indexOf('--') : argv.length;
   const isHost = (word: string, at: number): boolean =>
-    at < own && (/^--host=ssh:/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
+    at < own && (/^--host=ssh[:+]/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
   const words = argv.filter((word, at) => !isHost(word, at));
-  const there = shellLine(['idunn', ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
+  const idunn = host.sudo ? ['sudo', 'idunn'] : ['idunn'];
+  const there = shellLine([...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
   // Double quotes read better around single ones, where nothing else in them is special.
   const quoted = /^[^"$`\\!]*$/.test(there) ? `"${there}"` : shellLine([there]);
   const here = words.length === argv.length ? ' For this machine, unset IDUNN_HOST.' : '';
@@ -49,4 +50,4 @@ export function notRemote({ command, argv, host, configuration, fleet }: TypedCo
 }
 
 const isHostFlag = (argv: readonly string[], at: number): boolean =>
-  argv[at] === '--host' && /^ssh:/i.test(argv[at + 1] ?? '');
+  argv[at] === '--host' && /^ssh[:+]/i.test(argv[at + 1] ?? '');

@@ -11,11 +11,13 @@ import {
 } from '@idunn/client';
 import { readUpTo } from '../edge/secret-input.ts';
 import { jsonOf } from './greeting.ts';
-import { remoteRefusal } from './no-greeting.ts';
+import { isAnothersDaemon, remoteRefusal } from './no-greeting.ts';
 import { permit, type Restriction } from './permit.ts';
 
 /** As the daemon's own. */
 const BODY_LIMIT_BYTES = 64 * 1024;
+
+const LOG_IN = 'Log in as the user that runs the daemon. If that is root, you can use ssh+sudo://USER@SERVER.';
 
 export interface RelayOptions {
   readonly socket: string;
@@ -105,7 +107,8 @@ async function declineBriefly(
 }
 
 function decline(asked: IncomingMessage, answer: ServerResponse, why: RefusalAnswer): void {
-  const refusal = why.code.startsWith('daemon-') ? { ...why, remedy: `On the server: ${why.remedy}` } : why;
+  const remedy = isAnothersDaemon(why) ? LOG_IN : `On the server: ${why.remedy}`;
+  const refusal = why.code.startsWith('daemon-') ? { ...why, remedy } : why;
   asked.unpipe().resume();
   answer.writeHead(422, { [API_HEADER]: API_VERSION, 'content-type': 'application/json' });
   answer.end(JSON.stringify({ schema: 'idunn.refusal/v1', refusal }));

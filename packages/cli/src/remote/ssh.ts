@@ -12,6 +12,7 @@ import {
   joined,
   jsonOf,
   readThrough,
+  SUDO_BRIDGE_COMMAND,
   WINDOW_BYTES,
 } from './greeting.ts';
 import { destinationOf, type SshHost } from './host.ts';
@@ -54,7 +55,8 @@ export async function dial(
   { mayAsk, signal }: { readonly mayAsk: boolean; readonly signal: AbortSignal },
 ): Promise<Answer<Bridged>> {
   const options = [...OPTIONS, ...(mayAsk ? [] : ['BatchMode=yes'])].flatMap((option) => ['-o', option]);
-  const ssh = spawn('ssh', [...options, ...destinationOf(host, configuration), BRIDGE_COMMAND]);
+  const command = host.sudo ? SUDO_BRIDGE_COMMAND : BRIDGE_COMMAND;
+  const ssh = spawn('ssh', [...options, ...destinationOf(host, configuration), command]);
   const exited = new Promise<number | null | Error>((resolve) => ssh.on('exit', resolve).on('error', resolve));
   const saidAll = new Promise((resolve) => ssh.stderr.on('close', resolve));
   let err = '';

@@ -11,7 +11,7 @@ const FIRST_PAUSE_MS = 1_000;
 const LAST_PAUSE_MS = 10_000;
 
 /** Trying these again would only count as failed logins. */
-const FINAL: ReadonlySet<string> = new Set(['host-login-refused', 'host-key-untrusted']);
+const FINAL: ReadonlySet<string> = new Set(['host-login-refused', 'host-key-untrusted', 'host-sudo-refused']);
 
 /** One ssh for all requests of a command. Where it is lost, the next request starts another. */
 export class SshTunnel implements DaemonTunnel {

@@ -174,6 +174,9 @@ export function daemonUnreachable(socket: string, error: unknown): RefusalAnswer
   return {
     code: 'daemon-unreachable',
     reason: `the daemon does not answer on ${socket}: ${why}`,
-    remedy: code === 'EACCES' ? 'Run the command as the user that runs the daemon.' : 'Run idunn daemon --detach.',
+    remedy:
+      code === 'EACCES'
+        ? 'Run the command as the user that runs the daemon; for root, with sudo.'
+        : 'Run idunn daemon --detach.',
   };
 }

@@ -31,6 +31,12 @@ export const remoteErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'host-sudo-refused': {
+    reason: 'The server’s sudo is missing, wants a password, or does not allow the command.',
+    remedy: 'Log in as root, or add with visudo on the server: USER ALL=(root) NOPASSWD: /usr/local/bin/idunn bridge',
+    blame: 'user',
+    retry: 'final',
+  },
   'host-version-mismatch': {
     reason: 'The versions of Idunn here and on the server cannot talk to each other.',
     remedy: 'Install the same version of Idunn on both machines.',
