@@ -132,7 +132,11 @@ export const proof: Proof = {
       await server.reboot();
       await load.servedBy('idunn');
       const unitAfterBoot = (await server.run(['systemctl', 'is-active', 'notes'])).out.trim();
-      const finished = await adopt('--finish');
+      // Just after a boot the health is not known yet, and finishing is refused until it is.
+      const finished = await until(
+        () => adopt('--finish'),
+        ({ refusal }) => refusal?.code !== 'adopt-not-open',
+      );
       await load.stop();
       const { rows = [], files = [] } = (await notes.kept()) ?? {};
       const [inRows, inFiles] = [new Set(rows), new Set(files)];
