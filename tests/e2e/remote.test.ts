@@ -70,7 +70,9 @@ test('a fleet over ssh', { skip: NO_SSHD }, async (t) => {
     const who = `(?:login|user):${userInfo().username}/key:github`;
     ends(await idunn(ada, 'history', 'notes'), 0, new RegExp(`${who} +admitted +https://github.test/.*/runs/812`));
     const COMMIT = await notes.release('broken', 'console.error("TS2322: no such type"); process.exit(1);');
-    const failed = await sshd.start({ ...secrets, COMMIT, RUN: 'run 813' }, ['sh', '-c', generic]).ended;
+    // A person's address, copied into the pipeline: the key's line runs in place of sudo.
+    const IDUNN_HOST = sshd.url.replace('ssh:', 'ssh+sudo:');
+    const failed = await sshd.start({ ...secrets, IDUNN_HOST, COMMIT, RUN: 'run 813' }, ['sh', '-c', generic]).ended;
     ends(failed, 5, /step-failed[^]*TS2322: no such type/);
     assert.equal(await notes.served(), 'one');
   });

@@ -35,7 +35,9 @@ export function pushParts(ground: Ground, git: GitSource): PushParts {
       } catch (error) {
         // A disk that refuses a write is an answer (F28).
         if (!(error instanceof Error && 'syscall' in error)) throw error;
-        return refused(refusal('release-write-failed', `Keeping the pushed commit failed: ${error.message}.`));
+        const reason = `Keeping the pushed commit failed: ${error.message}.`;
+        const remedy = 'Check the free space and the permissions of the state and cache directories, then push again.';
+        return refused(refusal('release-write-failed', reason, { remedy }));
       }
     },
   };

@@ -12,6 +12,7 @@ import {
   joined,
   jsonOf,
   readThrough,
+  SUDO_BRIDGE_COMMAND,
   WINDOW_BYTES,
 } from '../remote/greeting.ts';
 import { remoteRefusal } from '../remote/no-greeting.ts';
@@ -39,7 +40,9 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
     );
   }
   const restriction = key === undefined || target === undefined ? null : { name: key, target };
-  if (restriction !== null && environment.variable('SSH_ORIGINAL_COMMAND') !== BRIDGE_COMMAND) {
+  // The key's line runs in place of either, so no sudo is started.
+  const asked = environment.variable('SSH_ORIGINAL_COMMAND');
+  if (restriction !== null && asked !== BRIDGE_COMMAND && asked !== SUDO_BRIDGE_COMMAND) {
     const reason = `the key ${key} may only run idunn up ${target}, with --host`;
     return refuse(environment, false, remoteRefusal('access-denied', reason));
   }
