@@ -1,20 +1,9 @@
-import type { EngineApi, Requester } from '@idunn/authority';
+import type { Requester } from '@idunn/authority';
 import type { AdoptionRequest, AdoptionResults } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
+import type { AdoptionMeans } from './means.ts';
 import { packForRestore, planAhead, rehearseMove } from './move-in.ts';
 import { releaseRoute, returnState } from './move-out.ts';
-import type { Rehearsed } from './rehearsed.ts';
-
-export interface AdoptionMeans {
-  readonly ground: Ground;
-  readonly drivers: Drivers;
-  readonly engine: EngineApi;
-  readonly rehearsed: Rehearsed;
-}
-
-export type RequestOf<Action> = Extract<AdoptionRequest, { action: Action }>;
 
 /** Does one action of `idunn adopt`. None of them changes who runs or writes: the command asks the engine for that. */
 export async function act(
