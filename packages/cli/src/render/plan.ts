@@ -59,12 +59,16 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
 
 /** Who brought each artifact of a target that is never built here. */
 export function prebuiltRows(
-  { prebuilt, artifacts }: PlanAnswer,
+  { prebuilt, artifacts, source }: PlanAnswer,
   shown: (digest: string) => string,
 ): [string, string][] {
   return artifacts.flatMap(({ id, from }): [string, string][] => {
     if (prebuilt === undefined || from !== undefined) return [];
     const one = prebuilt.artifacts.find((brought) => brought.id === id);
+    const build = source.authorization?.build ?? null;
+    if (prebuilt.artifacts.length === 0 && build !== null) {
+      return [['prebuilt', `${id}: taken from the authorized build ${shown(build)}; not built here`]];
+    }
     if (one === undefined) return [['prebuilt', `${id}: not brought; idunn up needs --artifact ${id}=…`]];
     const way = one.url === null ? `uploaded by ${one.broughtBy}` : `from ${one.url}, named by ${one.broughtBy}`;
     return [['prebuilt', `${id}: ${shown(one.sha256)} ${way}; not built by Idunn`]];

@@ -49,7 +49,7 @@ export async function* contentOf(file: string, packing: Packing, limitBytes: num
   }
 }
 
-const BLOCK_BYTES = 512;
+export const BLOCK_BYTES = 512;
 
 /** Whether the content begins with a header of tar. */
 export async function isTar(content: AsyncIterable<Buffer>): Promise<boolean> {

@@ -107,6 +107,7 @@ test('unsafe, damaged and oversized files are refused, and leave nothing', async
     [await tar(big, { name: 'again', type: 'link', linkname: 'big' }), /^prebuilt-too-large/],
     [gzipSync(await tar(big, { ...big, name: 'more' })), /^prebuilt-too-large/],
     [whole.subarray(0, 2_000), /damaged tar/],
+    [gzipSync(whole.subarray(0, -1_024)), /cut off/],
     [gzipSync(whole).subarray(0, -4), /damaged gzip/],
     ['PK\x03\x04', /packed with zip/],
     ['<html>', /no tar archive/],

@@ -6,7 +6,7 @@ import { extract, type Header } from 'tar-stream';
 import { isErrno } from '../adapters/files.ts';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
 import { unsafePath } from '../source/tree-path.ts';
-import { tooLarge, Unusable } from './decompress.ts';
+import { BLOCK_BYTES, tooLarge, Unusable } from './decompress.ts';
 
 export type Unpacked =
   | { readonly kind: 'directory' }
@@ -65,7 +65,7 @@ export async function untar(
 
   await mkdir(top, { mode: 0o700 });
   const tar = extract();
-  const reading = pipeline(content, tar, { signal });
+  const reading = pipeline(whole(content), tar, { signal });
   // The loop below hears of a failure too.
   reading.catch(() => {});
   try {
@@ -82,6 +82,16 @@ export async function untar(
   }
   for (const [path, entry] of made) if (entry.kind === 'link') await symlink(entry.target, join(top, path));
   return made;
+}
+
+/** tar ends an archive with zeros. One that breaks off between two entries is well-formed, and lacks the other files. */
+async function* whole(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let last = Buffer.alloc(0);
+  for await (const chunk of content) {
+    last = Buffer.concat([last, chunk.subarray(-BLOCK_BYTES)]).subarray(-BLOCK_BYTES);
+    yield chunk;
+  }
+  if (last.some((byte) => byte !== 0)) throw new Unusable('is a damaged tar archive: it is cut off');
 }
 
 /** An entry's path below the top; `null` for the top itself and for what is left out. */
