@@ -47,7 +47,8 @@ const sinkOf = (stream: NodeJS.WriteStream): TextOutput => ({
     return stream.isTTY;
   },
   get columns() {
-    return stream.columns ?? 120;
+    // A terminal that CI makes, by ssh -tt or docker run -t, has no columns.
+    return stream.columns || 120;
   },
 });
 
