@@ -109,6 +109,7 @@ export {
   lookalikeIn,
   readTextFile,
   type TextFault,
+  whyInstallReadsSource,
 } from './text/index.ts';
 
 // Aliases for the names that were released.

@@ -15,8 +15,6 @@ export interface Manifest {
   readonly engines?: Readonly<Record<string, unknown>>;
   readonly dependencies?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: Readonly<Record<string, unknown>>;
-  readonly optionalDependencies?: Readonly<Record<string, unknown>>;
-  readonly overrides?: unknown;
 }
 
 /** A package of a workspace, by its directory from the one that is looked at. */

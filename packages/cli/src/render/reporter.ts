@@ -146,9 +146,13 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
         printLines(out, [line.phase === 'complete' ? text : fit(text, out.columns)]);
       }
       const { step } = progress;
-      // A step that did not run is over at once, and would never be seen.
-      if (step !== null && step.step !== before.step?.step && step.text.startsWith('reused ')) {
-        printLines(out, [fit(`      ${step.step}: ${printable(step.text)}`, out.columns)]);
+      // What the cache says is over at once, and would never be seen.
+      if (
+        step !== null &&
+        step.step !== before.step?.step &&
+        (step.step === 'cache' || step.text.startsWith('reused '))
+      ) {
+        printLines(out, [`      ${step.step}: ${printable(step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null) {
         printLines(out, renderOutcome(progress.outcome, style, progress.request));

@@ -148,11 +148,33 @@ test('a step that does not keep to what it declares is refused, and nothing of i
   assert.equal(reading.code, 'step-failed');
   assert.match(reading.remedy, /sees only cache\.inputs: install\.cjs, pins\/lock, absent/);
   assert.match((await why(`${INSTALL}fs.writeFileSync('made.js', '')`)).reason, /made\.js, which is not in cache\.out/);
+  assert.match((await why(`${INSTALL}fs.writeFileSync('pins/lock', 'eno')`)).reason, /changed its input pins\/lock/);
+  assert.match((await why(`${INSTALL}fs.rmSync('pins/lock')`)).reason, /changed its input pins\/lock/);
   assert.match((await why('')).reason, /did not make its output modules/);
   await rm(join(repository.path, 'pins'), { recursive: true });
   await symlink('deployment', join(repository.path, 'pins'));
   assert.match((await why(INSTALL)).reason, /pins\/lock lies below pins, which is no directory/);
   assert.ok(!(await readdir(fleet.directories.cache)).includes('steps'));
+});
+
+test('a step that would quietly come to another result apart from the source runs in the source', async (t) => {
+  const { build, notes, repository } = await app(t);
+  const isApart = async (files: Readonly<Record<string, string>>): Promise<boolean> =>
+    !(await text(join((await build(files)).directory, 'app/modules/saw'))).includes('server.js');
+  const recipe = (inputs: string) => ({
+    'deployment/idunn/recipe.toml': RECIPE.replace('"install.cjs", "pins/lock", "absent"', inputs).replace(
+      '["node", "install.cjs"]',
+      JSON.stringify(['node', '-e', INSTALL.replace('pins/lock', 'package.json')]),
+    ),
+  });
+  assert.ok(await isApart({ ...recipe('"package.json", ".npmrc"'), 'package.json': '{}' }));
+  assert.ok(!(await isApart({ 'package.json': '{"scripts":{"postinstall":"patch-package"}}' })));
+  assert.match(notes.join('\n'), /cache: not used for install: scripts\.postinstall/);
+  assert.ok(await isApart(recipe('"package.json", "patches"')));
+  await symlink('pins', join(repository.path, 'patches'));
+  assert.ok(!(await isApart({})));
+  assert.ok(await isApart(recipe('"package.json", "patches", "pins"')));
+  assert.ok(!(await isApart({ 'modules/committed': '' })));
 });
 
 test('a result beyond the limit is not kept; with a limit of 0 the step is an ordinary one', async (t) => {

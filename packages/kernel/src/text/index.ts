@@ -1,5 +1,6 @@
 export { type DecodedText, decodeText, type TextFault } from './decode.ts';
 export { type DecodedJson, decodeJson } from './json.ts';
 export { lookalikeAt, lookalikeIn } from './lookalike.ts';
+export { whyInstallReadsSource } from './npm-manifest.ts';
 export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';
 export { readTextFile } from './text-file.ts';

@@ -1,11 +1,12 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type Clock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Clock, canonicalJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
 import { ENTRIES_LIMIT, TreeTooLarge, type Walked, walk } from '../adapters/walk.ts';
 import type { CachedStep, StepCachePort } from '../ports/step-cache-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
+import { whyBypassed } from './bypass.ts';
 import { type CacheEntry, evictEntries, keepEntry, openEntry } from './entries.ts';
 import { cacheKey } from './key.ts';
 import { copyListing, entriesAt, isWithin, listingOf, obstacleAbove, outermost, type TreeListing } from './listing.ts';
@@ -34,6 +35,8 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
       const listed = await withinLimit(step, () => inputsOf(tree, step));
       if (!listed.ok) return listed;
       const inputs = listed.value;
+      const bypassed = await whyBypassed(tree, step, inputs);
+      if (bypassed !== null) return ok({ bypassed });
       const key = cacheKey(plan, { step, grant, inputs, tools: await toolsOf(grant, digests) });
       return ok({
         key,
@@ -51,7 +54,7 @@ export function createStepCache({ cache, stages, digests, clock }: StepCacheOpti
           withinLimit(step, async () => {
             const ran = stagePaths(stages, apart).tree;
             const entries = await walk(ran);
-            const outputs = outputsAmong(entries, step, inputs);
+            const outputs = await outputsAmong(ran, entries, step, inputs);
             if (!outputs.ok) return outputs;
             const bytes = entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.bytes : 0), 0);
             const about = { key, step: step.id, clearedBy: plan.cacheClearedBy ?? null, bytes };
@@ -74,10 +77,15 @@ async function inputsOf(tree: string, step: Step): Promise<Outcome<TreeListing>>
   return ok(await listingOf(tree, entries.flat()));
 }
 
-/** Only the outputs reach the build. A file beside them would be missing from the release without a word. */
-function outputsAmong(entries: readonly Walked[], step: Step, inputs: TreeListing): Outcome<readonly Walked[]> {
+/** Only the outputs reach the build. A change beside them would be missing from the release without a word. */
+async function outputsAmong(
+  ran: string,
+  entries: readonly Walked[],
+  step: Step,
+  inputs: TreeListing,
+): Promise<Outcome<readonly Walked[]>> {
   const { outputs } = step.cache;
-  const isOutput = ({ path }: Walked): boolean => outputs.some((output) => isWithin(path, output));
+  const isOutput = ({ path }: { readonly path: string }): boolean => outputs.some((output) => isWithin(path, output));
   const missing = outputs.find((output) => entries.every(({ path }) => path !== output));
   if (missing !== undefined) return uncacheable(step, `it did not make its output ${missing}`);
   const given = new Set(inputs.files.map(({ path }) => path));
@@ -85,6 +93,14 @@ function outputsAmong(entries: readonly Walked[], step: Step, inputs: TreeListin
   if (stray !== undefined) return uncacheable(step, `it made ${stray.path}, which is not in cache.outputs`);
   const odd = entries.find(({ kind }) => kind === 'other');
   if (odd !== undefined) return uncacheable(step, `${odd.path} is no regular file or link, or its name is not UTF-8`);
+  const { files } = await listingOf(
+    ran,
+    entries.filter((entry) => !isOutput(entry)),
+  );
+  const left = new Map(files.map((file) => [file.path, canonicalJson(file)]));
+  const changed = inputs.files.find((file) => !isOutput(file) && left.get(file.path) !== canonicalJson(file));
+  if (changed !== undefined)
+    return uncacheable(step, `it changed its input ${changed.path}, which is not in cache.outputs`);
   return ok(entries.filter(isOutput));
 }
 

@@ -23,7 +23,8 @@ export interface StepLookup {
 
 /** The results of cached steps, by target. One call for a target at a time. */
 export interface StepCachePort {
-  look(cached: CachedStep): Promise<Outcome<StepLookup>>;
+  /** `bypassed` says why the step must run as an ordinary one in this tree. */
+  look(cached: CachedStep): Promise<Outcome<StepLookup | { readonly bypassed: string }>>;
   /** Brings the target's entries within the plan's limits. */
   evict(plan: Plan): Promise<void>;
 }

@@ -74,20 +74,25 @@ async function reuseOrRun(
   running: Running,
 ): Promise<Outcome<RunReport | { readonly reused: Digest }>> {
   const { id, cache } = cached.step;
-  const lookup = await ports.stepCache.look(cached);
-  if (!lookup.ok) return lookup;
-  const found = await lookup.value.restore();
+  const looked = await ports.stepCache.look(cached);
+  if (!looked.ok) return looked;
+  const lookup = looked.value;
+  if ('bypassed' in lookup) {
+    running.progress({ step: 'cache', text: `not used for ${id}: ${lookup.bypassed}` });
+    return running.runIn(cached.stage);
+  }
+  const found = await lookup.restore();
   if (!found.ok) return found;
   if (found.value === 'restored') {
     running.progress({ step: id, text: `reused ${cache.outputs.join(', ')} from the cache: no input has changed` });
-    return ok({ reused: lookup.value.key });
+    return ok({ reused: lookup.key });
   }
   if (found.value === 'damaged')
     running.progress({ step: 'cache', text: `the result of ${id} is damaged; it runs again` });
-  const apart = stageId(cached.plan.target, lookup.value.key);
-  const run = await ports.collector.busy(apart, () => runApart(ports, cached, lookup.value, apart, running));
+  const apart = stageId(cached.plan.target, lookup.key);
+  const run = await ports.collector.busy(apart, () => runApart(ports, cached, lookup, apart, running));
   if (!run.ok) return run;
-  const restored = await lookup.value.restore();
+  const restored = await lookup.restore();
   if (!restored.ok) return restored;
   if (restored.value === 'restored') return run;
   return refused(refusal('stage-mismatch', `The outputs of step ${id} changed after it had ended.`));

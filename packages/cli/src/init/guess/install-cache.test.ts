@@ -26,6 +26,7 @@ test('npm ci is cached by its manifest, lockfile and settings', () => {
     inputs: ['package.json', 'package-lock.json', 'npm-shrinkwrap.json', '.npmrc'],
     outputs: ['node_modules'],
   });
+  assert.ok(npm({}, { 'yarn.lock': '' }).steps[0]?.cache?.inputs.includes('yarn.lock'));
 });
 
 test('an installation that may read the source is not cached, and init says why', () => {
@@ -38,6 +39,9 @@ test('an installation that may read the source is not cached, and init says why'
     [npm({ dependencies: { '@prisma/client': '6' } }), /@prisma\/client/],
     [npm({}, { 'package-lock.json': '{}', 'binding.gyp': '{}' }), /binding\.gyp/],
     [npm({}, { 'pnpm-lock.yaml': '' }), /pnpm/],
+    [npm({ resolutions: { ws: 'link:ws' } }, { 'yarn.lock': '' }), /local path/],
+    [npm({}, { 'yarn.lock': '', '.yarnrc.yml': '' }), /settings of Yarn/],
+    [npm({ scripts: { build: 'tsc' }, devDependencies: { typescript: '6' } }, { 'yarn.lock': '' }), /prune/],
     [npm({}, {}), /no lockfile/],
   ] as const) {
     assert.equal(steps[0]?.cache, undefined, why.source);

@@ -1,4 +1,5 @@
-import { type Facts, firstTracked, isTracked, type Manifest, textOf } from '../facts.ts';
+import { whyInstallReadsSource } from '@idunn/kernel';
+import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
 import type { BuildStep, Guess } from '../model.ts';
 import type { PackageManager } from './package-manager.ts';
 
@@ -8,28 +9,19 @@ export interface InstallCache {
   readonly guess: Guess;
 }
 
-/** What `npm ci` runs of the project's own scripts. */
-const LIFECYCLE = 'preinstall install postinstall prepublish preprepare prepare postprepare dependencies'.split(' ');
-/** Packages whose own install script reads the project around them, or writes into it. */
-const READS_PROJECT = ['@prisma/client', 'prisma', 'msw', 'simple-git-hooks', 'lefthook', 'pre-commit'];
-/** A dependency, an override or a part of either that is a path. */
-const LOCAL = /":"(?:file:|link:|\.{1,2}(?:\/|")|~\/|\/|[^":]*\.(?:tgz|tar\.gz|tar)")/;
-
-export function npmCache(facts: Facts, manifest: Manifest, manager: PackageManager): InstallCache {
+export function npmCache(facts: Facts, manager: PackageManager, isPruned: boolean): InstallCache {
   if (facts.workspace !== undefined) return uncached('the packages of the workspace are a part of the source');
   const lockfile = firstTracked(facts, manager.lockfiles);
   if (lockfile === null) return uncached('no lockfile pins the packages');
-  if (manager.name !== 'npm') return uncached(`${manager.name} also keeps packages outside node_modules`);
-  const script = LIFECYCLE.find((name) => manifest.scripts?.[name] !== undefined);
-  if (script !== undefined) return uncached(`scripts.${script} of package.json may read the source`);
-  if (manifest.workspaces !== undefined) return uncached('the workspaces of package.json are a part of the source');
-  if (isTracked(facts, 'binding.gyp')) return uncached('npm compiles the source by binding.gyp');
-  const { dependencies, devDependencies, optionalDependencies, overrides } = manifest;
-  const wanted = { ...dependencies, ...devDependencies, ...optionalDependencies };
-  if (LOCAL.test(JSON.stringify([wanted, overrides]))) return uncached('package.json depends on a local path');
-  const reader = READS_PROJECT.find((name) => Object.hasOwn(wanted, name));
-  if (reader !== undefined) return uncached(`the install script of ${reader} reads the source`);
-  return cached(['package.json', ...manager.lockfiles, '.npmrc'], 'node_modules', `${lockfile} pins the packages`);
+  if (manager.name === 'pnpm') return uncached('pnpm ties node_modules to the place where it was made');
+  const isYarn = manager.name === 'yarn';
+  const hasOwnYarn = facts.tracked.some((path) => path.startsWith('.yarn'));
+  if (isYarn && hasOwnYarn) return uncached('the settings of Yarn may name other files of the source');
+  if (isYarn && isPruned) return uncached('Yarn would install the packages again in the step "prune"');
+  const why = whyInstallReadsSource(textOf(facts, 'package.json') ?? '', isTracked(facts, 'binding.gyp'));
+  if (why !== null) return uncached(why);
+  const settings = isYarn ? ['.npmrc', '.yarnrc', '.yarnclean'] : ['.npmrc'];
+  return cached(['package.json', ...manager.lockfiles, ...settings], 'node_modules', `${lockfile} pins the packages`);
 }
 
 /** `name==1.2`, with extras, a marker or hashes; or an option that only says where packages come from. */

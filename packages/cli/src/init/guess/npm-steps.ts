@@ -35,7 +35,7 @@ export function npmSteps(facts: Facts): GuessedSteps {
     void steps.push({ id, stage, argv, ...(cwd === undefined ? {} : { cwd }), timeoutMs: BUILD_MS });
   const manager = packageManager(facts);
   if (needs || whole) {
-    const { cache, guess } = npmCache(facts, manifest, manager);
+    const { cache, guess } = npmCache(facts, manager, whole);
     const argv = whole ? manager.whole : manager.serving;
     const more = {
       ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
