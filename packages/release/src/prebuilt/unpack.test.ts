@@ -30,7 +30,7 @@ async function yard(t: TestContext) {
   const [file, to] = [join(root, 'file'), join(root, 'app')];
   const usual = { spec: { id: 'app', path: 'dist', kind: 'directory' }, programs: ['server.js'] } as const;
   /** What it came to: the entries of a directory, the text of a file, or the refusal. */
-  const unpacked = async (bytes: Buffer | string, other: Partial<Unpacking> = {}): Promise<string> => {
+  const unpacked = async (bytes: Uint8Array | string, other: Partial<Unpacking> = {}): Promise<string> => {
     await writeFile(file, bytes);
     const outcome = await unpack({ ...usual, file, to, limitBytes: 10_000, ...other }, t.signal);
     if (!outcome.ok) return `${outcome.refusal.code}: ${outcome.refusal.reason}`;
