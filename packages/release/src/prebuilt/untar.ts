@@ -84,7 +84,7 @@ export async function untar(
   return made;
 }
 
-/** tar ends an archive with zeros. One that breaks off between two entries is well-formed, and lacks the other files. */
+/** tar ends an archive with zeros. One that breaks off between two entries is well-formed, but lacks files. */
 async function* whole(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let last = Buffer.alloc(0);
   for await (const chunk of content) {
