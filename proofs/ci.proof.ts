@@ -18,15 +18,18 @@ const ALLOWED: ReadonlySet<string> = new Set([
   'GET /v1/targets/notes/certificates',
 ]);
 
-/** The words of commands that need more than a target’s name for each argument. */
+/** The words of commands that need more than a target’s name for each required argument. */
 const WORDS: Readonly<Record<string, readonly string[]>> = {
   authorize: ['notes', '--list'],
+  backup: ['notes'],
   'certificate renew': ['notes.test'],
   takeover: ['notes', '--confirm', 'other/notes'],
   'secret rotate': ['notes', 'TOKEN'],
 };
 /** What the key is for, and what never connects. */
 const LEFT_OUT: ReadonlySet<string> = new Set(['up', 'completion', 'key authorizer']);
+/** Each command costs a login. A quick run tries one in so many, and still every route that they could ask. */
+const QUICK_STEP = 6;
 
 export const proof: Proof = {
   name: 'ci',
@@ -45,7 +48,7 @@ export const proof: Proof = {
       const routes = await trial.routes(own, other);
       note('every route is tried');
       const commands = await trial.commands(quick);
-      note('every command is tried');
+      note('the commands are tried');
       await trial.ssh();
       const recorded = (await trial.asked()).slice(before.length);
       const [served, actor] = [await notes.served(), await trial.underAnotherName()];
@@ -169,7 +172,7 @@ class Trial {
       ['up', 'notes', '--fleet', this.#fleet.work],
     ];
     const tries = [
-      ...[...lines, ...others].map((words) => ['idunn', ...words]),
+      ...[...lines.filter((_, at) => !quick || at % QUICK_STEP === 0), ...others].map((words) => ['idunn', ...words]),
       ...all.slice(0, quick ? 2 : undefined).map(({ name }) => this.#ssh(this.#key, [], `idunn ${name} --help`)),
     ];
     const work = async (): Promise<void> => {

@@ -33,7 +33,7 @@ export const remoteErrors = entries({
   },
   'host-sudo-refused': {
     reason: 'The server’s sudo is missing, wants a password, or does not allow the command.',
-    remedy: 'Log in as root, or add with visudo on the server: USER ALL=(root) NOPASSWD: /usr/local/bin/idunn bridge',
+    remedy: 'Log in as root, or add "USER ALL=(root) NOPASSWD: /usr/local/bin/idunn bridge" with visudo on the server.',
     blame: 'user',
     retry: 'final',
   },
