@@ -16,6 +16,7 @@ test('certificates by ACME, from the first up to the removal', { skip: NO_PEBBLE
   const pebble = await startPebble(t, sitePorts(fleet));
   const root = await pebble.root();
   const kept = join(fleet.work, 'state/acme/certificates');
+  const settings = join(fleet.directory, 'fleet.toml');
   await addSite(fleet, 'shop', [SHOP], true);
   await addSite(fleet, 'blog', [BLOG], false);
   const daemon = await fleet.daemon();
@@ -28,7 +29,7 @@ test('certificates by ACME, from the first up to the removal', { skip: NO_PEBBLE
   await t.test('a fleet that names no authority refuses the deployment', async () => {
     const { code, outcome } = await fleet.up('shop');
     assert.deepEqual([code, outcome.refusal?.code], [3, 'acme-not-configured']);
-    await appendFile(join(fleet.directory, 'fleet.toml'), pebble.fleetTable);
+    await appendFile(settings, pebble.fleetTable);
   });
 
   await t.test('the first up waits for its certificate: by HTTP-01, or beside it by TLS-ALPN-01', async () => {
@@ -89,6 +90,11 @@ test('certificates by ACME, from the first up to the removal', { skip: NO_PEBBLE
     const unknown = await fleet.idunn('certificate', 'renew', 'other.example.test');
     assert.equal(unknown.code, 3);
     assert.match(unknown.err, /certificate-unknown/);
+    const whole = await readFile(settings, 'utf8');
+    await writeFile(settings, whole.replace('https://', 'htps://'));
+    const mistyped = await fleet.client.renewCertificate(SHOP);
+    await writeFile(settings, whole);
+    assert.equal(!mistyped.ok && mistyped.refusal.code, 'invalid-value', 'the authority of before is not asked');
   });
 
   await t.test('neither a new daemon nor down and up order anything, and the incident has closed', async () => {

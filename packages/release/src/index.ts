@@ -31,7 +31,7 @@ export {
   type TakenBuild,
 } from './carry/shelf.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
-export { type ConfigFault, type ConfigLocation, faultsOf, renderFaults } from './configuration/fault.ts';
+export { type ConfigFault, type ConfigLocation, faultsOf, refusedFaults, renderFaults } from './configuration/fault.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
 export { type AcmeAuthority, type Fleet, routeName } from './fleet/fleet.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';

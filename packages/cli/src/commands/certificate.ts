@@ -46,8 +46,8 @@ export async function certificateRenew(
 }
 
 /**
- * After a deployment: waits until each of the target's names has a certificate, or its order has failed. Answers the
- * exit code. With `--json` it speaks on standard error, so that the outcome stays the last line.
+ * After a deployment: waits until each of the target's names has a certificate of the fleet's authority, or its order
+ * has failed. Answers the exit code. With `--json` it speaks on standard error: the outcome stays the last line.
  */
 export async function awaitCertificates(context: Context, target: string, untilMs: number): Promise<number> {
   const { environment, client, json } = context;
@@ -55,25 +55,35 @@ export async function awaitCertificates(context: Context, target: string, untilM
   // A daemon of an earlier version has none.
   if (!listed.ok) return EXIT.done;
   const out = json ? environment.err : environment.out;
-  const authority = printable(listed.value.directory ?? 'the authority');
+  const { directory, certificates } = listed.value;
+  const authority = printable(directory ?? 'the authority');
   let exit: number = EXIT.done;
-  for (const lacking of listed.value.certificates.filter(({ valid }) => !valid)) {
+  for (const lacking of certificates.filter((one) => lackOf(one, directory) !== null)) {
     if (lacking.ordering) out.write(`Waiting for a certificate for ${lacking.name} from ${authority}…\n`);
     const ended = await afterOrder(context, lacking, target, untilMs);
     if (!ended.ok || ended.value.ordering) {
       environment.err.write(`No longer waiting; the order goes on. See: idunn certificate list ${target}\n`);
       return exit === EXIT.done ? EXIT.going : exit;
     }
-    const { name, valid, failure, nextOrderAt } = ended.value;
-    if (valid) printLines(out, [issuedLine(ended.value, styleOf(environment, out))]);
+    const { name, failure, nextOrderAt } = ended.value;
+    const lack = lackOf(ended.value, directory);
+    if (lack === null) printLines(out, [issuedLine(ended.value, styleOf(environment, out))]);
     else {
       const again = nextOrderAt === null ? '' : ` The next order is at ${dateTimeOf(nextOrderAt)}.`;
       const why = failure === null ? [] : renderRefusal(failure, styleOf(environment, environment.err));
-      printLines(environment.err, [`${target} is deployed, but ${name} has no valid certificate.${again}`, ...why]);
+      printLines(environment.err, [`${target} is deployed, but ${name} ${lack}.${again}`, ...why]);
       exit = EXIT.failed;
     }
   }
   return exit;
+}
+
+/** What is wrong with a name's certificate. One of a former authority may be for trials, and trusted by nobody. */
+function lackOf({ valid, issued, ordering, failure }: CertificateAnswer, directory: string | null): string | null {
+  if (!valid) return 'has no valid certificate';
+  const from = issued?.directory ?? null;
+  const isReplaced = from !== null && directory !== null && from !== directory && (ordering || failure !== null);
+  return isReplaced ? `still has the certificate of ${printable(from)}` : null;
 }
 
 /** The name once its order has ended, or as it stands at `untilMs`. */

@@ -1,8 +1,9 @@
 import { networkInterfaces } from 'node:os';
+import { join } from 'node:path';
 import type { EngineApi, EngineEvent } from '@idunn/authority';
 import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
 import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
+import { type RouteContract, refusedFaults } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
 import { listRecords } from '../records.ts';
@@ -59,7 +60,9 @@ export function composeCertificates(
       return { schema: 'idunn.certificates/v1', directory, certificates: kept.map(answerOf) };
     },
     async renew(name) {
-      await fleet.read();
+      // Or the order would go to the authority that the file named before.
+      const faults = (await fleet.read()).faults.filter(({ file }) => file === join(fleet.directory, 'fleet.toml'));
+      if (faults.length > 0) return refusedFaults(faults);
       const all = await keeper.look(name);
       const kept = all.find((one) => one.name === name);
       if (kept === undefined) {

@@ -95,6 +95,19 @@ test('another authority makes a certificate due, and what the former one said no
   assert.equal(at(1, { certificate: issued(DAY_MS), directory: '' }).atMs, 0.6 * DAY_MS);
 });
 
+test('the first failure at another authority is an incident: the former one may have been for trials', () => {
+  const other = 'https://other.example/dir';
+  const facts = { certificate: issued(DAY_MS), directory: other, failure: failed(0, 1, { directory: other }) };
+  assert.equal(at(1, facts).isIncident, true);
+});
+
+test('I7: a staging authority replaces no certificate before its time, and its own are replaced at once', () => {
+  const staging = 'https://acme-staging-v02.api.letsencrypt.org/directory';
+  assert.equal(at(1, { certificate: issued(DAY_MS), directory: staging }).atMs, 0.6 * DAY_MS);
+  const origin = { directory: staging, challenge: 'http-01', atMs: 0 } as const;
+  assert.equal(at(1, { certificate: issued(DAY_MS, { origin }) }).atMs, 1);
+});
+
 test('I6: an interrupted order is completed at once; one that failed waits', () => {
   const facts = { certificate: issued(DAY_MS), openOrder: directory };
   assert.equal(at(1, facts).atMs, 1);

@@ -5,6 +5,7 @@ const MINUTE_MS = 60_000;
 const RENEWAL = { from: 0.6, to: 2 / 3 };
 /** Doubling from five minutes fails five validations in the first hour, which is what Let's Encrypt allows. */
 const BACK_OFF = { firstMs: 5 * MINUTE_MS, longestMs: 360 * MINUTE_MS, shortestMs: 1_000, jitter: 0.2 };
+const STAGING = /^https:\/\/[^/]*\bstaging\b/;
 
 export interface NameFacts extends NameRecord {
   /** Of the fleet's authority now; empty where it names none. */
@@ -33,8 +34,7 @@ export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
   // Another authority's failures and limits say nothing of this one.
   const failure = facts.failure?.directory === directory ? facts.failure : null;
   const isValid = certificate !== null && certificate.expiresAtMs > nowMs;
-  const isCurrent =
-    isValid && (certificate.origin === null || directory === '' || certificate.origin.directory === directory);
+  const isCurrent = isValid && !isOutdated(certificate, directory);
   const dueMs = isCurrent ? renewalMs(certificate) : nowMs;
   const isInterrupted = facts.openOrder === directory && failure === null;
   const ownMs =
@@ -46,9 +46,13 @@ export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
     challenges: challengesOf(facts, failure),
     failure,
     isValid,
-    isIncident: failure !== null && isDue && (!isValid || failure.count > 1 || failure.notBeforeMs !== null),
+    isIncident: failure !== null && isDue && (!isCurrent || failure.count > 1 || failure.notBeforeMs !== null),
   };
 }
+
+/** No client trusts what a staging authority issues, so a trial with one name must not replace the others (I7). */
+const isOutdated = ({ origin }: IssuedCertificate, directory: string): boolean =>
+  origin !== null && directory !== '' && origin.directory !== directory && !STAGING.test(directory);
 
 /** Authorities backdate certificates, which would make a short one due on arrival. */
 const startMs = ({ validFromMs, origin }: IssuedCertificate): number => Math.max(validFromMs, origin?.atMs ?? 0);

@@ -22,8 +22,8 @@ function faultOf(error: unknown): OrderFault {
   if (error instanceof NotStored) {
     return { code: 'certificate-not-stored', reason: `${error.message}.`, notBeforeMs: null };
   }
-  // A host whose addresses all fail gives an error without a message.
-  const because = messageOf(error) || (error as NodeJS.ErrnoException).code;
+  // A host whose addresses all fail gives an error without a message. Node's advice on trust is not for this program.
+  const because = messageOf(error).replace(/; if the root CA .*/, '') || (error as NodeJS.ErrnoException).code;
   const reason = `The request to ${asked.authority.directory} failed: ${because}.`;
   return { code: 'certificate-authority-unreachable', reason, notBeforeMs: null };
 }

@@ -16,13 +16,20 @@ test('an answer of the authority is a limit, a failure or a refusal', () => {
   const faults = [
     errorOfAnswer(429, problem('rateLimited', 'too many.'), undefined, 0),
     errorOfAnswer(503, '<html>', '30', 0),
+    errorOfAnswer(404, '<html>', undefined, 0),
     errorOfAnswer(400, problem('rejectedIdentifier', 'not\n\u001bthis one'), undefined, 0),
   ].map(({ fault }) => [fault.code, fault.reason, fault.notBeforeMs]);
   assert.deepEqual(faults, [
     ['certificate-rate-limited', 'The authority limits orders: too many.', 3_600_000],
     ['certificate-authority-unreachable', 'The authority answered 503: it gave no reason.', 30_000],
+    ['certificate-refused', 'The authority answered 404, not in ACME: acme.directory may be wrong.', null],
     ['certificate-refused', 'The authority answered 400: not this one.', null],
   ]);
+});
+
+test('the link by which a paused name is unpaused stays whole', () => {
+  const link = `https://portal.example/unpause?jwt=${'x'.repeat(600)}`;
+  assert.ok(errorOfAnswer(429, problem('rateLimited', `Please visit: ${link}`), undefined, 0).message.includes(link));
 });
 
 test('a failed validation names its cause before the authority’s words', () => {

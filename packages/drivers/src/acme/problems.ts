@@ -3,7 +3,8 @@ import type { OrderFault } from './model.ts';
 const HOUR_MS = 3_600_000;
 /** The longest window of Let's Encrypt's limits. A longer wait is taken for a mistake. */
 const LONGEST_WAIT_MS = 168 * HOUR_MS;
-const DETAIL_LIMIT = 500;
+/** Room for the signed link by which Let's Encrypt lets a paused name be ordered again. */
+const DETAIL_LIMIT = 1_000;
 
 /** Ends an order with what the operator is told. */
 export class OrderError extends Error {
@@ -44,7 +45,8 @@ export function errorOfAnswer(status: number, document: unknown, retryAfter: unk
     return new OrderError('certificate-rate-limited', reason, notBeforeMs ?? nowMs + HOUR_MS);
   }
   const code = status >= 500 ? 'certificate-authority-unreachable' : 'certificate-refused';
-  return new OrderError(code, `The authority answered ${status}: ${detail}.`, notBeforeMs);
+  const said = status < 500 && type === '' ? ', not in ACME: acme.directory may be wrong' : `: ${detail}`;
+  return new OrderError(code, `The authority answered ${status}${said}.`, notBeforeMs);
 }
 
 /** What a failed validation means, by its problem's type. */

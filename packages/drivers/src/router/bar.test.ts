@@ -29,5 +29,8 @@ test('a port below 1024 is forbidden to whoever has no right to it', async () =>
   const words = ['--conditions=source', '--input-type=module', '--eval', script];
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] });
   const [said] = (await once(child.stdout, 'data')) as [Buffer];
-  assert.deepEqual(JSON.parse(String(said)), { kind: 'forbidden', because: 'this user may not listen on port 81' });
+  assert.deepEqual(JSON.parse(String(said)), {
+    kind: 'forbidden',
+    because: 'this user may not listen on port 81 until idunn setup allows it',
+  });
 });

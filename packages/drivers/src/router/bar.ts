@@ -24,7 +24,10 @@ export async function barTo(address: ListenAddress, routerPid: number): Promise<
     return null;
   }
   const fault = await tryOn(address);
-  if (fault === 'EACCES') return { kind: 'forbidden', because: `this user may not listen on port ${port}` };
+  if (fault === 'EACCES') {
+    // Beside faults of other codes, the remedy of this one is not shown.
+    return { kind: 'forbidden', because: `this user may not listen on port ${port} until idunn setup allows it` };
+  }
   if (fault !== 'EADDRINUSE') return null;
   const who = await holderOf(sockets);
   return { kind: 'taken', because: `${who ?? 'another program'} listens on ${host}:${port}` };
