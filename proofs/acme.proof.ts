@@ -18,7 +18,7 @@ const SITES = { shop: 'shop.example.test', blog: 'blog.example.test' } as const;
 const NAMES = Object.values(SITES);
 /** The daemon dies when the authority has carried out a request under each of these paths, before its answer. */
 const STEPS = ['/finalize-order', '/chalZ', '/certZ', '/order-plz', '/authZ', '/sign-me-up'];
-const CLIENTS_PER_NAME = 2;
+const LOAD = { quick: { clientsPerName: 1, pauseMs: 40 }, full: { clientsPerName: 2, pauseMs: 20 } };
 const RETRY_AFTER_S = 3;
 
 export const proof: Proof = {
@@ -42,7 +42,7 @@ export const proof: Proof = {
       const ups = await Promise.all(Object.keys(SITES).map((target) => fleet.idunn('up', target)));
       for (const { code, out, err } of ups) if (code !== 0) throw new Error(`up exited with ${code}: ${out}${err}`);
       const challenges = (await all(fleet)).map((one) => one?.issued?.challenge ?? 'none');
-      const load = startLoad(fleet, roots);
+      const load = startLoad(fleet, roots, quick ? LOAD.quick : LOAD.full);
       scope.after(load.stop);
 
       note(`issued by ${challenges.join(' and ')}; they live ${lifetimeS} s and renew by themselves`);
@@ -117,17 +117,21 @@ export const proof: Proof = {
     }),
 };
 
-const all = (fleet: Fleet): Promise<readonly (CertificateAnswer | undefined)[]> =>
-  Promise.all(NAMES.map((name) => certificateOf(fleet, name)));
+async function all(fleet: Fleet): Promise<readonly (CertificateAnswer | undefined)[]> {
+  const listed = await fleet.client.certificates();
+  if (!listed.ok) throw new Error(listed.refusal.reason);
+  return NAMES.map((name) => listed.value.certificates.find((one) => one.name === name));
+}
 
-const settled = (fleet: Fleet): Promise<unknown> =>
+/** Until no order runs or has failed, and the certificate `replaced` is gone. Each look reads and parses them all. */
+const settled = (fleet: Fleet, replaced?: string): Promise<unknown> =>
   until(
-    () => all(fleet),
-    (names) => names.every((one) => one?.ordering === false && one.failure === null),
+    () => pause(100).then(() => all(fleet)),
+    (names) => names.every((one) => one?.ordering === false && one.failure === null && one.issued?.serial !== replaced),
   );
 
 /** Every request makes a full handshake, and verifies the chain, the name and the dates. */
-function startLoad(fleet: Fleet, roots: string) {
+function startLoad(fleet: Fleet, roots: string, { clientsPerName, pauseMs }: typeof LOAD.full) {
   const serials = new Map<string, Set<string>>(NAMES.map((name) => [name, new Set()]));
   const failures: string[] = [];
   let requests = 0;
@@ -139,10 +143,10 @@ function startLoad(fleet: Fleet, roots: string) {
       if (typeof answer === 'string' || answer.body !== target) failures.push(`${name}: ${JSON.stringify(answer)}`);
       else serials.get(name)?.add(answer.serial);
       // The orders share the processors with the clients.
-      await pause(20);
+      await pause(pauseMs);
     }
   };
-  const clients = Array.from({ length: CLIENTS_PER_NAME }, () => Object.entries(SITES).map(client)).flat();
+  const clients = Array.from({ length: clientsPerName }, () => Object.entries(SITES).map(client)).flat();
   return {
     failures,
     requests: (): number => requests,
@@ -170,11 +174,7 @@ async function renewThrough(
   goOn();
   // Of a death before the order was recorded nothing is left, so the operator asks again.
   if (path === '/order-plz' || path === '/sign-me-up') await fleet.client.renewCertificate(name);
-  await until(
-    () => certificateOf(fleet, name),
-    (now) => now?.issued?.serial !== before,
-  );
-  await settled(fleet);
+  await settled(fleet, before);
 }
 
 async function versionOf(fleet: Fleet): Promise<Version> {

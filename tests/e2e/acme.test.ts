@@ -64,18 +64,19 @@ test('certificates by ACME, from the first up to the removal', { skip: NO_PEBBLE
       /where nothing accepts the connection \(http-01: .*127\.0\.0\.2.*tls-alpn-01/,
     );
     assert.equal((await visit(fleet, SHOP, root)).body, 'shop');
-    await until(
-      () => orderIncidents(fleet),
-      (open) => open.length === 1,
-    );
-    assert.match(await fleet.idunn('status').then(({ out }) => out), /www\.shop\S+ has no certificate yet/);
-    assert.match((await fleet.idunn('doctor')).out, /www\.shop\S+ has no certificate: /);
+    const [status, doctor] = await Promise.all([fleet.idunn('status'), fleet.idunn('doctor')]);
+    assert.match(status.out, /www\.shop\S+ has no certificate yet/);
+    assert.match(doctor.out, /www\.shop\S+ has no certificate: /);
     const metrics = await fleet.client.metrics();
     assert.ok(metrics.ok && metrics.value.includes(`idunn_certificate_order_failures{name="${WWW}"} 1`));
     await pebble.resolve(WWW, null);
     const unresolved = await fleet.idunn('certificate', 'renew', WWW);
     assert.equal(unresolved.code, 1);
     assert.match(unresolved.err, /certificate-name-unproven: www\S+ has no usable DNS record/);
+    await until(
+      () => orderIncidents(fleet),
+      (open) => open.length === 1,
+    );
     await pebble.resolve(WWW, '127.0.0.1');
     await succeeds('up', 'shop');
     assert.equal((await visit(fleet, WWW, root)).body, 'shop');

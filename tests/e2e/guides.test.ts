@@ -4,32 +4,38 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { ask, freePort } from '@idunn/router/testing';
 import { pairIn } from '../router/lib/certificates.ts';
 import { needsGroups } from './lib/groups.ts';
-import { followGuide, readerHome } from './lib/guide.ts';
+import { followGuide, type Home, readerHomes } from './lib/guide.ts';
 import { until } from './lib/until.ts';
 
 const NGINX = '/usr/sbin/nginx';
 
-for (const name of ['node-sqlite', 'python-sqlite']) {
-  test(`the guide ${name} does what it says`, async (t) => followGuide(name, await readerHome(t)));
-}
-
-test('the guide web-worker does what it says', { skip: needsGroups }, async (t) => {
-  await followGuide('web-worker', await readerHome(t), { isPatient: true });
+// One fleet: its daemon and helpers cost as much as a guide. The first guide creates it, and the others add to it.
+test('the guides do what they say', { concurrency: true }, async (t) => {
+  const newHome = await readerHomes(t);
+  await t.test('node-sqlite', async () => followGuide('node-sqlite', await newHome()));
+  await Promise.all([
+    t.test('monorepo', async () => followMonorepo(await newHome())),
+    t.test('python-sqlite', async () => followGuide('python-sqlite', await newHome())),
+    t.test('web-worker', { skip: needsGroups }, async () =>
+      followGuide('web-worker', await newHome(), { isPatient: true }),
+    ),
+    t.test('nginx', { skip: !existsSync(NGINX) && 'nginx is not installed' }, async (one) =>
+      followNginx(one, await newHome()),
+    ),
+  ]);
 });
 
-test('the guide monorepo does what it says', async (t) => {
-  const reader = await readerHome(t);
+async function followMonorepo(reader: Home): Promise<void> {
   // It is committed with the rest, so that the build steps ask no registry either.
   await writeFile(join(reader.source, '.npmrc'), 'offline=true\naudit=false\nupdate-notifier=false\n');
   await followGuide('monorepo', reader);
-});
+}
 
-test('the guide nginx does what it says', { skip: !existsSync(NGINX) && 'nginx is not installed' }, async (t) => {
-  const reader = await readerHome(t);
+async function followNginx(t: TestContext, reader: Home): Promise<void> {
   const directory = join(reader.home, 'nginx');
   await mkdir(join(directory, 'conf.d'), { recursive: true });
   const [plain, secure, pair] = [await freePort(), await freePort(), pairIn(directory)];
@@ -70,4 +76,4 @@ test('the guide nginx does what it says', { skip: !existsSync(NGINX) && 'nginx i
   assert.equal((await ask(plain)).body, 'another site');
   nginx.kill();
   await ended;
-});
+}

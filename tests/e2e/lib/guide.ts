@@ -17,6 +17,7 @@ const BIN = join(ROOT, 'node_modules/.bin');
 export interface Home {
   readonly home: string;
   readonly source: string;
+  readonly fleet: string;
 }
 
 export interface Differences {
@@ -28,30 +29,36 @@ export interface Differences {
   readonly after?: (words: readonly string[]) => Promise<void>;
 }
 
-/** The fleet `~/fleet` is ended with the test. */
-export async function readerHome(t: TestContext): Promise<Home> {
-  const home = await mkdtemp('/tmp/ie2e-');
-  const [source, fleet] = [join(home, 'source'), join(home, 'fleet')];
+/** Answers what makes a reader's home. All of them have one `~/fleet`, which is ended with the test. */
+export async function readerHomes(t: TestContext): Promise<() => Promise<Home>> {
+  const work = await mkdtemp('/tmp/ie2e-');
+  const fleet = join(work, 'fleet');
   t.after(async () => {
     await endFleet({ fleet, runtime: join(fleet, 'run'), graceMs: 5_000 });
-    execFileSync('chmod', ['-R', 'u+w', home]);
-    await rm(home, { recursive: true, force: true });
+    execFileSync('chmod', ['-R', 'u+w', work]);
+    await rm(work, { recursive: true, force: true });
   });
-  await mkdir(source);
-  await writeFile(join(home, '.gitconfig'), '[user]\nname = Reader\nemail = reader@example.org\n');
-  return { home, source };
+  return async () => {
+    const home = await mkdtemp(join(work, 'home-'));
+    const source = join(home, 'source');
+    await mkdir(source);
+    await writeFile(join(home, '.gitconfig'), '[user]\nname = Reader\nemail = reader@example.org\n');
+    return { home, source, fleet };
+  };
 }
 
 /**
  * Does what a page of docs/guides says: writes its files, applies its diffs and runs its commands. curl must print
  * exactly the lines below it; another command must print each of them somewhere. `…` stands for any text.
  */
-export async function followGuide(name: string, { home, source }: Home, differences: Differences = {}): Promise<void> {
-  const replace = { '~/': `${home}/`, '8100': String(await freePort()), ...differences.replace };
+export async function followGuide(name: string, reader: Home, differences: Differences = {}): Promise<void> {
+  const { home, source, fleet } = reader;
+  const replace = { '~/fleet': fleet, '~/': `${home}/`, '8100': String(await freePort()), ...differences.replace };
   const written = await readFile(join(ROOT, 'docs/guides', `${name}.md`), 'utf8');
   const blocks = blocksOf(Object.entries(replace).reduce((page, [from, to]) => page.replaceAll(from, to), written));
   assert.ok(blocks.filter((block) => block.kind === 'command' && block.words[1] === 'up').length >= 2);
-  const env: Record<string, string> = { HOME: home, LANG: 'C.UTF-8', PATH: `${BIN}:${process.env['PATH']}:/usr/sbin` };
+  const { PATH, NODE_COMPILE_CACHE } = process.env;
+  const env = { HOME: home, LANG: 'C.UTF-8', PATH: `${BIN}:${PATH}:/usr/sbin`, NODE_COMPILE_CACHE };
   const run = ([program = '', ...rest]: readonly string[]): Promise<{ code: number; out: string; said: string }> => {
     const [file, words] = program === 'idunn' ? ['node', [IDUNN, ...rest]] : [program, rest];
     return new Promise((done) => {

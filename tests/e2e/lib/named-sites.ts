@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { Agent, request } from 'node:https';
-import type { TLSSocket } from 'node:tls';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { CertificateAnswer } from '@idunn/client';
 import { addAttended } from './attended.ts';
 import type { Fleet } from './fleet.ts';
@@ -26,7 +26,7 @@ export function addSite(
     files: { 'main.cjs': `${serve}.listen(Number(process.argv[2]), '127.0.0.1');\n` },
     service:
       'path = "main.cjs"\ninterpreter = "node"\nargs = [{ slot = "endpoint-port" }]\nprotocol = "http"\nrouted = true',
-    health: 'kind = "http"\npath = "/"\ninterval_ms = 200\ntimeout_ms = 5_000\nfreshness_ms = 30_000',
+    health: 'kind = "http"\npath = "/"\ninterval_ms = 1_000\ntimeout_ms = 5_000\nfreshness_ms = 30_000',
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port: tlsPort,
     route: `names = ${JSON.stringify(names)}\n${more}\n${redirects ? `redirect = { port = ${httpPort} }` : ''}`,
@@ -40,10 +40,19 @@ export interface SiteAnswer {
   readonly serial: string;
 }
 
+const contexts = new Map<string, SecureContext>();
+
+/** Making a context costs more than a handshake. */
+function trusting(root: string): SecureContext {
+  const context = contexts.get(root) ?? createSecureContext({ ca: root });
+  contexts.set(root, context);
+  return context;
+}
+
 /** A request on a new connection, whose certificate must be for the name and chain to `root`. */
 export function visit(fleet: Fleet, name: string, root: string): Promise<SiteAnswer> {
   return new Promise((resolve, reject) => {
-    const agent = new Agent({ ca: root, maxCachedSessions: 0 });
+    const agent = new Agent({ secureContext: trusting(root), maxCachedSessions: 0 });
     const place = { host: '127.0.0.1', port: sitePorts(fleet).tlsPort, servername: name, headers: { Host: name } };
     request({ ...place, agent, signal: AbortSignal.timeout(15_000) }, (answer) => {
       const serial = (answer.socket as TLSSocket).getPeerCertificate().serialNumber;
