@@ -45,12 +45,15 @@ test('a systemd unit is adopted', { skip: NO_SERVER }, async (t) => {
     assert.equal(await server.sh('systemctl stop reader; systemctl show --property=MainPID notes'), pid);
   });
 
-  await t.test('a deployment that fails brings the unit back, on its own files', async () => {
+  await t.test('a deployment that fails brings the unit back on its own files, also without a terminal', async () => {
     // The rehearsal has passed when the unit stops, so only the deployment meets this freeze.
     const before = await server.sh(`stat -c %i /var/lib/notes/notes.db; mkdir /run/systemd/system/notes.service.d
-      printf '[Service]\\nExecStopPost=+/usr/local/bin/idunn freeze engage notes --reason now\\n' \
+      echo 'hit() { kill -s $1 -- -$(cat /run/adopt.pid); }; hit HUP; hit INT
+        /usr/local/bin/idunn freeze engage notes --reason now; hit INT' > /run/meanwhile.sh
+      printf '[Service]\\nExecStopPost=+/bin/sh /run/meanwhile.sh\\n' \
         > /run/systemd/system/notes.service.d/freeze.conf; systemctl daemon-reload`);
-    const { code, out, err } = await server.run(['idunn', 'adopt', 'notes', '--yes', '--json']);
+    const line = 'echo $$ > /run/adopt.pid; exec idunn adopt notes --yes --json';
+    const { code, out, err } = await server.run(['setsid', '--wait', 'sh', '-c', line]);
     assert.equal(code, 5, out + err);
     assert.match(adoption.parse(JSON.parse(out)).refusal?.reason ?? '', /waited on the freeze/);
     assert.equal(await notes.runner(), 'systemd');

@@ -11,6 +11,7 @@ import {
 import { channelsOf, chooseObserver, createJobs, fencingJoined, openingFirst } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { uidOf } from '@idunn/release';
+import { OpenAdoptions } from './adopt/open.ts';
 import { Rehearsed } from './adopt/rehearsed.ts';
 import { EventLog } from './api/event-log.ts';
 import { maintenanceRoute } from './api/maintenance-route.ts';
@@ -117,9 +118,12 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     backups: backups.parts,
     ending,
   };
-  const adopt: ApiParts['adopt'] = async (...asked) =>
-    (await import('./adopt/actions.ts')).act({ ground, drivers, engine, rehearsed }, ...asked);
-  const server = apiServer({ ...parts, adopt }, events, ground.log);
+  const adoptions = new OpenAdoptions(ground.directories.state, ground.machine.timers, engine);
+  const adopt: ApiParts['adopt'] = async (...asked) => {
+    adoptions.look();
+    return (await import('./adopt/actions.ts')).act({ ground, drivers, engine, rehearsed }, ...asked);
+  };
+  const server = apiServer({ ...parts, adopt, adoptions }, events, ground.log);
   maintenanceRoute(server, parts, ground.store, ground.machine.clock);
   return ok({
     async start() {
@@ -132,6 +136,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       await parts.execs.recover();
       notifiers.start();
       bindings.start();
+      adoptions.look();
       await certificates.start();
       backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
@@ -147,6 +152,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       self.stop();
       const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
       await server.close();
+      adoptions.stop();
       await bindings.stop();
       await certificates.stop();
       await engine.stop();

@@ -289,6 +289,8 @@ export interface EngineApi {
   reportBackups(target: string, causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>): void;
   /** Why a target's certificates are not obtained; `null`: they are. */
   reportCertificates(target: string, detail: string | null): void;
+  /** Where the adoption of a target was left unfinished; `null`: it was not. */
+  reportAdoption(target: string, detail: string | null): void;
   /** Whether the binding of a recorded target is missing now: `detail` says so, `null` that it is there. */
   reportBinding(target: string, detail: string | null): void;
   subscribe(listener: (event: EngineEvent) => void): () => void;

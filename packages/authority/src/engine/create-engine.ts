@@ -275,6 +275,9 @@ export function createEngine(
         'certificates',
       ),
 
+    reportAdoption: (target, detail) =>
+      core.incidents.report(target, new Map(detail === null ? [] : [['adopt-interrupted', detail]]), 'adoption'),
+
     reportBinding: (target, detail) =>
       core.incidents.report(target, new Map(detail === null ? [] : [['binding-missing', detail]]), 'binding'),
 

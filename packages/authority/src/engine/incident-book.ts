@@ -23,6 +23,7 @@ export type Causes = ReadonlyMap<IncidentCode, string>;
  * verdicts; and of the whole fleet, the links to the programs beside the daemon.
  */
 export type IncidentSource =
+  | 'adoption'
   | 'backups'
   | 'certificates'
   | 'jobs'

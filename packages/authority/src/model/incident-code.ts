@@ -4,6 +4,7 @@ import type { Code } from '@idunn/kernel';
 export const INCIDENT_CODES = [
   'admitted-process-lost',
   'admitted-unjudged',
+  'adopt-interrupted',
   'attendant-unreachable',
   'backup-failed',
   'backup-overdue',

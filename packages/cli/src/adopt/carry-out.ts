@@ -36,12 +36,7 @@ export async function carryOut(
   const steps = new AdoptionSteps(context);
   const begunMs = environment.nowMs();
   surviveHangUp();
-  let interrupts = 0;
-  const forget = environment.onInterrupt(() => {
-    if (++interrupts > 1) environment.endInterrupted();
-    environment.err.write(`Going on until one side serves. Interrupt again to leave; ${again} then continues.\n`);
-  });
-  const again = commandOf(first.unit);
+  const forget = environment.onInterrupt(() => environment.err.write('Going on until one side serves.\n'));
   const { adoption, stuck } = await drive(first, {
     record: (one) => records.record(one),
     forget: (one) => records.forget(one),
@@ -90,7 +85,7 @@ function sentencesOf(
       ];
     case 'returned':
     case 'aborted':
-      return [`${unit.name} serves again${after}, with every write.`];
+      return [`${unit.name} serves again${after}.`];
     case 'finished':
       return [
         `${target} is Idunn’s, and ${unit.name} cannot start. You may now delete:`,

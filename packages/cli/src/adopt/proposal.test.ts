@@ -161,3 +161,15 @@ test('a unit that cannot be adopted is told why', () => {
   assert.equal(addressOf(two, undefined).ok, false);
   assert.deepEqual(addressOf(two, 8_000), { ok: true, value: listen });
 });
+
+test('the unit’s virtualenv is on no path of the target', (t) => {
+  const environment = { PORT: '8000', VIRTUAL_ENV: '~/env', PATH: '/usr/bin' };
+  for (const PATH of ['~/env/bin:/usr/bin', '~/my app/.venv/bin:/usr/bin']) {
+    const { proposed } = seen(t, { files: [], environment: { ...environment, PATH } });
+    const own = proposed.ok ? proposed.value.variables.filter(({ name }) => /^(?:PATH|VIRTUAL_ENV)$/.test(name)) : [];
+    assert.deepEqual(
+      own.map(({ value }) => value),
+      ['/usr/bin'],
+    );
+  }
+});

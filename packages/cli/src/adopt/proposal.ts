@@ -96,7 +96,7 @@ function whatIsUntold({ service, moved }: Seen, told: string): Answer<never> | n
 /** The unit's own variables, then those that it leaves at a default that must change, then the build's. */
 function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
   const { service, moved, facts, directory } = seen;
-  const own = [...service.environment].map(([name, { value, file, isPrivate }]): Variable => {
+  const own = [...withoutVirtualenv(seen)].map(([name, { value, file, isPrivate }]): Variable => {
     const why = `set by ${file ?? service.unit.name}`;
     const filled = withSlots(value, name, moved);
     if (filled !== value) return { name, value: filled, why };
@@ -116,6 +116,18 @@ function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
   const built = usual.filter(({ value }) => textOf(value).includes('{artifact:'));
   const all = [...built, ...own, ...defaults, ...usual];
   return all.filter(({ name }, index) => all.findIndex((one) => one.name === name) === index);
+}
+
+/** The build has its own packages. The unit's are not sealed, and are deleted with it. */
+function withoutVirtualenv({ service: { environment }, directory }: Seen): Service['environment'] {
+  const kept = new Map(environment);
+  kept.delete('VIRTUAL_ENV');
+  const path = environment.get('PATH');
+  const places = [directory, environment.get('VIRTUAL_ENV')?.value ?? directory];
+  const entries = path?.value.split(':').filter((entry) => !places.some((place) => isWithin(entry, place))) ?? [];
+  if (path === undefined || entries.length === 0) kept.delete('PATH');
+  else kept.set('PATH', { ...path, value: entries.join(':') });
+  return kept;
 }
 
 /** The value for a variable that the program reads and the unit does not set; `null` if its default may stay. */

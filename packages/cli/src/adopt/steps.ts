@@ -38,7 +38,7 @@ export class AdoptionSteps {
 
   /** Without the daemon this fails at once: the unit can come back, and its files are as they were. */
   async copy(adoption: Adoption): Promise<StepResult> {
-    const { unit, target, commit, stores, databases } = adoption;
+    const { id, unit, target, commit, stores, databases } = adoption;
     const context = this.#context;
     const inUse = await whyInUse(adoption);
     if (inUse !== null) return inUse;
@@ -53,7 +53,9 @@ export class AdoptionSteps {
     }
     const packed = await context.client.adopt({ action: 'pack', target, commit, stores: [...stores], unit: unit.name });
     if (!packed.ok) return packed;
-    const asked = { operationId: context.environment.freshId('op'), target, reason: `adopting ${unit.name}` };
+    // The daemon knows the adoption's own commands by its id.
+    const operationId = `${context.environment.freshId('op')}:${id}`;
+    const asked = { operationId, target, reason: `adopting ${unit.name}` };
     const restored = expect(await transact(context, { ...asked, kind: 'restore', file: packed.value.file }), 'done');
     if (!restored.ok) return restored;
     if (stampOf(databases) === stamp) return { ok: true, stamp };

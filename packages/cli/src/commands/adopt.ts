@@ -129,7 +129,9 @@ async function goOn(context: Context, records: Adoptions, open: Adoption, option
   const checked = open.phase === 'adopted' || phase === 'finish' ? await checkTurn(context, open, phase) : null;
   if (checked?.ok === false) return checked;
   const isChanged = open.phase === 'adopted' && stamp !== null && stampOf(databases) !== stamp;
-  const notes = isChanged ? [`Something wrote to ${databases.join(' or ')} after the copy; Idunn lacks that.`] : [];
+  const notes = isChanged
+    ? [`Something wrote to ${databases.join(' or ')} after the copy; only the kept original has that.`]
+    : [];
   const lines =
     phase === open.phase
       ? [`The adoption of ${unit.name} is at: ${phase}.`]
@@ -143,7 +145,9 @@ async function checkTurn(context: Context, open: Adoption, phase: AdoptionPhase)
   const { id, target, state, stores } = open;
   if (phase === 'finish') {
     const status = await statusOf(context, target);
-    if (!status.ok || status.value?.health === 'healthy') return status;
+    // A target that a person has taken down can be removed only after this.
+    const isGivenUp = status.ok && open.phase === 'adopted' && (status.value?.health ?? 'down') === 'down';
+    if (!status.ok || status.value?.health === 'healthy' || isGivenUp) return status;
     const remedy = `Make it healthy first, or go back with ${commandOf(open.unit)} --back.`;
     return decline('adopt-not-open', `${target} is ${status.value?.health ?? 'gone'}, not healthy.`, remedy);
   }

@@ -61,7 +61,7 @@ const separationOf = ({ separation, targets }: Status): string =>
 
 export function renderTarget(target: TargetStatus, nowMs: number, style: Style): string[] {
   const signs = signsOf(style);
-  const { admitted } = target;
+  const { admitted, adoption } = target;
   const head = [
     style.bold(target.target),
     isStopping(target) ? style.bold('stopping') : healthMark(target.health, style),
@@ -75,6 +75,9 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
         ]),
   ].join('  ');
   const branches = [
+    ...(adoption === undefined
+      ? []
+      : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
     ...downLines(target, nowMs),
     ...askedLines(target, nowMs),
     ...transactionLines(target, style),

@@ -56,6 +56,8 @@ const stop = z.object({ by: z.string(), reason: z.string(), since: instant, clea
 export const targetStatus = z.object({
   target: z.string(),
   health: targetHealth,
+  /** While `idunn adopt` is neither finished nor taken back. `next` names the command to type. */
+  adoption: z.exactOptional(z.object({ unit: z.string(), phase: z.string(), next: z.string() })),
   desired: z.enum(['up', 'down']),
   admitted: z
     .object({

@@ -14,11 +14,13 @@ const observerNeeded = (): Outcome<never> =>
 
 /** Whether a command may go to the engine. `known` says whether the fleet has its target. */
 export async function checkCommand(
-  { ending }: Pick<ApiParts, 'ending'>,
+  { ending, adoptions }: Pick<ApiParts, 'ending' | 'adoptions'>,
   command: Command | Withdrawal,
   known: Outcome<'known'>,
 ): Promise<Outcome<unknown>> {
   if (ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
+  const free = 'target' in command ? adoptions?.admit(command) : undefined;
+  if (free?.ok === false) return free;
   if (command.kind !== 'down' && command.kind !== 'remove') return known;
   if (command.target === OBSERVER_TARGET) return observerNeeded();
   // The engine answers a repeat, also when nothing is left of the target (I12).
@@ -35,10 +37,8 @@ export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: Kn
       const { deleteState = 'false' } = request.query;
       if (deleteState !== 'true' && deleteState !== 'false') return invalid(reply, 'deleteState is true or false');
       const known = target === OBSERVER_TARGET ? observerNeeded() : await knows(target);
-      return send(
-        reply,
-        known.ok ? await parts.ending.removal({ target, deleteState: deleteState === 'true' }) : known,
-      );
+      const free = known.ok ? (parts.adoptions?.admit({ kind: 'remove', target }) ?? known) : known;
+      return send(reply, free.ok ? await parts.ending.removal({ target, deleteState: deleteState === 'true' }) : free);
     },
   );
   server.post('/v1/fleet/end', async (request, reply) => {

@@ -28,6 +28,7 @@ import type {
 } from '@idunn/client';
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
 import type { BuildChoices, Plan, SealedRelease, UploadedArtifact } from '@idunn/release';
+import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { EndingParts } from './ending-parts.ts';
@@ -116,6 +117,7 @@ export interface ApiParts {
   readonly backups: BackupParts;
   readonly certificates: CertificateParts;
   readonly adopt?: (request: AdoptionRequest, by: Requester, signal: AbortSignal) => Promise<Outcome<unknown>>;
+  readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;
   readonly logs: LogReader;
   readonly execs: ExecService;
   readonly secrets: SecretParts;

@@ -141,7 +141,13 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return send(reply, ok<Incidents>({ schema: 'idunn.incidents/v1', fleet, incidents: await parts.incidents(asked) }));
   });
   server.get('/v1/doctor', async (_request, reply) =>
-    send(reply, ok<DeepReadonly<Doctor>>({ schema: 'idunn.doctor/v1', checks: await parts.doctor() })),
+    send(
+      reply,
+      ok<DeepReadonly<Doctor>>({
+        schema: 'idunn.doctor/v1',
+        checks: [...(await parts.doctor()), ...(parts.adoptions?.doctor() ?? [])],
+      }),
+    ),
   );
   server.get('/v1/keys', async (_request, reply) =>
     send(reply, ok<Keys>({ schema: 'idunn.keys/v1', ...(await parts.keys()) })),
@@ -203,6 +209,7 @@ async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
   const { version, build, pid, startedAt, fleet, machine, directory } = await parts.version();
   // The files first: the engine answers for what they name now. One that cannot be read hides nothing that runs.
   const bound = await parts.fleet();
+  const adoptions = parts.adoptions?.look();
   const views = await parts.engine.targets();
   const attended = await parts.attended();
   const runsAs = await parts.runsAs();
@@ -220,7 +227,10 @@ async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
       .map(({ code, subject, since, detail, remedy }) => ({ code, subject, since, detail, remedy })),
     targets: views
       .toSorted((a, b) => a.target.localeCompare(b.target))
-      .map((view) => targetStatusOf(view, attended[view.target], runsAs[view.target])),
+      .map((view) => {
+        const adoption = adoptions?.get(view.target);
+        return { ...targetStatusOf(view, attended[view.target], runsAs[view.target]), ...(adoption && { adoption }) };
+      }),
   };
 }
 

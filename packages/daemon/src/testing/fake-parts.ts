@@ -121,6 +121,7 @@ export class FakeEngine implements EngineApi {
   jobs: EngineApi['jobs'] = () => Promise.resolve([]);
   runJob: EngineApi['runJob'] = () => Promise.resolve(ok('run-1'));
   noteTold = (): void => undefined;
+  reportAdoption = (): void => undefined;
   reportBinding = (): void => undefined;
   reportBackups = (): void => undefined;
   reportCertificates = (): void => undefined;

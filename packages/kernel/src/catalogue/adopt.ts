@@ -44,7 +44,7 @@ export const adoptErrors = entries({
     retry: 'retryable',
   },
   'adopt-target-busy': {
-    reason: 'The target runs, is frozen, or belongs to another adoption.',
+    reason: 'The target runs, is frozen, or has an open adoption.',
     remedy: 'See idunn status. Choose another name with --target, or take the target down first.',
     blame: 'user',
     retry: 'retryable',
@@ -54,6 +54,12 @@ export const adoptErrors = entries({
     remedy: 'Begin or continue one with idunn adopt UNIT.',
     blame: 'user',
     retry: 'final',
+  },
+  'adopt-interrupted': {
+    reason: 'An adoption was left in the middle, so the service may be down.',
+    remedy: 'Run the same idunn adopt again to go on, or add --back to return to the unit.',
+    blame: 'system',
+    retry: 'retryable',
   },
   'adopt-step-failed': {
     reason: 'A step of the adoption failed.',

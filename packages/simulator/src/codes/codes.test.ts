@@ -28,6 +28,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'backup-unreadable': 'the answer to a restore; restore.test.ts reaches it',
   'restore-failed': 'the simulated machine has a driver that restores',
   'restore-unfinished': 'an incident of a restore; restore-state.test.ts reaches it',
+  'adopt-interrupted': 'the daemon reports it; the simulated world has no systemd units',
   'binding-missing': 'the daemon reports it; the simulated world has no binding files',
   'engine-fault': 'a defect of Idunn’s own; the checker of faults allows none',
   'exchange-faults-repeated': 'the simulated proxy has no faults of its own',

@@ -94,5 +94,5 @@ export const stampOf = (databases: readonly string[]): string =>
 /** Asked for by the command, so that a connection that drops does not end it between two steps. */
 export function surviveHangUp(): void {
   process.on('SIGHUP', () => {});
-  process.stderr.on('error', () => {});
+  for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {});
 }

@@ -1,21 +1,29 @@
-import { execFile } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { chmod, mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { text as textOf } from 'node:stream/consumers';
 import { replaceFile } from '@idunn/kernel';
 import type { Environment } from '../../edge/environment.ts';
 import { listOf } from '../fitness.ts';
 import { commandOf, type Properties, systemctlOf, type UnitName } from '../service.ts';
 
-/** Runs a verb of systemctl for the unit's manager. Throws with what it said. */
-export async function systemctl(unit: UnitName, ...words: readonly string[]): Promise<string> {
+/** In a session of its own: Ctrl-C and a hang-up go to the terminal's whole group. Throws with what it said. */
+async function runApart(name: string, program: string, argv: readonly string[]): Promise<string> {
+  const child = spawn(program, argv, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  const [out, said, [code, signal]] = await Promise.all([
+    textOf(child.stdout),
+    textOf(child.stderr),
+    once(child, 'exit'),
+  ]);
+  if (code === 0) return out;
+  throw new Error(`${name}: ${said.trim().replace(/\.$/, '') || `it ended with ${code ?? signal}`}`);
+}
+
+/** Runs a verb of systemctl for the unit's manager. */
+export function systemctl(unit: UnitName, ...words: readonly string[]): Promise<string> {
   const argv = [...(unit.user ? ['--user'] : []), '--no-ask-password', '--no-pager', ...words];
-  return promisify(execFile)('systemctl', argv).then(
-    ({ stdout }) => stdout,
-    (error: Error & { readonly stderr?: string }) => {
-      throw new Error(`${systemctlOf(unit)} ${words[0]}: ${error.stderr?.trim().replace(/\.$/, '') || error.message}`);
-    },
-  );
+  return runApart(`${systemctlOf(unit)} ${words[0]}`, 'systemctl', argv);
 }
 
 export async function show(unit: UnitName): Promise<Properties> {
@@ -56,7 +64,7 @@ export async function bar(file: string, unit: UnitName, target: string): Promise
   const written = await replaceFile(file, `${text.join('\n')}\n`);
   if (written.kind !== 'durable') throw new Error(`${file} cannot be written: ${written.because}`);
   await chmod(file, 0o644);
-  await promisify(execFile)('sync', [dirname(dirname(file))]);
+  await runApart('sync', 'sync', [dirname(dirname(file))]);
   await systemctl(unit, 'daemon-reload');
   if (!isBarred(await show(unit))) throw new Error(`systemd does not read ${file}`);
 }
@@ -65,6 +73,6 @@ export async function lift(file: string, unit: UnitName): Promise<void> {
   for (const path of [file, `${file}.next`]) await rm(path, { force: true });
   // The directory stays if it holds the unit's own drop-ins.
   await rmdir(dirname(file)).catch(() => {});
-  await promisify(execFile)('sync', ['-f', dirname(dirname(file))]);
+  await runApart('sync', 'sync', ['-f', dirname(dirname(file))]);
   await systemctl(unit, 'daemon-reload');
 }

@@ -1,0 +1,111 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { EngineApi } from '@idunn/authority';
+import type { DoctorCheck, TargetStatus } from '@idunn/client';
+import { holdLock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+
+/** How soon the death of `idunn adopt` is noticed, in milliseconds. */
+const SWEEP_MS = 5_000;
+
+/** What the daemon needs of the record that `idunn adopt` keeps. */
+interface Recorded {
+  readonly id: string;
+  readonly phase: string;
+  readonly unit: { readonly name: string; readonly user: boolean };
+}
+
+const commandOf = ({ unit }: Recorded): string => `idunn adopt ${unit.user ? '--user ' : ''}${unit.name}`;
+
+const nextOf = (one: Recorded): string =>
+  one.phase === 'adopted'
+    ? `Keep it with ${commandOf(one)} --finish, or go back with ${commandOf(one)} --back.`
+    : `Run ${commandOf(one)} to go on.`;
+
+/** The adoptions that are neither finished nor taken back. The command moves them; the daemon guards and shows them. */
+export class OpenAdoptions {
+  readonly #directory: string;
+  readonly #timers: Pick<Timers, 'after'>;
+  readonly #engine: Pick<EngineApi, 'reportAdoption'>;
+  #interrupted: readonly string[] = [];
+  #cancelTimer: (() => void) | null = null;
+
+  constructor(state: string, timers: Pick<Timers, 'after'>, engine: Pick<EngineApi, 'reportAdoption'>) {
+    this.#directory = join(state, 'adoptions');
+    this.#timers = timers;
+    this.#engine = engine;
+  }
+
+  /**
+   * In the middle of a move the target's data may not be the unit's, so only the move starts it. A removal would end
+   * the way back and leave the unit barred.
+   */
+  admit({ kind, target, operationId = '' }: { kind: string; target: string; operationId?: string }): Outcome<null> {
+    const open = this.#read(target);
+    if (open === null || kind === 'down' || operationId.includes(open.id)) return ok(null);
+    // A way back that is stuck has left the target's data whole.
+    const isFree = open.phase === 'adopted' || open.phase === 'finish' || (open.phase === 'return' && kind === 'up');
+    if (isFree && kind !== 'remove') return ok(null);
+    const reason = `${target} has an open adoption of ${open.unit.name}, at: ${open.phase}.`;
+    return refused(refusal('adopt-target-busy', reason, { remedy: nextOf(open) }));
+  }
+
+  /** Answers them by target, and opens an incident for each that no command moves on. */
+  look(): ReadonlyMap<string, NonNullable<TargetStatus['adoption']>> {
+    this.stop();
+    // A fleet that never adopted anything is not swept.
+    if (!existsSync(this.#directory)) return new Map();
+    this.#cancelTimer = this.#timers.after(SWEEP_MS, () => void this.look());
+    const all = this.#all();
+    const moving = all.filter(([, { phase }]) => phase !== 'adopted');
+    const interrupted = new Map(moving.length > 0 && !this.#isCommandAtWork() ? moving : []);
+    for (const target of new Set([...this.#interrupted, ...interrupted.keys()])) {
+      const one = interrupted.get(target);
+      const detail = one && `${commandOf(one)} ended in its step ${one.phase}, so the service may be down`;
+      this.#engine.reportAdoption(target, detail ?? null);
+    }
+    this.#interrupted = [...interrupted.keys()];
+    return new Map(all.map(([target, one]) => [target, { unit: one.unit.name, phase: one.phase, next: nextOf(one) }]));
+  }
+
+  doctor(): readonly DoctorCheck[] {
+    return [...this.look()].map(([target, { unit, phase, next }]) => {
+      const isLeft = this.#interrupted.includes(target);
+      const detail = `${unit} as ${target} is at: ${phase}${isLeft ? '; interrupted, so the service may be down' : ''}`;
+      return { check: 'adoption', verdict: isLeft ? 'bad' : 'note', detail, remedy: next };
+    });
+  }
+
+  stop(): void {
+    this.#cancelTimer?.();
+  }
+
+  #isCommandAtWork(): boolean {
+    const lock = holdLock(join(this.#directory, 'lock'));
+    if (lock.kind === 'held') lock.release();
+    return lock.kind === 'elsewhere';
+  }
+
+  #all(): readonly (readonly [target: string, Recorded])[] {
+    const names = orNull(() => readdirSync(this.#directory)) ?? [];
+    return names.flatMap((name) => {
+      const target = name.replace(/\.json$/, '');
+      const one = target === name ? null : this.#read(target);
+      return one === null ? [] : [[target, one] as const];
+    });
+  }
+
+  /** A damaged record is for `idunn adopt` to name. */
+  #read(target: string): Recorded | null {
+    const file = join(this.#directory, `${target}.json`);
+    const read = orNull(() => JSON.parse(readFileSync(file, 'utf8')) as (Recorded & { schema: string }) | null);
+    return read?.schema === 'idunn.adoption-record/v1' ? read : null;
+  }
+}
+
+function orNull<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}
