@@ -106,7 +106,7 @@ export const buildErrors = entries({
   },
   'prebuilt-unusable': {
     reason: 'A prebuilt artifact cannot be read, is damaged, or holds an unsafe entry.',
-    remedy: 'Name the directory itself with --artifact, or pack it again, of plain files, directories and links only.',
+    remedy: 'Give --artifact the directory or program itself, or pack it again, of plain files and links only.',
     blame: 'user',
     retry: 'final',
   },
