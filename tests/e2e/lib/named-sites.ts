@@ -55,7 +55,7 @@ export function visit(fleet: Fleet, name: string, root: string): Promise<SiteAns
     const agent = new Agent({ secureContext: trusting(root), maxCachedSessions: 0 });
     const place = { host: '127.0.0.1', port: sitePorts(fleet).tlsPort, servername: name, headers: { Host: name } };
     request({ ...place, agent, signal: AbortSignal.timeout(15_000) }, (answer) => {
-      const serial = (answer.socket as TLSSocket).getPeerCertificate().serialNumber;
+      const serial = (answer.socket as TLSSocket).getPeerX509Certificate()?.serialNumber ?? '';
       const status = answer.statusCode ?? 0;
       answer.toArray().then((chunks) => resolve({ status, body: Buffer.concat(chunks).toString(), serial }), reject);
     })
