@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AdoptionAnswer } from '@idunn/client';
@@ -101,12 +102,14 @@ export const proof: Proof = {
         note(`adopt ${words.join(' ')}: ${answer.outcome ?? 'refused'} ${answer.refusal?.reason ?? ''}`);
         return answer;
       };
+      /** Waits until the record of the adoption rests or is gone. */
+      const settled = () =>
+        until(
+          () => readFile(server.path('/var/lib/idunn/main/state/adoptions/notes.json'), 'utf8').catch(() => null),
+          (text) => text === null || text.includes('"phase":"adopted"'),
+        );
       /** As a person would: the same command again, until the wanted side serves. */
       const move = async (way: Death[0]): Promise<void> => {
-        await until(
-          () => server.run(['idunn', 'status']),
-          ({ code }) => code === 0,
-        );
         await until(
           () => adopt(...(way === 'in' ? [] : ['--back'])),
           ({ outcome, refusal }) =>
@@ -127,7 +130,13 @@ export const proof: Proof = {
         const afterMs = (index * 137) % 400;
         note(`killing the ${death[2]} ${afterMs} ms into: ${death[1]}`);
         if (await interrupt(server, death, afterMs)) reached += 1;
-        await move(way);
+        // Nobody types anything, and one side serves again.
+        await settled();
+        const serving = await until(
+          () => notes.runner(),
+          (runner) => runner !== null,
+        );
+        await (serving === (way === 'in' ? 'idunn' : 'systemd') ? load.servedBy(serving) : move(way));
       }
       await server.reboot();
       await load.servedBy('idunn');

@@ -120,7 +120,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   };
   const adoptions = new OpenAdoptions(ground.directories.state, ground.machine.timers, engine);
   const adopt: ApiParts['adopt'] = async (...asked) => {
-    adoptions.look();
+    adoptions.sweep();
     return (await import('./adopt/actions.ts')).act({ ground, drivers, engine, rehearsed }, ...asked);
   };
   const server = apiServer({ ...parts, adopt, adoptions }, events, ground.log);
@@ -136,7 +136,6 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       await parts.execs.recover();
       notifiers.start();
       bindings.start();
-      adoptions.look();
       await certificates.start();
       backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
@@ -144,6 +143,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       const observer = await engine.target(OBSERVER_TARGET);
       if (observer?.admitted) self.hold(observer.admitted.activation);
       keeper.ensure();
+      adoptions.sweep();
       return ok('serving');
     },
     async stop() {

@@ -6,7 +6,7 @@ import { printJson, printLines } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { signsOf, styleOf } from '../render/style.ts';
 import { duration } from '../render/words.ts';
-import { surviveHangUp } from './edge/processes.ts';
+import { ownCommand, surviveHangUp } from './edge/processes.ts';
 import type { Adoptions } from './edge/record.ts';
 import { dropInOf } from './edge/systemd.ts';
 import { type Adoption, drive } from './phases.ts';
@@ -37,14 +37,25 @@ export async function carryOut(
   const begunMs = environment.nowMs();
   surviveHangUp();
   const forget = environment.onInterrupt(() => environment.err.write('Going on until one side serves.\n'));
+  const { unit } = first;
+  const again = [
+    ...ownCommand(),
+    '--fleet',
+    context.located.directory,
+    'adopt',
+    ...(unit.user ? ['--user'] : []),
+    unit.name,
+  ];
   const { adoption, stuck } = await drive(first, {
-    record: (one) => records.record(one),
+    record: (one) => records.record(one, again),
     forget: (one) => records.forget(one),
     perform(step, one) {
       if (!json) printLines(environment.err, [`  ${describeStep(step, one)}`]);
       return steps.perform(step, one);
     },
   }).finally(forget);
+  // A person decides now, and may let the target serve meanwhile.
+  if (stuck !== null) await records.record(adoption).catch(() => {});
   const stoppedAtMs = first.phase === 'return' ? begunMs : steps.stoppedAtMs;
   const downtimeMs = stoppedAtMs === null || steps.servedAtMs === null ? null : steps.servedAtMs - stoppedAtMs;
   const outcome = stuck === null ? outcomeOf(adoption) : 'unfinished';

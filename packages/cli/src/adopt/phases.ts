@@ -31,6 +31,8 @@ export interface Adoption {
   readonly stamp: string | null;
   /** Why it goes back by itself. */
   readonly failure: RefusalAnswer | null;
+  /** What the daemon runs if the command dies. A command that gives up leaves it out. */
+  readonly again?: readonly string[];
 }
 
 export type StepResult =

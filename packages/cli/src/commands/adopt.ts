@@ -10,7 +10,7 @@ import { type Adoption, type AdoptionPhase, takeUp } from '../adopt/phases.ts';
 import { prepare } from '../adopt/prepare.ts';
 import { commandOf, type UnitName } from '../adopt/service.ts';
 import { whyInUse } from '../adopt/steps.ts';
-import { statusOf } from '../adopt/transact.ts';
+import { pause, statusOf } from '../adopt/transact.ts';
 import { type Declined, decline, failure } from '../adopt/why.ts';
 import { writeFiles } from '../adopt/write-files.ts';
 import { type Context, openContext, refuse } from '../context.ts';
@@ -51,7 +51,7 @@ async function run(environment: Environment, asked: UnitName, start: readonly st
   const find = async (): Promise<Adoption | undefined> =>
     (await records?.all())?.find((one) => one.unit.name === unit.name && one.unit.user === unit.user);
   if (opened.ok && records !== null && (await find()) !== undefined) {
-    return locked(records, async () => {
+    return locked(opened.value, records, async () => {
       const open = await find();
       return open === undefined ? notOpen(unit) : goOn(opened.value, records, open, options);
     });
@@ -67,7 +67,7 @@ async function run(environment: Environment, asked: UnitName, start: readonly st
   if (!opened.ok || records === null || !(await isBound(opened.value, target))) {
     return proposeFiles(environment, seen.value, { target, start }, options);
   }
-  return locked(records, () => begin(opened.value, records, seen.value, target, options));
+  return locked(opened.value, records, () => begin(opened.value, records, seen.value, target, options));
 }
 
 const targetOf = ({ name }: UnitName): string =>
@@ -87,11 +87,17 @@ async function isBound({ located, client }: Context, target: string): Promise<bo
 
 const notOpen = async ({ name }: UnitName): Ended => decline('adopt-not-open', `${name} has no open adoption.`);
 
-async function locked(records: Adoptions, work: () => Ended): Ended {
-  const lock = await records.lock();
+async function locked(context: Context, records: Adoptions, work: () => Ended): Ended {
+  const first = await records.lock();
+  // The daemon takes it for a moment, to see whether a command lives.
+  const lock = first.kind === 'elsewhere' ? await pause(context).then(() => records.lock()) : first;
   if (lock.kind === 'held') return work().finally(() => lock.release());
   if (lock.kind === 'failed') throw new Error(lock.because);
-  return decline('adopt-target-busy', 'Another idunn adopt is at work.', 'Wait until it has ended.');
+  return decline(
+    'adopt-target-busy',
+    'Another idunn adopt is at work.',
+    'Wait until it has ended; idunn status shows its step.',
+  );
 }
 
 async function proposeFiles(...[environment, seen, wanted, options]: Parameters<typeof writeFiles>): Ended {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { holdLock } from '@idunn/kernel';
 import { OpenAdoptions } from './open.ts';
 
@@ -17,11 +18,11 @@ function fleet(t: TestContext) {
     return () => void due.pop();
   };
   const open = new OpenAdoptions(state, { after }, { reportAdoption: (target, why) => void told.set(target, why) });
-  const record = (phase: string): void => {
+  const record = (phase: string, again?: readonly string[]): void => {
     const one = { schema: 'idunn.adoption-record/v1', id: 'adopt-1', phase, unit: { name: 'a.service', user: true } };
-    writeFileSync(join(state, 'adoptions/a.json'), JSON.stringify(one));
+    writeFileSync(join(state, 'adoptions/a.json'), JSON.stringify({ ...one, again }));
   };
-  return { open, record, told, sweep: () => due[0]?.(), lock: () => holdLock(join(state, 'adoptions/lock')) };
+  return { state, open, record, told, sweep: () => due[0]?.(), lock: () => holdLock(join(state, 'adoptions/lock')) };
 }
 
 test('in the middle of a move only the move starts the target, and nobody removes it before the end', (t) => {
@@ -46,6 +47,7 @@ test('a move whose command has died is an incident, until it rests', (t) => {
   const command = lock();
   assert.ok(command.kind === 'held');
   record('copy');
+  open.sweep();
   assert.deepEqual([open.doctor()[0]?.verdict, told.size], ['note', 0]);
   command.release();
   sweep();
@@ -54,4 +56,14 @@ test('a move whose command has died is an incident, until it rests', (t) => {
   record('adopted');
   assert.match(open.look().get('a')?.next ?? '', /--finish/);
   assert.equal(told.get('a'), null);
+});
+
+test('a step whose command has died is taken up once, and then left to a person', async (t) => {
+  const { state, open, record, told, sweep } = fleet(t);
+  record('copy', ['/bin/sh', '-c', 'echo ran >> "$0"', join(state, 'runs')]);
+  open.sweep();
+  assert.equal(told.get('a'), null);
+  while (open.doctor()[0]?.verdict !== 'bad') await turn();
+  sweep();
+  assert.deepEqual([readFileSync(join(state, 'runs'), 'utf8'), open.doctor()[0]?.verdict], ['ran\n', 'bad']);
 });

@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
@@ -5,13 +6,14 @@ import type { DoctorCheck, TargetStatus } from '@idunn/client';
 import { holdLock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 
 /** How soon the death of `idunn adopt` is noticed, in milliseconds. */
-const SWEEP_MS = 5_000;
+const SWEEP_MS = 2_000;
 
 /** What the daemon needs of the record that `idunn adopt` keeps. */
 interface Recorded {
   readonly id: string;
   readonly phase: string;
   readonly unit: { readonly name: string; readonly user: boolean };
+  readonly again?: readonly [string, ...string[]];
 }
 
 const commandOf = ({ unit }: Recorded): string => `idunn adopt ${unit.user ? '--user ' : ''}${unit.name}`;
@@ -26,7 +28,10 @@ export class OpenAdoptions {
   readonly #directory: string;
   readonly #timers: Pick<Timers, 'after'>;
   readonly #engine: Pick<EngineApi, 'reportAdoption'>;
-  #interrupted: readonly string[] = [];
+  #interrupted: ReadonlyMap<string, Recorded> = new Map();
+  /** Each step is taken up once: a command that dies there again needs a person. */
+  readonly #takenUp = new Set<string>();
+  #isTakingUp = false;
   #cancelTimer: (() => void) | null = null;
 
   constructor(state: string, timers: Pick<Timers, 'after'>, engine: Pick<EngineApi, 'reportAdoption'>) {
@@ -49,27 +54,43 @@ export class OpenAdoptions {
     return refused(refusal('adopt-target-busy', reason, { remedy: nextOf(open) }));
   }
 
-  /** Answers them by target, and opens an incident for each that no command moves on. */
-  look(): ReadonlyMap<string, NonNullable<TargetStatus['adoption']>> {
+  /** From now on, runs `idunn adopt` again for a move that a kill or a reboot has interrupted. */
+  sweep(): void {
     this.stop();
     // A fleet that never adopted anything is not swept.
-    if (!existsSync(this.#directory)) return new Map();
-    this.#cancelTimer = this.#timers.after(SWEEP_MS, () => void this.look());
+    if (!existsSync(this.#directory)) return;
+    this.#cancelTimer = this.#timers.after(SWEEP_MS, () => this.sweep());
+    this.look();
+    for (const { id, phase, again } of this.#interrupted.values()) {
+      if (again === undefined || this.#isTakingUp || this.#takenUp.has(`${id} ${phase}`)) continue;
+      this.#takenUp.add(`${id} ${phase}`);
+      this.#isTakingUp = true;
+      const ended = (): void => void (this.#isTakingUp = false);
+      const [program, ...words] = again;
+      // What it says goes where the daemon's own errors go.
+      const child = spawn(program, words, { cwd: '/', detached: true, stdio: ['ignore', 2, 2] });
+      child.on('error', ended).on('exit', ended).unref();
+      this.look();
+    }
+  }
+
+  /** Answers them by target, and opens an incident for each that no command moves on. */
+  look(): ReadonlyMap<string, NonNullable<TargetStatus['adoption']>> {
     const all = this.#all();
     const moving = all.filter(([, { phase }]) => phase !== 'adopted');
     const interrupted = new Map(moving.length > 0 && !this.#isCommandAtWork() ? moving : []);
-    for (const target of new Set([...this.#interrupted, ...interrupted.keys()])) {
+    for (const target of new Set([...this.#interrupted.keys(), ...interrupted.keys()])) {
       const one = interrupted.get(target);
       const detail = one && `${commandOf(one)} ended in its step ${one.phase}, so the service may be down`;
       this.#engine.reportAdoption(target, detail ?? null);
     }
-    this.#interrupted = [...interrupted.keys()];
+    this.#interrupted = interrupted;
     return new Map(all.map(([target, one]) => [target, { unit: one.unit.name, phase: one.phase, next: nextOf(one) }]));
   }
 
   doctor(): readonly DoctorCheck[] {
     return [...this.look()].map(([target, { unit, phase, next }]) => {
-      const isLeft = this.#interrupted.includes(target);
+      const isLeft = this.#interrupted.has(target);
       const detail = `${unit} as ${target} is at: ${phase}${isLeft ? '; interrupted, so the service may be down' : ''}`;
       return { check: 'adoption', verdict: isLeft ? 'bad' : 'note', detail, remedy: next };
     });
@@ -80,6 +101,7 @@ export class OpenAdoptions {
   }
 
   #isCommandAtWork(): boolean {
+    if (this.#isTakingUp) return true;
     const lock = holdLock(join(this.#directory, 'lock'));
     if (lock.kind === 'held') lock.release();
     return lock.kind === 'elsewhere';

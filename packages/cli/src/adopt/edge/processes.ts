@@ -91,6 +91,8 @@ export const stampOf = (databases: readonly string[]): string =>
     .map((status) => (status === undefined || status.size === 0 ? '-' : `${status.size}:${status.mtimeMs}`))
     .join(' ');
 
+export const ownCommand = (): readonly string[] => [process.execPath, ...process.execArgv, ...process.argv.slice(1, 2)];
+
 /** Asked for by the command, so that a connection that drops does not end it between two steps. */
 export function surviveHangUp(): void {
   process.on('SIGHUP', () => {});

@@ -26,8 +26,8 @@ export class Adoptions {
     return Promise.all(files.map(readAdoption));
   }
 
-  async record(adoption: Adoption): Promise<void> {
-    const written = await replaceFile(this.#fileOf(adoption), `${JSON.stringify(adoption)}\n`);
+  async record(adoption: Adoption, again?: readonly string[]): Promise<void> {
+    const written = await replaceFile(this.#fileOf(adoption), `${JSON.stringify({ ...adoption, again })}\n`);
     if (written.kind !== 'durable') throw new Error(`${this.#fileOf(adoption)} cannot be written: ${written.because}`);
   }
 
