@@ -13,7 +13,7 @@ const kept = (version: string, build: string): KeptVersion => ({
 const [RUNNING, PREVIOUS] = [kept('0.10.0', 'running'), kept('0.10.0', 'previous')];
 
 function chosen(wish: Wish, previous: KeptVersion | null = PREVIOUS): string {
-  const move = chooseMove({ pending: null, from: RUNNING, fallback: RUNNING, previous }, wish);
+  const move = chooseMove({ pending: null, from: RUNNING, answers: true, fallback: RUNNING, previous }, wish);
   return move.ok ? move.value.to.build : move.refusal.code;
 }
 

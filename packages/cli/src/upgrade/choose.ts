@@ -9,6 +9,8 @@ export interface Standing {
   readonly pending: Intent | null;
   /** Of the daemon that runs, else of `current`. */
   readonly from: IdunnVersion | null;
+  /** Whether a daemon answers. */
+  readonly answers: boolean;
   readonly fallback: KeptVersion | null;
   readonly previous: KeptVersion | null;
 }
@@ -22,9 +24,9 @@ export type VersionMove = Omit<Intent, 'id' | 'reason'> & Partial<Intent>;
 
 /** From which version to which. A pending intent is taken up if it leads to the same one. */
 export function chooseMove({ pending, previous, ...now }: Standing, wish: Wish): Answer<VersionMove> {
-  // What an unfinished upgrade has started is not known to work, so it is nothing to come back to.
-  const { from, fallback } = pending ?? now;
   const back = wish.kind === 'back';
+  // What an unfinished upgrade leads to is nothing to come back to, unless it serves: it may have done so for weeks.
+  const { from, fallback } = pending === null || (now.answers && !back) ? now : pending;
   const to = wish.kind !== 'back' ? wish.version : pending === null ? previous : pending.back ? pending.to : fallback;
   if (to === null) {
     const reason =

@@ -6,7 +6,7 @@ import { OBSERVER } from '../observer-target.ts';
 import { askVersion } from './check.ts';
 import { nameOf } from './choose.ts';
 import { decline } from './decline.ts';
-import { daemonsOf, endObserver, examine, signal } from './processes.ts';
+import { daemonsOf, endObserver, examine, outliveTerminal, signal } from './processes.ts';
 import { startThrough } from './run-command.ts';
 import { saveIntent } from './standing.ts';
 import type { UpgradeEffects } from './steps.ts';
@@ -38,10 +38,11 @@ export function upgradeEffects({ context, versions, unit, say, onRecordsAside }:
       return daemon.ok && (await isOf(daemon.value, version));
     },
     async stop() {
-      if ((await daemonsOf(located.directory)).length > 0) say('stopping the daemon; the services go on');
-      // Ctrl-C must not leave the fleet without a daemon.
+      // Neither Ctrl-C nor a broken ssh connection may leave the fleet without a daemon.
+      outliveTerminal();
       allowInterrupts();
       allowInterrupts = environment.onInterrupt(() => say('going on until a daemon runs'));
+      if ((await daemonsOf(located.directory)).length > 0) say('stopping the daemon; the services go on');
       const stopped = unit === null ? answered('no unit') : await controlUnit(unit, 'stop');
       return stopped.ok ? stopDaemons(context) : stopped;
     },

@@ -74,6 +74,13 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
+/** From now on this process goes on when its terminal hangs up, or the reader of its output goes away. */
+export function outliveTerminal(): void {
+  const ignore = (): void => undefined;
+  process.on('SIGHUP', ignore);
+  for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', ignore);
+}
+
 export interface RunningDaemon {
   /** `null` if its files have been replaced or deleted since it started. */
   readonly installation: IdunnInstallation | null;

@@ -31,6 +31,7 @@ export async function standingOf(versions: string, daemon: Version | null): Prom
   return {
     pending: await pendingIn(versions),
     from: named === null ? null : { version: named.version, build: named.build },
+    answers: daemon !== null,
     fallback,
     previous: intact(await linked(versions, 'previous')),
   };

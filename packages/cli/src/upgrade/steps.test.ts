@@ -24,6 +24,8 @@ class Machine {
   /** The format of the copy that each build has left. */
   readonly copies = new Map<string, number>();
   readonly history = new Set<string>();
+  /** From the moment that the daemon is stopped. */
+  fillsUp = false;
 
   start(): boolean {
     assert.equal(this.daemon, null, 'two daemons');
@@ -38,14 +40,19 @@ class Machine {
     const killed = new Error('killed');
     const effect =
       <A extends unknown[], R>(act: (...args: A) => R) =>
-      (...args: A): Promise<R> => {
-        const result = act(...args);
-        return --lives === 0 ? Promise.reject(killed) : Promise.resolve(result);
+      async (...args: A): Promise<R> => {
+        const result = await Promise.resolve().then(() => act(...args));
+        if (--lives === 0) throw killed;
+        return result;
       };
+    const write = <T>(value: T): T => {
+      if (!this.fillsUp || this.daemon !== null) return value;
+      throw Object.assign(new Error('no space left on device'), { syscall: 'write' });
+    };
     const effects: UpgradeEffects = {
-      save: effect((intent) => void (this.intent = intent)),
+      save: effect((intent) => void (this.intent = write(intent))),
       current: effect(() => this.current),
-      point: effect((link, to) => void (this[link] = to)),
+      point: effect((link, to) => void (this[link] = this[link] === to ? to : write(to))),
       runs: effect((one) => this.daemon === one),
       stop: effect(() => answered((this.daemon = null))),
       saveRecords: effect(({ build }) => {
@@ -63,7 +70,8 @@ class Machine {
       record: effect(({ id, failure }) => void this.history.add(`${id} ${failure?.code ?? 'done'}`)),
     };
     const from = this.daemon ?? this.current;
-    const move = chooseMove({ pending: this.intent, from, fallback: from, previous: this.previous }, wish);
+    const standing = { pending: this.intent, from, answers: this.daemon !== null, fallback: from };
+    const move = chooseMove({ ...standing, previous: this.previous }, wish);
     if (!move.ok) return assert.fail(move.refusal.reason);
     const intent = { id: `to-${move.value.to.build}-${lives}`, reason: null, ...move.value };
     return carryOut(effects, wish.kind === 'back' ? { ...intent, mayForget: true } : intent).catch((error: unknown) =>
@@ -137,3 +145,16 @@ test('the last version that worked stays the way back when another upgrade follo
     await machine.command(UP);
     assert.deepEqual([machine.daemon, machine.previous], [NEW, OLD]);
   }));
+
+test('a version that serves is not given up for an older one because its command was killed', () =>
+  eachDeath(fresh, UP, async (machine) => {
+    if (machine.daemon !== NEW) return;
+    assert.equal((await machine.command({ kind: 'own', version: BROKEN }))?.outcome, 'rolled-back');
+    assert.deepEqual([machine.daemon, machine.format], [NEW, 2]);
+  }));
+
+test('a disk that fills up while the daemon is stopped does not leave the fleet without one', async () => {
+  const machine = Object.assign(new Machine(), { fillsUp: true });
+  assert.equal((await machine.command(UP))?.outcome, 'rolled-back');
+  assert.deepEqual(machine.state, AS_BEFORE);
+});

@@ -1,4 +1,5 @@
 import { type Answer, answered, type IdunnVersion, type RefusalAnswer } from '@idunn/client';
+import { decline } from './decline.ts';
 import type { KeptVersion, VersionLink } from './versions.ts';
 
 /** An upgrade or a way back. It is on the disk before anything changes, and until everything is done. */
@@ -45,14 +46,14 @@ export type UpgradeEnding =
 
 /** Carries out an intent from wherever an earlier command was killed. */
 export async function carryOut(effects: UpgradeEffects, intent: Intent): Promise<UpgradeEnding> {
-  await effects.save(intent);
   if (intent.failure !== null) return fallBack(effects, intent, intent.failure);
+  await effects.save(intent);
   // A daemon from before builds had names cannot enter it afterwards.
   if (intent.to.unnamed === true) await effects.record(intent);
-  const left = await leave(effects, intent);
-  if (!left.ok) return carryOut(effects, { ...intent, failure: left.refusal });
-  const moved = await moveTo(effects, intent.to, intent.mayForget);
-  if (!moved.ok) return carryOut(effects, { ...intent, failure: moved.refusal, mayForget: true });
+  const left = await leave(effects, intent).catch(unusable);
+  if (!left.ok) return fallBack(effects, intent, left.refusal);
+  const moved = await moveTo(effects, intent.to, intent.mayForget).catch(unusable);
+  if (!moved.ok) return fallBack(effects, { ...intent, mayForget: true }, moved.refusal);
   // There is one step back: a repeated `--back` must not go forward again.
   if (intent.back) await effects.point('previous', null);
   else if (intent.from?.build !== intent.to.build) await effects.point('previous', intent.fallback);
@@ -61,10 +62,20 @@ export async function carryOut(effects: UpgradeEffects, intent: Intent): Promise
   return { outcome: 'done', outdated: moved.value };
 }
 
-async function fallBack(effects: UpgradeEffects, intent: Intent, refusal: RefusalAnswer): Promise<UpgradeEnding> {
-  const { fallback, to } = intent;
+/** A file that cannot be written, as on a full disk, must not end the command while no daemon runs. */
+function unusable(error: unknown): Answer<never> {
+  if (error instanceof Error && 'syscall' in error) return decline('files-unusable', error.message);
+  throw error;
+}
+
+async function fallBack(effects: UpgradeEffects, given: Intent, refusal: RefusalAnswer): Promise<UpgradeEnding> {
+  const intent = { ...given, failure: refusal };
+  await effects.save(intent).catch(unusable);
+  const { fallback, to, mayForget } = intent;
   const moved =
-    fallback === null || fallback.build === to.build ? null : await moveTo(effects, fallback, intent.mayForget);
+    fallback === null || fallback.build === to.build
+      ? null
+      : await moveTo(effects, fallback, mayForget).catch(unusable);
   await effects.record(intent);
   await effects.save(null);
   if (moved?.ok === true) return { outcome: 'rolled-back', refusal };

@@ -1,5 +1,5 @@
 import { constants, existsSync } from 'node:fs';
-import { chmod, copyFile, mkdir, open, readdir, readFile, rename, rm, stat, symlink } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, open, readdir, readFile, readlink, rename, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type FleetDirectories, fleetIdIn } from '@idunn/client';
 import { STORE_FORMAT } from '@idunn/kernel';
@@ -51,11 +51,13 @@ export async function linked(versions: string, name: string): Promise<KeptVersio
   return existsSync(file) ? (JSON.parse(await readFile(file, 'utf8')) as KeptVersion) : null;
 }
 
-/** Moves a link in one durable step. */
+/** Moves a link in one durable step. One that is in place needs no room on the disk. */
 export async function point(versions: string, link: VersionLink, to: KeptVersion | null): Promise<void> {
   const [path, draft] = [join(versions, link), join(versions, `.${link}-${process.pid}`)];
   await rm(to === null ? path : draft, { force: true });
-  if (to !== null) await symlink(to.build, draft).then(() => rename(draft, path));
+  if (to !== null && (await readlink(path).catch(() => null)) !== to.build) {
+    await symlink(to.build, draft).then(() => rename(draft, path));
+  }
   await sync(versions);
 }
 

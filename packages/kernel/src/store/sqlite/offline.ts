@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { holdLock } from '../../system/process-lock.ts';
 import { StoreFault } from '../port.ts';
+import { openFault } from './faults.ts';
 import { createPrivateFile, sync } from './files.ts';
 import { keepCopy } from './schema.ts';
 
@@ -80,7 +81,7 @@ function read<T>(file: string, query: (database: DatabaseSync) => T): T {
     database = new DatabaseSync(file, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
     return query(database);
   } catch (cause) {
-    throw new StoreFault('store-unreadable', `The record store ${file} cannot be read: ${String(cause)}.`, { cause });
+    throw openFault(cause);
   } finally {
     database?.close();
   }
