@@ -1,10 +1,12 @@
-import { type CommonOptions, openContext, refuse } from '../context.ts';
+import type { Version } from '@idunn/client';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import { becomeDaemon, startForeground } from '../edge/daemon-process.ts';
 import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
-import { printJson } from '../render/print.ts';
-import { daemonStarter } from '../upgrade/versions.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { differenceNote } from '../upgrade/difference.ts';
+import { daemonStarter, linked, versionsOf } from '../upgrade/versions.ts';
 
 export interface DaemonOptions extends CommonOptions {
   readonly detach?: boolean;
@@ -25,24 +27,28 @@ export async function daemon(environment: Environment, options: DaemonOptions): 
         remedy: 'Use it: idunn status shows it. SIGTERM stops it and leaves the services running.',
       });
     }
-    return report(environment, json, running.value, 'runs already');
+    return report(opened.value, running.value, 'runs already');
   }
   if (options.systemd === true) becomeDaemon(located.directory);
-  if (options.detach !== true) return startForeground(located.directory, await daemonStarter(opened.value));
+  if (options.detach !== true) return foreground(opened.value);
   const started = await startDaemon(opened.value);
   if (!started.ok) return refuse(environment, json, started.refusal);
   const answer = await client.version();
   if (!answer.ok) return refuse(environment, json, answer.refusal);
-  return report(environment, json, answer.value, 'answers');
+  return report(opened.value, answer.value, 'answers');
 }
 
-function report(
-  environment: Environment,
-  json: boolean,
-  version: { pid: number; fleet: string },
-  what: string,
-): number {
+async function foreground(context: Context): Promise<number> {
+  const command = await daemonStarter(context);
+  const current = command === null ? null : await linked(await versionsOf(context), 'current');
+  if (current !== null) printLines(context.environment.err, differenceNote(current, context));
+  return startForeground(context.located.directory, command);
+}
+
+function report(context: Context, version: Version, what: string): number {
+  const { environment, json } = context;
   if (json) printJson(environment, version);
   else environment.out.write(`the daemon of ${version.fleet} ${what}, pid ${version.pid}\n`);
+  printLines(environment.err, differenceNote(version, context));
   return EXIT.done;
 }

@@ -5,7 +5,7 @@ import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderStatus } from '../render/status.ts';
 import { fit } from '../render/table.ts';
-import { ALIGN, differenceTo } from '../upgrade/difference.ts';
+import { differenceNote } from '../upgrade/difference.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
@@ -45,12 +45,13 @@ async function narrowed(
   };
 }
 
-function render({ environment, located, style, server }: Context, value: Status): string[] {
+function render(context: Context, value: Status): string[] {
+  const { environment, located, style, server } = context;
   // A laptop's command need not be the server's.
-  const difference = server === undefined ? differenceTo(value.daemon) : null;
+  const note = server === undefined ? differenceNote(value.daemon, context) : [];
   return [
     ...renderStatus(value, `found by ${located.by}`, environment.nowMs(), style),
-    ...(difference === null ? [] : ['', `${style.note('note')} ${difference}`, `  ${ALIGN}`]),
+    ...(note.length === 0 ? [] : ['', ...note]),
   ];
 }
 

@@ -6,14 +6,21 @@ import { nameOf } from './choose.ts';
 import { pendingIn } from './standing.ts';
 import { versionsOf } from './versions.ts';
 
-export const ALIGN =
-  'idunn upgrade moves the fleet to this command’s version; npm install --global changes the command.';
+const ALIGN = 'idunn upgrade moves the fleet to this command’s version; npm install --global changes the command.';
+
+type DaemonBuild = Pick<Status['daemon'], 'version' | 'build'>;
 
 /** In words; `null` if command and daemon are one build. */
-export function differenceTo({ version, build }: Pick<Status['daemon'], 'version' | 'build'>): string | null {
+function differenceTo({ version, build }: DaemonBuild): string | null {
   const own = ownInstallation();
   const daemon = build === undefined ? `an earlier build of ${version}` : nameOf({ version, build });
   return own.build === build ? null : `the daemon is ${daemon}, and this command is ${nameOf(own)}`;
+}
+
+/** Whoever has installed a newer command must not believe that the fleet runs it. */
+export function differenceNote(daemon: DaemonBuild, { style }: Context): readonly string[] {
+  const difference = differenceTo(daemon);
+  return difference === null ? [] : [`${style.note('note')} ${difference}`, `  ${ALIGN}`];
 }
 
 /** For `idunn doctor`. */
