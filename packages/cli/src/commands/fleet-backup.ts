@@ -13,8 +13,13 @@ import type { BackupOptions } from './backup.ts';
 /** `idunn backup --fleet`: with or without a daemon. One that runs enters it in the history. */
 export async function backUpFleet(environment: Environment, options: BackupOptions): Promise<number> {
   const opened = await openContext(environment, options);
-  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const { located, client, style, server, json } = opened.value;
+  const { to, verify, reason, json = false } = options;
+  // The machine that keeps the file need not have a fleet.
+  if (verify !== undefined && !opened.ok && opened.refusal.code === 'fleet-not-found') {
+    return verifyFile(environment, environment.home, verify, json);
+  }
+  if (!opened.ok) return refuse(environment, json, opened.refusal);
+  const { located, client, style, server } = opened.value;
   if (server !== undefined) {
     const remedy = 'Run idunn backup --fleet on the server.';
     return refuse(environment, json, {
@@ -23,11 +28,7 @@ export async function backUpFleet(environment: Environment, options: BackupOptio
       remedy,
     });
   }
-  const { to, verify, reason } = options;
-  if (verify !== undefined) {
-    const verified = maintain(located.directory, 'verify', { file: resolve(environment.directory, verify) });
-    return show(opened.value, verified, (value) => renderFleetBackup('verified', value, style));
-  }
+  if (verify !== undefined) return verifyFile(environment, located.directory, verify, json);
   const place = to === undefined ? null : `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}`;
   const taken = await maintain(located.directory, 'backup', { to: place, reason: reason ?? null });
   if (taken.ok) {
@@ -41,6 +42,16 @@ export async function backUpFleet(environment: Environment, options: BackupOptio
     });
   }
   return show(opened.value, Promise.resolve(taken), (value) => renderFleetBackup('backed up', value, style));
+}
+
+/** Unpacks the file in `directory`, for a moment. */
+async function verifyFile(environment: Environment, directory: string, file: string, json: boolean): Promise<number> {
+  const verified = await maintain(directory, 'verify', { file: resolve(environment.directory, file) });
+  if (!verified.ok) return refuse(environment, json, verified.refusal);
+  if (json) printJson(environment, verified.value);
+  else
+    printLines(environment.out, renderFleetBackup('verified', verified.value, styleOf(environment, environment.out)));
+  return EXIT.done;
 }
 
 export interface RestoreFleetOptions extends CommonOptions {

@@ -1,3 +1,4 @@
+import { relative } from 'node:path';
 import type { FleetBackup, FleetRestore } from '@idunn/client';
 import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
@@ -13,7 +14,7 @@ export function renderFleetBackup(what: 'backed up' | 'verified', backup: FleetB
     ...table([
       ['  file', `${printable(backup.file)} (${bytes(backup.bytes)})`],
       ['  holds', 'configuration, records, history, keys, stored secrets and certificates'],
-      ['  lacks', 'the services’ data (idunn backup TARGET), releases, logs, and files elsewhere that bindings name'],
+      ['  lacks', 'the services’ data (idunn backup TARGET), releases, logs, and files elsewhere that the fleet names'],
       ...backup.flaws.map((flaw) => [`  ${style.note('note')}`, printable(flaw)]),
     ]),
     'Whoever reads this file has the fleet’s keys and secrets. It is written with mode 0600 and is not encrypted.',
@@ -30,6 +31,10 @@ export function renderFleetRestore(restore: FleetRestore, style: Style): string[
       ...kept.map((file) => [`  ${style.note('kept')}`, `${printable(file)}, which differs from that of the backup`]),
       ...(replaced === null ? [] : [['  aside', `the records and keys that were here: ${printable(replaced)}`]]),
     ]),
+    ...kept.slice(0, 1).map((file) => {
+      const member = `state/configuration/${relative(directory, file)}`;
+      return printable(`To see the backup’s version of a kept file: tar -xzOf ${backup.file} ${member}`);
+    }),
     '',
     ...(resumes ? RESUMES : anew(restore, style)),
   ];

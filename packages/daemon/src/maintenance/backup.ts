@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { copyFile, mkdir, open, realpath, rename, stat } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { copyFile, mkdir, open, readdir, realpath, rename, stat, unlink } from 'node:fs/promises';
+import { basename, dirname, join, relative } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { FleetBackup } from '@idunn/client';
 import { fileNameOf, runArchiver, syncDirectory } from '@idunn/drivers';
@@ -153,6 +153,21 @@ async function copyPart(site: Site, { from, entries }: Part, to: string): Promis
     await rename(join(to, '.copy', store.path), join(to, entry));
     await removeTree(join(to, '.copy'));
     flaws.push(...copied.value);
+    if (status.isDirectory()) flaws.push(...(await settleLinks(from, to, entry)));
   }
   return ok(flaws);
+}
+
+/** A binding that is a link is taken as the file that it leads to. Answers a note for each link that stays one. */
+async function settleLinks(from: string, to: string, entry: string): Promise<readonly string[]> {
+  const notes: string[] = [];
+  for (const found of await readdir(join(to, entry), { recursive: true, withFileTypes: true })) {
+    if (!found.isSymbolicLink()) continue;
+    const name = relative(to, join(found.parentPath, found.name));
+    if (entry === 'bindings' && statSync(join(from, name), { throwIfNoEntry: false })?.isFile() === true) {
+      await unlink(join(to, name));
+      await copyFile(join(from, name), join(to, name));
+    } else notes.push(`${name} is taken as a link, without what it leads to`);
+  }
+  return notes;
 }

@@ -42,7 +42,9 @@ export async function restoreFleet(
   }
   const directories = resolveDirectories(directory, parsed.value.fleet, site.account);
   const { state } = directories;
-  const made = await makeDirectories(directories, site.user.uid);
+  // Services with users of their own pass through what is made here.
+  const umask = process.umask(0o022);
+  const made = await makeDirectories(directories, site.user.uid).finally(() => process.umask(umask));
   if (!made.ok) return made;
   using held = new DisposableStack();
   held.use(lockStore(join(state, RECORDS)));

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { RECORD_KINDS, recordsOf } from '@idunn/authority';
 import { runCopier } from '@idunn/drivers';
 import {
@@ -57,7 +57,7 @@ export async function copyStores(
   if (copied.kind === 'copied') return ok(copied.flaws ?? []);
   return 'because' in copied
     ? refused(refusal('files-unusable', `${orders.from} could not be copied: ${copied.because}.`))
-    : refused(refusal('backup-no-space', `There is no room for ${copied.bytes} bytes in ${orders.to}.`));
+    : refused(refusal('backup-no-space', `The disk of ${dirname(orders.to)} has no room for a copy.`));
 }
 
 /** Opens a private copy of a store as a daemon would, and reads every record and the history. Throws `StoreFault`. */
