@@ -12,7 +12,6 @@ import { addWrapped, judgeEntries, NOTES } from './lib/wrapped.ts';
 /** Ghostlight embeds the released SDK from first to last; notes knows nothing of Idunn. */
 const TARGETS = ['ghostlight', NOTES.target];
 const PROGRAMS = ['daemon', 'router', 'observer', 'attendant'] as const;
-const LOAD = { clients: 20, restMs: 50, name: 'upgrade' };
 
 export const proof: Proof = {
   name: 'upgrade',
@@ -33,10 +32,11 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   note(`${RELEASE} runs ${TARGETS.join(' and ')}`);
 
   await using ends = new AsyncDisposableStack();
-  const stop = async (load: Load): Promise<void> => void (await load.stop());
+  const stop = async (running: Load): Promise<void> => void (await running.stop());
+  const load = { clients: quick ? 6 : 20, restMs: 50, name: 'upgrade' };
   const paths = { post: '/entries', read: '/version' };
-  const embedded = ends.adopt(new Load({ ...LOAD, port: ports[0] }), stop);
-  const attended = ends.adopt(new Load({ ...LOAD, port: ports[1], paths }), stop);
+  const embedded = ends.adopt(new Load({ ...load, port: ports[0] }), stop);
+  const attended = ends.adopt(new Load({ ...load, port: ports[1], paths }), stop);
   const before = await served();
   const begunMs = performance.now();
   const exchanged = await exchange(fleet, note);

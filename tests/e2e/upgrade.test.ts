@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import type { Upgrade, Version } from '@idunn/client';
 import { type Fleet, makeFleet, type Ran } from './lib/fleet.ts';
 import { dying, formatTwo, makePackage, packed } from './lib/packages.ts';
@@ -20,14 +20,43 @@ async function daemonOf({ client }: Fleet): Promise<Version> {
   return version.ok ? version.value : assert.fail(version.refusal.reason);
 }
 
-test('a fleet is upgraded, taken back, backed up and restored', async (t) => {
+const keyIds = async (running: Promise<Ran>) => (await ends(0, running)).match(/"keyId":"[^"]+"/g) ?? assert.fail();
+
+test('a fleet is backed up, restored, upgraded and taken back', { concurrency: true }, async (t) => {
   const fleet = await makeFleet(t);
-  const [one, two] = [join(fleet.work, 'one'), join(fleet.work, 'two')];
-  const served = () => json<VersionAnswer>(fleet.url, '/version');
-  fleet.command = makePackage(one);
+  const [own, world] = [join(fleet.work, 'fleet.tar.gz'), join(fleet.work, 'world.tar.gz')];
+  const binding = join(fleet.directory, 'bindings/ghostlight.toml');
+  renameSync(binding, join(fleet.work, 'linked.toml'));
+  symlinkSync(join(fleet.work, 'linked.toml'), binding);
+  fleet.command = makePackage(join(fleet.work, 'one'));
   await fleet.daemon();
   await ends(0, fleet.idunn('up', 'ghostlight'));
   await ask(fleet.url, '/events', { id: 'e-1', text: 'under the first version' });
+  const keys = await keyIds(fleet.idunn('key', 'list', '--json'));
+
+  await t.test('the backup of a running fleet is private, and is restored over no fleet unasked', async () => {
+    await ends(0, fleet.idunn('secret', 'set', 'ghostlight', 'token', '--generate'));
+    writeFileSync(join(fleet.work, 'state/of-a-later-version'), 'kept');
+    assert.match(await ends(0, fleet.idunn('backup', '--fleet', '--to', own)), /keys and secrets.*0600/);
+    assert.equal(statSync(own).mode & 0o777, 0o600);
+    const [, refused] = await Promise.all([
+      ends(0, fleet.idunn('backup', 'ghostlight', '--to', world)),
+      ends(3, fleet.idunn('restore', '--fleet', '--from', own, '--confirm', fleet.id)),
+    ]);
+    assert.match(refused, /store-locked/);
+  });
+  // The two machines share nothing from here on.
+  await Promise.all([
+    t.test('on its own machine', { concurrency: false }, (t) => upgradeAndGoBack(t, fleet)),
+    t.test('on another machine it has its keys and history, and systemd runs its upgrade', { skip: NO_SERVER }, (t) =>
+      restoreElsewhere(t, fleet, { own, world, keys }),
+    ),
+  ]);
+});
+
+async function upgradeAndGoBack(t: TestContext, fleet: Fleet): Promise<void> {
+  const [one, two] = [join(fleet.work, 'one'), join(fleet.work, 'two')];
+  const served = () => json<VersionAnswer>(fleet.url, '/version');
   const [first, workload] = [await daemonOf(fleet), (await served()).pid];
 
   await t.test(
@@ -38,7 +67,9 @@ test('a fleet is upgraded, taken back, backed up and restored', async (t) => {
       assert.match(await ends(6, fleet.idunn('upgrade')), /did not come up/);
       const { build, storeFormat } = await daemonOf(fleet);
       assert.deepEqual([build, storeFormat, (await served()).pid], [first.build, 1, workload]);
-      assert.match(await ends(0, fleet.idunn('status')), new RegExp(`the daemon is .*${first.build}.*this command is`));
+      for (const told of await Promise.all([fleet.idunn('status'), fleet.idunn('daemon', '--detach')])) {
+        assert.match(told.out + told.err, new RegExp(`the daemon is .*${first.build}.*this command is`));
+      }
     },
   );
 
@@ -90,70 +121,54 @@ test('a fleet is upgraded, taken back, backed up and restored', async (t) => {
     );
     assert.match(await ends(3, fleet.idunn('upgrade', '--back')), /no-way-back/);
   });
+}
 
-  const [own, world] = [join(fleet.work, 'fleet.tar.gz'), join(fleet.work, 'world.tar.gz')];
-  await t.test('the backup of a running fleet is private, and is restored over no fleet unasked', async () => {
-    await ends(0, fleet.idunn('secret', 'set', 'ghostlight', 'token', '--generate'));
-    writeFileSync(join(fleet.work, 'state/of-a-later-version'), 'kept');
-    assert.match(await ends(0, fleet.idunn('backup', '--fleet', '--to', own)), /keys and secrets.*0600/);
-    assert.equal(statSync(own).mode & 0o777, 0o600);
-    await ends(0, fleet.idunn('backup', 'ghostlight', '--to', world));
-    assert.match(
-      await ends(3, fleet.idunn('restore', '--fleet', '--from', own, '--confirm', fleet.id)),
-      /store-locked/,
-    );
-  });
-
-  await t.test(
-    'on another machine it has its keys and history, and systemd runs its upgrade',
-    { skip: NO_SERVER },
-    async (t) => {
-      const server = await bootServer(t, { network: 'own' });
-      const idunn = (...words: string[]) => server.run(['idunn', ...words]);
-      for (const [from, to] of [
-        [own, 'fleet.tar.gz'],
-        [world, 'world.tar.gz'],
-        [fleet.repository, 'repo'],
-      ] as const) {
-        cpSync(from, server.path(`/srv/${to}`), { recursive: true });
-      }
-      await server.sh(
-        `mkdir /etc/idunn; printf 'schema = "idunn.fleet/v1"\\nid = "${fleet.id}"\\n' > /etc/idunn/fleet.toml`,
-      );
-      const told = await ends(0, idunn('restore', '--fleet', '--from', '/srv/fleet.tar.gz'));
-      assert.match(
-        told,
-        /old machine first[^]*source.origin[^]*state.root[^]*idunn restore ghostlight[^]*idunn up ghostlight/,
-      );
-      assert.match(
-        await ends(3, idunn('restore', '--fleet', '--from', '/srv/fleet.tar.gz')),
-        /fleet-exists[^]*--confirm/,
-      );
-      assert.equal(await server.sh(`cat /var/lib/idunn/${fleet.id}/state/of-a-later-version`), 'kept');
-      await server.sh(`mkdir /srv/world; sed -i 's,${fleet.work},/srv,' /etc/idunn/bindings/ghostlight.toml`);
-      await ends(0, idunn('setup', '--yes'));
-      await ends(0, idunn('restore', 'ghostlight', '--from', '/srv/world.tar.gz'));
-      await ends(0, idunn('up', 'ghostlight'));
-      assert.match(await server.sh(`curl -fsS ${fleet.url}/events`), /e-1[^]*e-2/);
-      const keyIds = async (running: Promise<Ran>) =>
-        (await ends(0, running)).match(/"keyId":"[^"]+"/g) ?? assert.fail();
-      assert.deepEqual(
-        await keyIds(idunn('key', 'list', '--json')),
-        await keyIds(fleet.idunn('key', 'list', '--json')),
-      );
-      // A rotation decrypts every stored secret.
-      assert.match(await ends(0, idunn('secret', 'rotate', '--key')), /\b1 (?:stored )?secret/);
-      assert.match(await ends(0, idunn('history')), /takeover[^]*fleet +.*restored/);
-
-      const pids = () => server.sh(`curl -fsS ${fleet.url}/version | grep -o '"pid":[0-9]*'`);
-      const before = await pids();
-      await server.sh(
-        `sed -i 's/"build":"[0-9a-f]*"/"build":"0123456789ab"/' /usr/local/lib/node_modules/idunn/dist/version.json`,
-      );
-      assert.match(await ends(0, idunn('upgrade')), /starting idunn-.*service/);
-      const running = `readlink /proc/$(systemctl show --value -p MainPID idunn-${fleet.id})/exe`;
-      assert.match(await server.sh(running), /0123456789ab/);
-      assert.equal(await pids(), before);
-    },
+async function restoreElsewhere(
+  t: TestContext,
+  fleet: Fleet,
+  { own, world, keys }: { readonly own: string; readonly world: string; readonly keys: readonly string[] },
+): Promise<void> {
+  const server = await bootServer(t, { network: 'own' });
+  const idunn = (...words: string[]) => server.run(['idunn', ...words]);
+  for (const [from, to] of [
+    [own, 'fleet.tar.gz'],
+    [world, 'world.tar.gz'],
+    [fleet.repository, 'repo'],
+  ] as const) {
+    cpSync(from, server.path(`/srv/${to}`), { recursive: true });
+  }
+  await ends(0, idunn('backup', '--fleet', '--verify', '/srv/fleet.tar.gz'));
+  await server.sh(
+    `mkdir /etc/idunn; printf 'schema = "idunn.fleet/v1"\\nid = "${fleet.id}"\\n' > /etc/idunn/fleet.toml`,
   );
-});
+  const told = await ends(0, idunn('restore', '--fleet', '--from', '/srv/fleet.tar.gz'));
+  assert.match(
+    told,
+    /old machine first[^]*source.origin[^]*state.root[^]*idunn restore ghostlight[^]*idunn up ghostlight/,
+  );
+  assert.match(await ends(3, idunn('restore', '--fleet', '--from', '/srv/fleet.tar.gz')), /fleet-exists[^]*--confirm/);
+  assert.equal(await server.sh(`cat /var/lib/idunn/${fleet.id}/state/of-a-later-version`), 'kept');
+  // A service with a user of its own passes through these.
+  assert.equal(await server.sh('stat -c %a /var/lib/idunn /run/idunn /var/cache/idunn'), '755\n'.repeat(3));
+  await server.sh(`mkdir /srv/world; sed -i 's,${fleet.work},/srv,' /etc/idunn/bindings/ghostlight.toml`);
+  await ends(0, idunn('setup', '--yes'));
+  await ends(0, idunn('restore', 'ghostlight', '--from', '/srv/world.tar.gz'));
+  await ends(0, idunn('up', 'ghostlight'));
+  assert.match(await server.sh(`curl -fsS ${fleet.url}/events`), /e-1/);
+  assert.deepEqual(await keyIds(idunn('key', 'list', '--json')), keys);
+  // A rotation decrypts every stored secret.
+  assert.match(await ends(0, idunn('secret', 'rotate', '--key')), /\b1 (?:stored )?secret/);
+  assert.match(await ends(0, idunn('history')), /token[^]*fleet +.*restored/);
+
+  const pids = () => server.sh(`curl -fsS ${fleet.url}/version | grep -o '"pid":[0-9]*'`);
+  const before = await pids();
+  await server.sh(
+    `sed -i 's/"build":"[0-9a-f]*"/"build":"0123456789ab"/' /usr/local/lib/node_modules/idunn/dist/version.json`,
+  );
+  // The reader goes away in the middle, as a broken ssh connection does.
+  assert.match(await server.sh('idunn upgrade | head -5'), /starting idunn-.*service/);
+  await server.sh(`test ! -e /var/lib/idunn/${fleet.id}/releases/.idunn/${fleet.id}/upgrade.json`);
+  const running = `readlink /proc/$(systemctl show --value -p MainPID idunn-${fleet.id})/exe`;
+  assert.match(await server.sh(running), /0123456789ab/);
+  assert.equal(await pids(), before);
+}

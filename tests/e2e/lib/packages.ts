@@ -18,7 +18,7 @@ export const formatTwo: Change = (text) =>
 
 /** A version whose daemon opens the records, and ends before it answers. */
 export const dying: Change = (text, file) =>
-  file === DAEMON ? text.replace('const started = await daemon.value.start();', '$& process.exit(9);') : text;
+  file === DAEMON ? text.replace('const started = await daemon.value.start()', 'process.exit(9); $&') : text;
 
 /**
  * Lays the bundled command out as an installed package of another build, and answers its command. Its Node is a script
