@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SetupFacts } from '../setup/model.ts';
 import { planSetup } from '../setup/plan.ts';
-import { FakeMachine, needs } from '../testing/machine.ts';
+import { FakeServer, needs } from '../testing/machine.ts';
 import { judgeSetup } from './setup.ts';
 
 function setUp(root: boolean): SetupFacts {
-  const machine = Object.assign(new FakeMachine(root), { bindings: [needs('a', { users: ['a'], ports: [80] })] });
+  const machine = Object.assign(new FakeServer(root), { bindings: [needs('a', { users: ['a'], ports: [80] })] });
   const planned = planSetup(machine.facts(), null);
   assert.ok(planned.ok);
   return machine.apply(planned.value).facts();

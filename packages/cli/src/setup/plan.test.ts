@@ -1,27 +1,27 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countActions, FakeMachine, needs } from '../testing/machine.ts';
+import { countActions, FakeServer, needs } from '../testing/machine.ts';
 import { PORTS, type SetupFacts, type SetupPlan } from './model.ts';
 import { planSetup } from './plan.ts';
 
-function plan(machine: FakeMachine, allowPort: number | null = null): SetupPlan {
+function plan(machine: FakeServer, allowPort: number | null = null): SetupPlan {
   const planned = planSetup(machine.facts(), allowPort);
   assert.ok(planned.ok);
   return planned.value;
 }
-const setUp = (machine: FakeMachine): FakeMachine => machine.apply(plan(machine));
-const said = (machine: FakeMachine): string =>
+const setUp = (machine: FakeServer): FakeServer => machine.apply(plan(machine));
+const said = (machine: FakeServer): string =>
   plan(machine)
     .changes.map(({ what }) => what)
     .join('\n');
 
-const STARTS: Readonly<Record<string, () => FakeMachine>> = {
+const STARTS: Readonly<Record<string, () => FakeServer>> = {
   'a bare machine of root': () =>
-    Object.assign(new FakeMachine(true), { bindings: [needs('a', { users: ['a', 'a2'] })] }),
+    Object.assign(new FakeServer(true), { bindings: [needs('a', { users: ['a', 'a2'] })] }),
   'a user’s running daemon with a route on port 80': () =>
-    Object.assign(new FakeMachine(false), { detached: 100, bindings: [needs('a', { ports: [443, 80] })] }),
+    Object.assign(new FakeServer(false), { detached: 100, bindings: [needs('a', { ports: [443, 80] })] }),
   'a unit of an earlier version': () => {
-    const machine = setUp(new FakeMachine(true));
+    const machine = setUp(new FakeServer(true));
     const old = (machine.loaded ?? '').replace(/STAMP=\w+/, 'STAMP=old');
     machine.files.set(machine.unit.file, old);
     return Object.assign(machine, { loaded: old, started: old });
@@ -41,7 +41,7 @@ for (const [name, start] of Object.entries(STARTS)) {
 }
 
 test('accounts that exist are not recorded as made, and an alternate user gets the group of the first', () => {
-  const machine = new FakeMachine(true);
+  const machine = new FakeServer(true);
   machine.accounts.add('idunn-reader').add('a');
   machine.bindings = [needs('a', { users: ['a', 'a2'], stateRoot: '/srv/a' }), needs('b', { users: ['--root'] })];
   assert.match(JSON.stringify(plan(machine)), /"useradd","--system","--gid","a",[^\]]*"a2"/);
@@ -53,17 +53,17 @@ test('accounts that exist are not recorded as made, and an alternate user gets t
 
 test('low ports are allowed only on demand, for a user, and also when they are allowed only until the reboot', () => {
   const bindings = [needs('a', { ports: [443] })];
-  assert.doesNotMatch(said(new FakeMachine(false)), /ports/);
-  assert.doesNotMatch(said(Object.assign(new FakeMachine(true), { bindings })), /ports/);
-  const byHand = setUp(Object.assign(new FakeMachine(false), { bindings, lowestPort: 0 }));
+  assert.doesNotMatch(said(new FakeServer(false)), /ports/);
+  assert.doesNotMatch(said(Object.assign(new FakeServer(true), { bindings })), /ports/);
+  const byHand = setUp(Object.assign(new FakeServer(false), { bindings, lowestPort: 0 }));
   assert.deepEqual([byHand.files.get(PORTS.file), byHand.lowestPort], [`${PORTS.key}=443\n`, 0]);
-  const twice = setUp(Object.assign(new FakeMachine(false), { bindings }));
+  const twice = setUp(Object.assign(new FakeServer(false), { bindings }));
   twice.apply(plan(twice, 80));
   assert.deepEqual([twice.lowestPort, twice.facts().record?.lowestPortBefore], [80, 1_024]);
 });
 
 test('another’s unit, a daemon that another unit keeps, and a path that no unit can name are refused', () => {
-  const facts = new FakeMachine(true).facts();
+  const facts = new FakeServer(true).facts();
   const rows: readonly [Partial<SetupFacts>, RegExp][] = [
     [{ written: '[Unit]\nX-IdunnFleet="/fleet2"\n' }, /did not write it for \/fleet$/],
     [{ daemon: { pid: 7, idle: true, keptBy: 'own.service' } }, /own\.service runs the daemon/],

@@ -9,7 +9,7 @@ const RECORD = '/record.json';
 export const UNIT_PID = 200;
 
 /** What setup acts on, as far as its plans can tell. Like the real one, it fails what cannot be done twice. */
-export class FakeMachine {
+export class FakeServer {
   files = new Map<string, string>();
   accounts = new Set<string>();
   bindings: BoundNeeds[] = [];
