@@ -71,7 +71,8 @@ export class AdoptionSteps {
     const giveUp = async ({ id: transaction, waitingOn, freezes }: TransactionAnswer): Promise<void> => {
       const isFrozen = freezes.at(-1)?.admittedAt === null;
       if (waited.length > 0 || !(isFrozen || context.environment.nowMs() > untilMs)) return;
-      waited.push(waitingOn?.what ?? 'its phase');
+      // A freeze is on record a moment before the wait is.
+      waited.push(waitingOn?.what ?? (isFrozen ? `the freeze of ${target}` : 'its phase'));
       await context.client.command({ kind: 'cancel', operationId: `${id}:cancel`, transaction });
     };
     const up = { kind: 'up', operationId: `${id}:up`, target, ref: commit, reason: `adopting ${unit.name}` } as const;
