@@ -217,7 +217,8 @@ export function createEngine(
       await takeUp(core, found);
       stops.start();
       routes.start();
-      links.start();
+      const observer = targets.find(({ value }) => value.target === options.observerTarget)?.value.admitted ?? null;
+      links.start(observer !== null && observer.runningSince.bootId !== moment(ports.clock).bootId);
       verdicts.start();
     },
 
@@ -290,6 +291,7 @@ export function createEngine(
       stopped = true;
       for (const actor of actors.values()) actor.abortAll();
       routes.stop();
+      links.stop();
       verdicts.stop();
       await Promise.all([stops.stop(), jobs.stop()]);
       await Promise.all([core.incidents.stop(), ...[...actors.values()].map((actor) => actor.settled())]);

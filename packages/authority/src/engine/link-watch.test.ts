@@ -26,13 +26,17 @@ function bench() {
   const incidents = incidentBench();
   let observed = true;
   /** A daemon with links of its own, as it begins. */
-  async function daemon(diesAt = Number.POSITIVE_INFINITY) {
+  async function daemon(diesAt = Number.POSITIVE_INFINITY, booted = false) {
     const life = incidents.daemon({ diesAt });
     const links = { observer: new SaidLink(), router: new SaidLink(), attendant: new SaidLink() };
     await life.begin();
-    const core = { ports: { links }, incidents: life.book, stopped: false } as unknown as EngineCore;
+    const core = {
+      ports: { links, timers: incidents.time },
+      incidents: life.book,
+      stopped: false,
+    } as unknown as EngineCore;
     const watch = new LinkWatch(core, () => observed);
-    watch.start();
+    watch.start(booted);
     const open = (): string[] => life.book.all().map(({ subject, code }) => `${subject} ${code}`);
     return { ...links, life, watch, open };
   }
@@ -115,4 +119,28 @@ test('an attendant that nobody needs any more is no loss for the next daemon', a
   second.attendant.say({ kind: 'untried' });
   await pass(5_000);
   assert.deepEqual(second.open(), []);
+});
+
+test('after a boot the observer is no loss while it is brought back, and one once it has been there', async () => {
+  const { daemon, pass, told } = bench();
+  const { observer, open } = await daemon(undefined, true);
+  observer.say(DOWN);
+  await pass(20_000);
+  observer.say(UP);
+  assert.deepEqual(told, []);
+  observer.say(DOWN);
+  await pass(1_500);
+  assert.deepEqual(open(), ['_fleet observer-unreachable']);
+});
+
+test('I10: an observer that is not back a minute after a boot is lost, and a further boot closes nothing', async () => {
+  const { daemon, pass, told } = bench();
+  const first = await daemon(undefined, true);
+  first.observer.say(DOWN);
+  await pass(61_500);
+  assert.deepEqual(first.open(), ['_fleet observer-unreachable']);
+  const second = await daemon(undefined, true);
+  second.observer.say(DOWN);
+  await pass(20_000);
+  assert.deepEqual([second.open(), told], [['_fleet observer-unreachable'], ['opened observer-unreachable']]);
 });

@@ -9,6 +9,9 @@ const LOST = {
   attendant: 'attendant-unreachable',
 } as const satisfies Record<Helper, IncidentCode>;
 
+/** After a boot the observer is restarted like any target, beside all that a machine starts then. */
+const BOOT_GRACE_MS = 60_000;
+
 /**
  * The loss of a link to a program that the whole fleet leans on, as incidents of the fleet. Nothing is decided by it:
  * whoever needs the program asks it. `observed`: an observer was admitted, without which there is none to be lost.
@@ -16,13 +19,22 @@ const LOST = {
 export class LinkWatch {
   readonly #core: EngineCore;
   readonly #observed: () => boolean;
+  /** Set while the observer is awaited after a boot. */
+  #cancelGrace: (() => void) | null = null;
 
   constructor(core: EngineCore, observed: () => boolean) {
     this.#core = core;
     this.#observed = observed;
   }
 
-  start(): void {
+  /** `booted`: the observer last ran before this boot. */
+  start(booted: boolean): void {
+    if (booted) {
+      this.#cancelGrace = this.#core.ports.timers.after(BOOT_GRACE_MS, () => {
+        this.#endGrace();
+        this.look();
+      });
+    }
     for (const link of Object.values(this.#core.ports.links ?? {})) link.onStanding(() => this.look());
     this.look();
   }
@@ -33,10 +45,21 @@ export class LinkWatch {
     const unsure = new Set<IncidentCode>();
     for (const helper of Object.keys(LOST) as Helper[]) {
       const standing = this.#core.ports.links?.[helper]?.standing();
-      if (standing?.kind === 'trying') unsure.add(LOST[helper]);
-      if (standing?.kind !== 'down' || (helper === 'observer' && !this.#observed())) continue;
-      causes.set(LOST[helper], standing.because);
+      const isObserver = helper === 'observer';
+      if (isObserver && standing?.kind === 'up') this.#endGrace();
+      if (standing?.kind === 'trying' || (isObserver && this.#cancelGrace !== null)) unsure.add(LOST[helper]);
+      else if (standing?.kind === 'down' && (!isObserver || this.#observed()))
+        causes.set(LOST[helper], standing.because);
     }
     this.#core.incidents.report(WHOLE_FLEET, causes, 'links', unsure);
+  }
+
+  stop(): void {
+    this.#endGrace();
+  }
+
+  #endGrace(): void {
+    this.#cancelGrace?.();
+    this.#cancelGrace = null;
   }
 }

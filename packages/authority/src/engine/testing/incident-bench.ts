@@ -121,5 +121,5 @@ export function incidentBench() {
   const fill = (full: boolean): void => {
     isFull = full;
   };
-  return { daemon, pass, lose, fill, during, records, history, arrived, told, faults };
+  return { daemon, time, pass, lose, fill, during, records, history, arrived, told, faults };
 }
