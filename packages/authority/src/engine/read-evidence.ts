@@ -14,7 +14,7 @@ import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RunningLaunch } from '../ports/workload-port.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
 import type { TargetRecord } from '../records/target.ts';
-import type { TransactionRecord } from '../records/transaction.ts';
+import { isAfterBoot, type TransactionRecord } from '../records/transaction.ts';
 import type { ReaderContext } from './core.ts';
 import type { RunReadings, TransactionRun } from './transaction-run.ts';
 
@@ -51,7 +51,9 @@ export function readingsOf(
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
   const stops = plan !== null && standsAlone(plan) && isToStart(tx);
   const more: readonly EvidenceSource[] = stops ? row.readsToStop : tx.request.kind === 'takeover' ? ['others'] : [];
-  return { reads: [...row.reads, ...more], each: row.read === 'always' };
+  // Whether the state's disk is mounted yet.
+  const disk: readonly EvidenceSource[] = phase === 'activation-issued' && isAfterBoot(tx) ? ['claim', 'rows'] : [];
+  return { reads: [...row.reads, ...more, ...disk], each: row.read === 'always' };
 }
 
 /** The launch at hand, of a candidate or of an incumbent that returns. */

@@ -183,3 +183,7 @@ export const newTransaction = (
 
 export type TransactionRecord = z.infer<typeof transactionSchema>;
 export type ResultRecord = z.infer<typeof resultSchema>;
+
+/** A restart of what last ran before this boot. */
+export const isAfterBoot = ({ request }: Pick<TransactionRecord, 'request'>): boolean =>
+  request.kind === 'continuity' && request.cause === 'rebooted';

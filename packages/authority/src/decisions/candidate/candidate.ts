@@ -1,15 +1,15 @@
 import type { Deployable } from '../../records/replica.ts';
-import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { isAfterBoot, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { heldBySomebody, keptApart } from '../checks/lease-at-hand.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { standsAlone } from '../checks/strategy.ts';
 import { late } from '../recovery/failing.ts';
-import { deadlineMs, isPast } from '../steps/deadline.ts';
-import { type Decision, enter, type Persist } from '../steps/decision.ts';
+import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { type Decision, enter, type Persist, wait } from '../steps/decision.ts';
 import { effectKey, publicationKey } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail } from '../steps/steps.ts';
-import { candidateContext } from './intent.ts';
+import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { type CandidateContext, candidateContext } from './intent.ts';
 import { advanceLaunch, issuedBy, neverWarmed } from './launch.ts';
 import { prepareStop, stopsFirst } from './stopping.ts';
 
@@ -49,6 +49,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const at = candidateContext(tx, e, state);
   const { subject, plan, untilMs } = at;
   if (isPast(e, untilMs)) yield fail(tooLate(tx, e, state));
+  if (state.phase === 'activation-issued') yield* awaitDisk(at);
   if (state.phase === 'activation-issued' && stopsFirst(e, plan)) return yield* prepareStop(at);
   const alone = tx.request.kind === 'continuity';
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone }, state.launch);
@@ -57,6 +58,18 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   if (next.kind === 'warm') return enter({ phase: 'warming', subject, launch }, { foreignMs: ownStartMs(tx, e) });
   const phase = PHASE_OF_STEP[launch.step];
   return enter({ phase, subject, launch }, phase === state.phase ? { entered: [] } : {});
+}
+
+/**
+ * After a boot, a state root with neither claim nor rows is taken for the mount point of a disk that comes late. A
+ * program that started on it would serve an empty state, and the mount would hide its writes (F20).
+ */
+function* awaitDisk(at: CandidateContext): Steps {
+  const { tx, e, plan } = at;
+  if (plan.state === null || !isAfterBoot(tx) || e.claim.kind !== 'absent' || e.rows.kind !== 'absent') return;
+  const remedy = `mount its disk; to begin with an empty state, run idunn down ${tx.target} and idunn up ${tx.target}`;
+  const what = `its state, which is not in ${plan.state.root}`;
+  yield wait(what, remedy, { untilMs: at.untilMs, wakeAtMs: nextLookMs(e) });
 }
 
 function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
