@@ -53,7 +53,9 @@ test('a server is set up for root and for a user, and everything is back after a
       directory: '/opt/src/shop',
       input: EVERY_SECOND,
     });
-    await sh(`sudo idunn init; ${COMMIT}; sudo mkdir /srv/ghostlight`, { user: 'bob', directory: '/opt/src/almanac' });
+    const bob = { user: 'bob', directory: '/opt/src/almanac' };
+    assert.match((await idunn(bob, 'init')).err, /nothing was written[^]*with sudo/);
+    await sh(`sudo idunn init; ${COMMIT}; sudo mkdir /srv/ghostlight`, bob);
     assert.equal(await sh('find /opt/src/almanac ! -user bob'), '');
     const commit = (await sh('git -C /opt/src/ghostlight rev-parse HEAD')).trim();
     const binding = ghostlightBinding('/opt/src/ghostlight', commit);

@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises';
+import { access, constants, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Answer, answered, createClient, declined, fleetDirectories, operatorSocket } from '@idunn/client';
 import { type CommonOptions, refuse } from '../context.ts';
@@ -189,6 +189,15 @@ async function write(
       'Edit the file, or move it away and run idunn init again; --print shows the proposal.',
     );
   }
+  // A recipe that was written without its binding would refuse the next try.
+  const bindings = join(fleet, 'bindings');
+  if (await isClosed(bindings)) {
+    return declined(
+      'init-not-written',
+      `you may not write to ${bindings}; nothing was written`,
+      'Run idunn init as the user whose fleet it is; for root, with sudo.',
+    );
+  }
   try {
     for (const { path, text } of files) {
       const isInTree = path.startsWith(`${directory}/`) && !path.startsWith(`${fleet}/`);
@@ -207,6 +216,12 @@ async function write(
     );
   }
 }
+
+const isClosed = (directory: string): Promise<boolean> =>
+  access(directory, constants.W_OK).then(
+    () => false,
+    ({ code }: NodeJS.ErrnoException) => code === 'EACCES',
+  );
 
 /** What to run next, as argv lines that can be pasted. */
 async function nextWords(

@@ -1,4 +1,5 @@
 import { systemctl, type Unit } from '../edge/unit.ts';
+import { shellLine } from '../remote/host.ts';
 import type { SetupAction, SetupPlan } from '../setup/model.ts';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
@@ -36,7 +37,7 @@ function linesOf(action: SetupAction, unit: Unit, texts: boolean): string[] {
       return [`${action.path}, mode ${action.mode}`, ...lines.map((line) => `| ${line}`.trimEnd())];
     }
     case 'delete':
-      return [`rm ${action.path}`];
+      return [shellLine(['rm', action.path])];
     case 'run':
       return [commandLine(action)];
     case 'end-daemon':

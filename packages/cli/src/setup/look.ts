@@ -41,6 +41,7 @@ export async function lookAtSetup(environment: Environment, place: SetupPlace): 
     user,
     fleet,
     directories: Object.values(directories),
+    stateDirectory: directories.state,
     bindings,
     command,
     unit,

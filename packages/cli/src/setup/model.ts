@@ -61,6 +61,8 @@ export interface SetupFacts {
   /** `text`: the `fleet.toml` of a fleet that is not there yet. */
   readonly fleet: { readonly id: string; readonly directory: string; readonly text: string | null };
   readonly directories: readonly string[];
+  /** The one of them that holds the fleet's records. */
+  readonly stateDirectory: string;
   readonly bindings: readonly BoundNeeds[];
   /** The command of the fleet's version of Idunn. */
   readonly command: string;

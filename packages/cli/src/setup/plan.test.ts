@@ -76,3 +76,8 @@ test('another’s unit, a daemon that another unit keeps, and a path that no uni
     assert.match(planned.refusal.reason, reason);
   }
 });
+
+test('root’s daemon starts after the disk of its records, also one that a boot does not wait for', () => {
+  const { files, unit } = setUp(new FakeMachine(true));
+  assert.match(files.get(unit.file) ?? '', /^RequiresMountsFor="\/mnt\/5%% disk\/state"$/m);
+});

@@ -64,7 +64,7 @@ function obstacleIn(facts: SetupFacts): Answer<never> | null {
       `Disable and stop ${daemon.keptBy}, and run idunn setup again. Without KillMode=process its services may end.`,
     );
   }
-  const unfit = [fleet.directory, command].find((path) => !fitsUnit(path));
+  const unfit = [fleet.directory, command, facts.stateDirectory].find((path) => !fitsUnit(path));
   if (unfit === undefined) return null;
   return conflict(
     `a unit cannot name ${JSON.stringify(unfit)}`,

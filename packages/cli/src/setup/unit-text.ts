@@ -6,7 +6,7 @@ import { environmentFile, type SetupFacts } from './model.ts';
 /** The variable by which a running daemon shows which text of the unit it was started from. */
 export const STAMP = 'IDUNN_UNIT_STAMP';
 
-type UnitFacts = Pick<SetupFacts, 'fleet' | 'command' | 'unit'>;
+type UnitFacts = Pick<SetupFacts, 'fleet' | 'command' | 'unit' | 'stateDirectory'>;
 
 export const stampOf = (facts: UnitFacts): string => digestJson(serviceLines(facts)).slice(-12);
 
@@ -19,6 +19,8 @@ export function unitText(facts: UnitFacts): string {
     `Description=Idunn, fleet ${fleet.id}`,
     fleetLine(fleet.directory),
     ...(system ? ['Wants=network-online.target', 'After=network-online.target remote-fs.target'] : []),
+    // Before its disk is mounted the daemon would begin new records, and bring nothing back.
+    ...(system ? [`RequiresMountsFor=${quoted(facts.stateDirectory)}`] : []),
     'StartLimitIntervalSec=0',
     '',
     '[Service]',

@@ -44,6 +44,7 @@ export class FakeServer {
       user: unit.manager === 'system' ? { name: 'root', uid: 0 } : { name: 'ada', uid: 1_000 },
       fleet: { id: 'main', directory: '/fleet', text: files.has('/fleet/fleet.toml') ? null : 'id = "main"' },
       directories: [],
+      stateDirectory: '/mnt/5% disk/state',
       bindings: this.bindings,
       command: COMMAND,
       unit,
