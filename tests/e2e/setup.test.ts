@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { doctor, status } from '@idunn/client/schemas';
+import { createClient } from '@idunn/client';
+import { doctor } from '@idunn/client/schemas';
 import { bootServer, NO_SERVER, type Session } from './lib/server.ts';
 import { EVERY_SECOND, ghostlightBinding, makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';
@@ -20,10 +21,11 @@ test('a server is set up for root and for a user, and everything is back after a
   const server = await bootServer(t, { network: 'own' });
   const sh = (lines: string, session?: Session) => server.sh(lines, session);
   const idunn = (session: Session, ...words: string[]) => server.run(['idunn', ...words], session);
-  const targets = async (session: Session) =>
-    status.parse(JSON.parse(await sh('idunn status --json', session))).targets;
-  const healths = async (session: Session) =>
-    (await targets(session)).map(({ target, health }) => `${target} ${health}`).toSorted();
+  // Asked over the socket: a command started for each look would take the processor from the boot.
+  const healths = async (runtime: string) => {
+    const said = await createClient(server.path(`${runtime}/operator.sock`)).status();
+    return said.ok ? said.value.targets.map(({ target, health }) => `${target} ${health}`).join() : said.refusal.reason;
+  };
   const faults = async (session: Session) =>
     doctor
       .parse(JSON.parse((await idunn(session, 'doctor', '--json')).out))
@@ -36,6 +38,17 @@ test('a server is set up for root and for a user, and everything is back after a
   await sh('useradd --create-home ada; cp -r /opt/src/almanac /home/ada; chown -R ada: /home/ada');
   await sh('useradd bob; chown -R bob: /opt/src/almanac; echo "bob ALL=(ALL) NOPASSWD: ALL" > /etc/sudoers.d/bob');
 
+  // Beside root's setup, whose waits leave time for it. With private ports of its own, so that no start loses a race.
+  const adaDeployed = server.run(
+    [
+      'sh',
+      '-ec',
+      `idunn init --fleet "$IDUNN_FLEET" --port 8100; ${COMMIT}; sed -i 's/= 20_/= 30_/' "$IDUNN_FLEET/fleet.toml"
+       idunn daemon --detach; idunn up almanac`,
+    ],
+    { ...ADA, directory: '/home/ada/almanac' },
+  );
+
   await t.test('without a terminal or --yes nothing is made', async () => {
     const refused = await idunn(ROOT, 'setup');
     assert.equal(refused.code, 2);
@@ -47,8 +60,7 @@ test('a server is set up for root and for a user, and everything is back after a
 
   await t.test('a bare machine gets a fleet, and init and up then work with a user for each target', async () => {
     await sh('umask 077; sudo idunn setup --yes', { user: 'bob' });
-    assert.deepEqual(await faults(ROOT), []);
-    assert.deepEqual(await changes(ROOT), []);
+    assert.deepEqual(await Promise.all([faults(ROOT), changes(ROOT)]), [[], []]);
     await sh(`idunn init; cat >> deployment/idunn/recipe.toml; ${COMMIT}`, {
       directory: '/opt/src/shop',
       input: EVERY_SECOND,
@@ -62,16 +74,15 @@ test('a server is set up for root and for a user, and everything is back after a
     await writeFile(server.path('/etc/idunn/bindings/ghostlight.toml'), binding);
     assert.deepEqual(await faults(ROOT), ['users']);
     await sh('idunn setup --yes');
-    await Promise.all(['shop', 'almanac', 'ghostlight'].map((target) => sh(`idunn up ${target}`)));
-    await sh('idunn down almanac');
+    await Promise.all([sh('idunn up almanac; idunn down almanac'), sh('idunn up shop'), sh('idunn up ghostlight')]);
     assert.match(await sh('pgrep --list-full --uid idunn-shop'), /almanac\.py[^]*worker\.py/);
     assert.match(await sh('pgrep --list-full --uid ghost,ghost-2'), /src\/main\.js/);
     await sh(`curl --silent --fail --data '{"id":"kept","text":""}' http://127.0.0.1:8080/entries`);
   });
 
   await t.test('a user’s running daemon is taken over, and port 80 allowed', async () => {
-    const here = { ...ADA, directory: '/home/ada/almanac' };
-    await sh(`idunn init --fleet "$IDUNN_FLEET" --port 8100; ${COMMIT}; idunn daemon --detach; idunn up almanac`, here);
+    const deployed = await adaDeployed;
+    assert.equal(deployed.code, 0, deployed.out + deployed.err);
     await sh('sed -i "s/port = 8100/port = 80/" "$IDUNN_FLEET/bindings/almanac.toml"', ADA);
     const forbidden = await idunn(ADA, 'plan', 'almanac');
     assert.match(forbidden.err, /port-forbidden[^]*Run idunn setup/);
@@ -103,14 +114,13 @@ test('a server is set up for root and for a user, and everything is back after a
   for (const how of ['orderly', 'power-cut'] as const) {
     await t.test(`after a reboot (${how}) all that ran is back, and what was down stays down`, async () => {
       await server.reboot(how);
-      const expected = 'almanac down,ghostlight healthy,observer healthy,shop healthy';
       await until(
-        () => healths(ROOT),
-        (all) => all.join() === expected,
+        () => healths('/run/idunn/main'),
+        (all) => all === 'almanac down,ghostlight healthy,observer healthy,shop healthy',
       );
       await until(
-        () => healths(ADA).catch(() => []),
-        (all) => all.join() === 'almanac healthy,observer healthy',
+        () => healths(`${FLEET}/run`),
+        (all) => all === 'almanac healthy,observer healthy',
       );
       assert.match(await get('8080/entries'), /kept/);
       await Promise.all([get('8090/healthz'), get('80/version')]);
@@ -123,6 +133,10 @@ test('a server is set up for root and for a user, and everything is back after a
       assert.equal(ends?.length, 1, 'the orderly shutdown alone gave it SIGTERM and time');
     });
   }
+
+  await t.test('no boot has paged anybody about the observer', async () => {
+    assert.doesNotMatch(await sh('idunn incidents --all'), /observer-unreachable/);
+  });
 
   await t.test('--remove leaves services and state, and undoes the rest once nothing needs it', async () => {
     const before = await services();
