@@ -78,6 +78,6 @@ test('another’s unit, a daemon that another unit keeps, and a path that no uni
 });
 
 test('root’s daemon starts after the disk of its records, also one that a boot does not wait for', () => {
-  const { files, unit } = setUp(new FakeMachine(true));
+  const { files, unit } = setUp(new FakeServer(true));
   assert.match(files.get(unit.file) ?? '', /^RequiresMountsFor="\/mnt\/5%% disk\/state"$/m);
 });
