@@ -46,7 +46,8 @@ export async function bundleAll(directory) {
 /** Writes `version.json`, whose `build` is the digest of the bundles and of the version of their Node. */
 function nameBuild(directory) {
   const hash = createHash('sha256').update(manifestOf(packageRoot(`node-linux-${process.arch}`, ROOT)).version);
-  for (const name of readdirSync(directory, { recursive: true }).toSorted()) {
+  const names = readdirSync(directory, { recursive: true }).toSorted((one, other) => (one < other ? -1 : 1));
+  for (const name of names) {
     if (/\.js(?:on)?$/.test(name)) hash.update(`${name}\0`).update(readFileSync(join(directory, name)));
   }
   const named = { version: manifestOf(ROOT).version, build: hash.digest('hex').slice(0, 12) };
