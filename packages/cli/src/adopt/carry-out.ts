@@ -80,12 +80,12 @@ function outcomeOf({ phase, failure }: Adoption): 'adopted' | 'finished' | 'retu
 }
 
 function sentencesOf(
-  { environment }: Context,
+  { environment, located }: Context,
   { unit, target, listen, stores, phase }: Adoption,
   outcome: Exclude<AdoptionAnswer['outcome'], 'previewed'>,
   downtimeMs: number | null,
 ): readonly string[] {
-  const command = commandOf(unit);
+  const command = commandOf(unit, located);
   const after = downtimeMs === null ? '' : ` after a downtime of ${duration(downtimeMs)}`;
   switch (outcome) {
     case 'adopted':
@@ -95,6 +95,10 @@ function sentencesOf(
         `to go back:  ${command} --back`,
       ];
     case 'returned':
+      return [
+        `${unit.name} serves again${after}.`,
+        `Do not run idunn up ${target}: only the unit’s data is current. To move in again:  ${command}`,
+      ];
     case 'aborted':
       return [`${unit.name} serves again${after}.`];
     case 'finished':

@@ -1,3 +1,6 @@
+import type { Located } from '@idunn/client';
+import { shellLine } from '../remote/host.ts';
+
 /** A unit of the system's service manager, or with `user` of the caller's own. */
 export interface UnitName {
   readonly name: string;
@@ -50,8 +53,15 @@ export const isWithin = (path: string, directory: string): boolean =>
 
 export const systemctlOf = ({ user }: UnitName): string => (user ? 'systemctl --user' : 'systemctl');
 
-/** The command that continues an adoption. */
-export const commandOf = ({ name, user }: UnitName): string => `idunn adopt ${user ? '--user ' : ''}${name}`;
+/** The command that continues an adoption. It names the fleet if the command at hand had to. */
+export const commandOf = ({ name, user }: UnitName, fleet?: Located): string => {
+  const flag = fleet?.by === '--fleet' ? ` --fleet ${shellLine([fleet.directory])}` : '';
+  return `idunn adopt ${user ? '--user ' : ''}${name}${flag}`;
+};
+
+/** The reason with which the way back takes a target down. `idunn status` knows such a target by it. */
+export const reasonToLeave = ({ name }: UnitName): string => `going back to ${name}`;
+export const isReasonToLeave = (reason: string): boolean => /^going back to \S+\.service$/.test(reason);
 
 const OPTION = String.raw`(?:--?[\w-]+=)?`;
 /** A URL of SQLite has three slashes before a relative path, or by another library's rule before an absolute one. */

@@ -3,7 +3,7 @@ import type { Context } from '../context.ts';
 import { holdersOf, listensOf, processesIn, stampOf } from './edge/processes.ts';
 import { bar, dropInOf, isBarred, lift, show, systemctl } from './edge/systemd.ts';
 import type { Adoption, Step, StepResult } from './phases.ts';
-import { commandOf, systemctlOf } from './service.ts';
+import { commandOf, reasonToLeave, systemctlOf } from './service.ts';
 import { type Concluded, patiently, pause, statusOf, transact } from './transact.ts';
 import { type Declined, decline, failure } from './why.ts';
 
@@ -120,7 +120,7 @@ export class AdoptionSteps {
 
   async #down({ target, unit }: Adoption): Promise<StepResult> {
     const context = this.#context;
-    const asked = { operationId: context.environment.freshId('op'), target, reason: `going back to ${unit.name}` };
+    const asked = { operationId: context.environment.freshId('op'), target, reason: reasonToLeave(unit) };
     const ended = await patiently(context, () => transact(context, { ...asked, kind: 'down' }));
     // A target that was removed, with its binding, does not run either.
     return !ended.ok && ended.refusal.code === 'target-unknown' ? DONE : expect(ended, 'done', 'unchanged');

@@ -118,7 +118,7 @@ async function begin(context: Context, records: Adoptions, seen: Look, target: s
   const prepared = await prepare(context, seen, target);
   if (!prepared.ok) return prepared;
   const { adoption, notes } = prepared.value;
-  const preview = renderPreview(prepared.value, context.style);
+  const preview = renderPreview(prepared.value, commandOf(adoption.unit, context.located), context.style);
   return (await confirm(context, adoption, preview, notes, options)) ?? carryOut(context, records, adoption, notes);
 }
 
@@ -127,7 +127,7 @@ async function goOn(context: Context, records: Adoptions, open: Adoption, option
   const { unit, databases, stamp } = open;
   const phase = takeUp(open.phase, options.back === true ? 'back' : options.finish === true ? 'finish' : 'on');
   if (phase === null) {
-    const remedy = `Run ${commandOf(unit)} to continue it.`;
+    const remedy = `Run ${commandOf(unit, context.located)} to continue it.`;
     return decline('adopt-not-open', `The adoption of ${unit.name} is in its step ${open.phase}.`, remedy);
   }
   const adoption = { ...open, phase };
@@ -154,7 +154,7 @@ async function checkTurn(context: Context, open: Adoption, phase: AdoptionPhase)
     // A target that a person has taken down can be removed only after this.
     const isGivenUp = status.ok && open.phase === 'adopted' && (status.value?.health ?? 'down') === 'down';
     if (!status.ok || status.value?.health === 'healthy' || isGivenUp) return status;
-    const remedy = `Make it healthy first, or go back with ${commandOf(open.unit)} --back.`;
+    const remedy = `Make it healthy first, or go back with ${commandOf(open.unit, context.located)} --back.`;
     return decline('adopt-not-open', `${target} is ${status.value?.health ?? 'gone'}, not healthy.`, remedy);
   }
   if (phase !== 'return') return null;

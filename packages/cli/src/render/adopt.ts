@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { Adoption, Step } from '../adopt/phases.ts';
 import type { Prepared } from '../adopt/prepare.ts';
-import { commandOf } from '../adopt/service.ts';
 import { type Style, signsOf } from './style.ts';
 import { bytes, duration, short } from './words.ts';
 
@@ -11,7 +10,7 @@ export const renderNotes = (notes: readonly string[], style: Style): string[] =>
   notes.map((note) => `${style.note(signsOf(style).doubt)} ${note}`);
 
 /** What an adoption will do, and what it costs. */
-export function renderPreview({ adoption, rehearsal, notes }: Prepared, style: Style): string[] {
+export function renderPreview({ adoption, rehearsal, notes }: Prepared, command: string, style: Style): string[] {
   const { unit, target, commit, listen, state, stores, expectedDowntimeMs } = adoption;
   const { dataMs, ownMs, startMs } = rehearsal;
   const start = startMs === null ? 'its start was not rehearsed' : `${duration(startMs)} for the start`;
@@ -27,7 +26,7 @@ export function renderPreview({ adoption, rehearsal, notes }: Prepared, style: S
     ]),
     `${style.bold(`Downtime: about ${duration(expectedDowntimeMs)}`)}, plus the time that the unit takes to exit.`,
     `  Measured: ${duration(dataMs)} for ${bytes(rehearsal.bytes)} of data, ${duration(ownMs)} for Idunn, ${start}.`,
-    `The originals stay as they are. If a step fails, the unit comes back. ${commandOf(unit)} --back undoes it later.`,
+    `The originals stay as they are. If a step fails, the unit comes back. ${command} --back undoes it later.`,
     ...renderNotes(notes, style),
   ];
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Status, TargetHealth, TargetStatus } from '@idunn/client';
+import { reasonToLeave } from '../adopt/service.ts';
 import { renderStatus, renderTarget } from './status.ts';
 import { healthMark, styleOf } from './style.ts';
 
@@ -204,4 +205,14 @@ test('nothing is said of users while no service is admitted', () => {
     { ...ghostlight, target: 'observer' },
   ];
   assert.equal(renderStatus({ ...fleet, targets }, 'here', NOW, style)[1], 'daemon 0.1.0, pid 7, since 5 s ago');
+});
+
+test('a target whose data has gone back to a unit, or is on its way, is not offered for idunn up', () => {
+  const said = (reason: string, more: Partial<TargetStatus> = {}): string => {
+    const down = { actor: 'ada', since: AT, revision: null, reason };
+    return renderTarget({ ...ghostlight, down, ...more }, NOW, style).join('\n');
+  };
+  assert.match(said('going back to bed'), /idunn up ghostlight/);
+  assert.match(said(reasonToLeave({ name: 'a.service', user: false })), /down .*out of date.*idunn adopt/);
+  assert.doesNotMatch(said('a move', { adoption: { unit: 'a.service', phase: 'copy', next: '' } }), /idunn up/);
 });

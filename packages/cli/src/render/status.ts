@@ -1,4 +1,5 @@
 import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
+import { isReasonToLeave } from '../adopt/service.ts';
 import { OBSERVER } from '../observer-target.ts';
 import { jobLine } from './jobs.ts';
 import { waitText } from './phases.ts';
@@ -108,12 +109,16 @@ const stopText = ({ by, reason, since, clearedBy }: TargetStatus['freezes'][numb
 const isStopping = ({ health, transaction }: TargetStatus): boolean =>
   health === 'deploying' && (transaction?.kind === 'down' || transaction?.kind === 'remove');
 
-function downLines({ target, down }: TargetStatus, nowMs: number): string[] {
+function downLines({ target, down, adoption }: TargetStatus, nowMs: number): string[] {
   if (down === undefined) return [];
   const last = down.revision === null ? '' : `; it served ${short(down.revision)}`;
   const why = down.reason === undefined ? '' : `: ${printable(down.reason)}`;
   const who = `by ${down.actor}, ${ago(down.since, nowMs)}${why}`;
-  return [`down    ${who}${last}; to start it: idunn up ${target}`];
+  if (adoption !== undefined && adoption.phase !== 'adopted') return [`down    ${who}${last}`];
+  const next = isReasonToLeave(down.reason ?? '')
+    ? 'its data is out of date; to move in again, run idunn adopt for that unit'
+    : `to start it: idunn up ${target}`;
+  return [`down    ${who}${last}; ${next}`];
 }
 
 /** Who asked for something last; a refused request counts, so that it need not be what runs. */
