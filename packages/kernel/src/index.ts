@@ -87,7 +87,7 @@ export {
   StoreFault,
 } from './store/port.ts';
 export { resultCodeOf } from './store/sqlite/faults.ts';
-export { entriesBeyond, formatOf, lockStore, returnToCopy, saveCopy } from './store/sqlite/offline.ts';
+export { entriesBeyond, formatOf, lockStore, returnToCopy, saveCopy, undoReturn } from './store/sqlite/offline.ts';
 export { openRecordStore, type SqliteRecordStore } from './store/sqlite/open.ts';
 export { systemClock } from './system/clock.ts';
 export { randomIds } from './system/ids.ts';

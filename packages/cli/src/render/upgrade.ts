@@ -46,12 +46,16 @@ function renderLoss(lost: readonly string[]): string[] {
 }
 
 export function renderUpgrade(answer: Upgrade, hasWayBack: boolean, style: Style): string[] {
-  const { fleet, outcome, back, from, to, outdated } = answer;
+  const { fleet, outcome, back, from, to, outdated, recordsAside } = answer;
   const [yes, no] = [style.good(signsOf(style).yes), style.bad(signsOf(style).no)];
   const waiting =
     outdated.length === 0
       ? []
       : [`Not yet replaced: ${outdated.join(', ')}. The daemon keeps trying; idunn status shows why.`];
+  const forgotten =
+    recordsAside === null
+      ? []
+      : [`Its records are those from before the upgrade. What was recorded since is only in ${recordsAside}.`];
   switch (outcome) {
     case 'checked':
       return [`${yes} ${nameOf(to)} can run ${fleet}. Nothing has changed.`];
@@ -62,11 +66,12 @@ export function renderUpgrade(answer: Upgrade, hasWayBack: boolean, style: Style
       return [`${yes} ${fleet} runs ${nameOf(to)}. No service was touched.${way}`, ...waiting];
     }
     case 'rolled-back':
-      return [`${no} ${nameOf(to)} did not come up. ${fleet} runs ${nameOf(from ?? to)} again.`];
+      return [`${no} ${nameOf(to)} did not come up. ${fleet} runs ${nameOf(from ?? to)} again.`, ...forgotten];
     case 'failed':
       return [
         `${no} ${nameOf(to)} did not come up, and no former version has come back.`,
         'The services go on, but nothing restarts them until a daemon runs. Remove the cause and run idunn upgrade again.',
+        ...forgotten,
       ];
   }
 }

@@ -23,7 +23,7 @@ export interface UpgradeSite {
   readonly unit: Unit | null;
   /** Tells a person of a step. */
   readonly say: (line: string) => void;
-  readonly onRecordsAside: (file: string) => void;
+  readonly onRecordsAside: (file: string | null) => void;
 }
 
 export function upgradeEffects({ context, versions, unit, say, onRecordsAside }: UpgradeSite): UpgradeEffects {
@@ -52,7 +52,8 @@ export function upgradeEffects({ context, versions, unit, say, onRecordsAside }:
     },
     async fitRecords(version) {
       const check = await askVersion(context, versions, version);
-      if (!check.ok || check.value?.unreadable === null) return check;
+      if (!check.ok) return check;
+      if (check.value?.unreadable === null) return answered(null);
       // A daemon from before builds had names cannot read the ticket of a newer observer, and would deploy nothing.
       if (version.unnamed === true) await endObserver(context.directories);
       const aside = await maintain(located.directory, 'returnRecords', { build: version.build });
@@ -61,6 +62,14 @@ export function upgradeEffects({ context, versions, unit, say, onRecordsAside }:
         onRecordsAside(aside.value);
       }
       return aside;
+    },
+    async regainRecords({ build }, aside) {
+      const regained = await maintain(located.directory, 'regainRecords', { build, aside });
+      if (regained.ok) {
+        say('brought back the newer records; nothing is forgotten');
+        onRecordsAside(null);
+      }
+      return regained;
     },
     start() {
       say(unit === null ? 'starting the daemon' : `starting ${unit.name}`);

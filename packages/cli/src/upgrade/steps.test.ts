@@ -26,12 +26,16 @@ class Machine {
   readonly history = new Set<string>();
   /** From the moment that the daemon is stopped. */
   fillsUp = false;
+  /** The version that does not come up. */
+  broken = BROKEN;
+  /** The records, by the version that left them. */
+  records = 'newest';
 
   start(): boolean {
     assert.equal(this.daemon, null, 'two daemons');
     if (this.current === null || this.current.storeFormat < this.format) return false;
     this.format = this.current.storeFormat;
-    if (this.current !== BROKEN) this.daemon = this.current;
+    if (this.current !== this.broken) this.daemon = this.current;
     return this.daemon !== null;
   }
 
@@ -61,9 +65,17 @@ class Machine {
       }),
       fitRecords: effect(({ build, storeFormat }) => {
         assert.equal(this.daemon, null, 'the records were exchanged under a daemon');
-        if (this.format <= storeFormat) return answered(false);
+        if (this.format <= storeFormat) return answered(null);
+        const aside = String(this.format);
         this.format = this.copies.get(build) ?? this.format;
-        return answered(this.copies.delete(build));
+        this.records = build;
+        return answered(this.copies.delete(build) ? aside : null);
+      }),
+      regainRecords: effect(({ build }, aside) => {
+        assert.equal(this.daemon, null, 'the records were exchanged under a daemon');
+        this.copies.set(build, this.format);
+        [this.format, this.records] = [Number(aside), 'newest'];
+        return answered(null);
       }),
       start: effect(() => (this.start() ? answered(true) : declined('daemon-start-failed', '', ''))),
       settle: effect(() => answered([])),
@@ -132,6 +144,17 @@ test('I6: the way back is finished by the next, and never turns round', async ()
     assert.equal((await machine.command(BACK))?.outcome, 'done');
     assert.deepEqual(machine.state, AS_BEFORE);
   });
+});
+
+test('a way back that does not come up forgets nothing, and can be tried again', async () => {
+  const machine = new Machine();
+  await machine.command(UP);
+  machine.broken = OLD;
+  assert.equal((await machine.command(BACK))?.outcome, 'rolled-back');
+  assert.deepEqual([machine.daemon, machine.records], [NEW, 'newest']);
+  machine.broken = BROKEN;
+  assert.equal((await machine.command(BACK))?.outcome, 'done');
+  assert.deepEqual(machine.state, AS_BEFORE);
 });
 
 test('--back withdraws an upgrade that was killed', () =>

@@ -28,8 +28,10 @@ export interface UpgradeEffects {
   stop(): Promise<Answer<unknown>>;
   /** Keeps a verified copy of the records as this version has left them. */
   saveRecords(version: KeptVersion): Promise<Answer<unknown>>;
-  /** Brings that copy back, if the version cannot read the records. */
-  fitRecords(version: KeptVersion): Promise<Answer<unknown>>;
+  /** Brings that copy back, if the version cannot read the records. Answers where they went, if it did. */
+  fitRecords(version: KeptVersion): Promise<Answer<string | null>>;
+  /** Undoes that: the records come back from `aside`, and the version has its copy again. */
+  regainRecords(version: KeptVersion, aside: string): Promise<Answer<unknown>>;
   /** Starts the daemon of `current`. */
   start(): Promise<Answer<unknown>>;
   /** Waits until the daemon has replaced its helpers. Answers those that it has not; refused if it does not last. */
@@ -52,7 +54,7 @@ export async function carryOut(effects: UpgradeEffects, intent: Intent): Promise
   if (intent.to.unnamed === true) await effects.record(intent);
   const left = await leave(effects, intent).catch(unusable);
   if (!left.ok) return fallBack(effects, intent, left.refusal);
-  const moved = await moveTo(effects, intent.to, intent.mayForget).catch(unusable);
+  const moved = await moveTo(effects, intent.to, intent).catch(unusable);
   if (!moved.ok) return fallBack(effects, { ...intent, mayForget: true }, moved.refusal);
   // There is one step back: a repeated `--back` must not go forward again.
   if (intent.back) await effects.point('previous', null);
@@ -75,7 +77,7 @@ async function fallBack(effects: UpgradeEffects, given: Intent, refusal: Refusal
   const moved =
     fallback === null || fallback.build === to.build
       ? null
-      : await moveTo(effects, fallback, mayForget).catch(unusable);
+      : await moveTo(effects, fallback, { mayForget, back: false }).catch(unusable);
   await effects.record(intent);
   await effects.save(null);
   if (moved?.ok === true) return { outcome: 'rolled-back', refusal };
@@ -97,12 +99,17 @@ async function leave(effects: UpgradeEffects, { back, fallback, to }: Intent): P
 async function moveTo(
   effects: UpgradeEffects,
   version: KeptVersion,
-  mayForget: boolean,
+  { mayForget, back }: Pick<Intent, 'mayForget' | 'back'>,
 ): Promise<Answer<readonly string[]>> {
   await effects.point('current', version);
   if (await effects.runs(version)) return effects.settle(version);
   const stopped = await effects.stop();
-  const fitted = stopped.ok && mayForget ? await effects.fitRecords(version) : stopped;
-  const started = fitted.ok ? await effects.start() : fitted;
-  return started.ok ? effects.settle(version) : started;
+  if (!stopped.ok) return stopped;
+  const fitted = mayForget ? await effects.fitRecords(version) : answered(null);
+  if (!fitted.ok) return fitted;
+  const started = await effects.start();
+  if (started.ok) return effects.settle(version);
+  // Nobody has served on the older records, so the newer ones are still true. systemd may be trying again.
+  if (back && fitted.value !== null && (await effects.stop()).ok) await effects.regainRecords(version, fitted.value);
+  return started;
 }

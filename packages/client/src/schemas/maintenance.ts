@@ -98,6 +98,8 @@ export interface MaintenanceOrders {
   recordedSince: { ask: { readonly build: string }; answer: readonly string[] | null };
   /** Puts a build's copy back, if it has one. Answers where the store went. */
   returnRecords: { ask: { readonly build: string }; answer: string | null };
+  /** Undoes `returnRecords`. */
+  regainRecords: { ask: { readonly build: string; readonly aside: string }; answer: null };
   backup: { ask: { readonly to: string | null; readonly reason: string | null }; answer: FleetBackup };
   verify: { ask: { readonly file: string }; answer: FleetBackup };
   restore: {

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { MaintenanceOrders } from '@idunn/client';
 import { type Outcome, ownUser, refusal, refused, StoreFault, systemClock, systemTimers } from '@idunn/kernel';
 import { backUpFleet } from './backup.ts';
-import { checkFleet, recordedSince, returnRecords, saveRecords } from './records.ts';
+import { checkFleet, recordedSince, regainRecords, returnRecords, saveRecords } from './records.ts';
 import { restoreFleet } from './restore.ts';
 import type { Site } from './site.ts';
 import { verifyFleetBackup } from './unpack.ts';
@@ -21,6 +21,7 @@ const WORK: { readonly [K in Kind]: Work<K> } = {
   saveRecords,
   recordedSince,
   returnRecords,
+  regainRecords,
   backup: backUpFleet,
   verify: verifyFleetBackup,
   restore: restoreFleet,

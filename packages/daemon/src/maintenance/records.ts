@@ -1,7 +1,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FleetCheck } from '@idunn/client';
-import { entriesBeyond, formatOf, type Outcome, ok, returnToCopy, StoreFault, saveCopy } from '@idunn/kernel';
+import {
+  entriesBeyond,
+  formatOf,
+  type Outcome,
+  ok,
+  returnToCopy,
+  StoreFault,
+  saveCopy,
+  undoReturn,
+} from '@idunn/kernel';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { copyStores, RECORDS, type Site, scratchIn, withCopy } from './site.ts';
@@ -47,6 +56,12 @@ export const saveRecords = onCopy((file, copy): null => {
 });
 
 export const returnRecords = onCopy(returnToCopy);
+
+export const regainRecords = (site: Site, ask: { readonly build: string; readonly aside: string }) =>
+  onCopy((file, copy): null => {
+    undoReturn(file, copy, ask.aside);
+    return null;
+  })(site, ask);
 
 /** Steps of a command that has an entry of its own, and the upgrade itself. */
 const NO_LOSS = /^(?:transaction|upgrade)\./;

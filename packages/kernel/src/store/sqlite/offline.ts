@@ -68,6 +68,13 @@ export function returnToCopy(file: string, copy: string): string | null {
   return aside;
 }
 
+/** Undoes `returnToCopy`: the store comes back from `aside`, and what had taken its place is the copy again. */
+export function undoReturn(file: string, copy: string, aside: string): void {
+  const older = returnToCopy(file, aside);
+  if (older === null) throw new StoreFault('store-unreadable', `${aside} is gone.`);
+  renameSync(older, copy);
+}
+
 function freeName(name: string): string {
   for (let count = 1; ; count++) {
     const free = count === 1 ? name : `${name}.${count}`;
