@@ -8,7 +8,7 @@ import { type ConnectionOptions, connect } from 'node:tls';
 import type { RouteContract } from '@idunn/release';
 import { acmeFiles, type PendingChallenge } from '@idunn/router';
 import { bodyOf, contractOf, freePort } from '@idunn/router/testing';
-import { FOR_A, FOR_B } from './lib/certificates.ts';
+import { EXPIRED, FOR_A, FOR_B } from './lib/certificates.ts';
 import { rig, value } from './lib/rig.ts';
 
 const router = await rig({ after });
@@ -101,4 +101,12 @@ test('I7: a route that moves from files to ACME keeps its certificate until one 
   await router.serve({ ...contract, tls: BY_ACME }, [member]);
   value(await router.driver.reloadCertificates());
   assert.deepEqual(await shown(contract), ['a.example.org', false]);
+  // What an earlier time with ACME has left.
+  await put(acmeFiles(state, 'a.example.org').certificate, `${EXPIRED.key}${EXPIRED.certificate}`);
+  value(await router.driver.reloadCertificates());
+  const trusting = { ca: FOR_A.certificate, rejectUnauthorized: true };
+  assert.deepEqual(await shown(contract, trusting), ['a.example.org', false]);
+  await put(acmeFiles(state, 'a.example.org').certificate, `${FOR_B.key}${FOR_B.certificate}`);
+  value(await router.driver.reloadCertificates());
+  assert.deepEqual(await shown(contract), ['b.example.org', false]);
 });

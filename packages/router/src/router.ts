@@ -62,7 +62,7 @@ export class Router {
   private constructor(options: RouterOptions) {
     this.#options = options;
     this.#observations = new Observations(options.clock);
-    this.#certificates = new Certificates(dirname(options.stateFile), options.timers, options.log, (what) => {
+    this.#certificates = new Certificates(dirname(options.stateFile), options, (what) => {
       if (what === 'served') this.#listeners.refresh();
       this.#emit({ kind: 'certificates' });
     });

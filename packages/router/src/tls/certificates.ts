@@ -1,7 +1,7 @@
 import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import type { CertificateState } from '@idunn/authority';
-import { type Outcome, ok, type Refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, type Outcome, ok, type Refusal, refused, type Timers } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import type { Log } from '../log.ts';
@@ -33,14 +33,20 @@ export class Certificates {
   readonly #held = new Map<string, Held>();
   readonly #state: string;
   #placeholder: Pair | null = null;
+  readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #log: Log;
   readonly #changed: (what: 'served' | 'problem') => void;
 
   /** `changed` is called when another pair is served from now on, or the files have another problem. */
-  constructor(state: string, timers: Timers, log: Log, changed: (what: 'served' | 'problem') => void) {
+  constructor(
+    state: string,
+    { clock, timers, log }: { readonly clock: Clock; readonly timers: Timers; readonly log: Log },
+    changed: (what: 'served' | 'problem') => void,
+  ) {
     this.challenges = new Challenges(state, (name) => this.#held.get(name)?.files.name === name);
     this.#state = state;
+    this.#clock = clock;
     this.#timers = timers;
     this.#log = log;
     this.#changed = changed;
@@ -178,6 +184,9 @@ export class Certificates {
       if (told !== read.refusal.reason) this.#changed('problem');
       return;
     }
+    // A route that returns to ACME finds the file of its last time. An expired one replaces no valid pair (I7).
+    const isValid = (pair: Pair | null): boolean => pair !== null && pair.untilMs > this.#clock.wallMs();
+    if (held.files.name !== undefined && isValid(held.pair) && !isValid(read.value)) return;
     held.pair = read.value;
     this.#log.write('certificate-served', { file: held.files.certificate });
     this.#changed('served');
