@@ -17,7 +17,8 @@ const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(co
 /** `--host`: sends a command to the server, or refuses it before it has touched anything. */
 export function hostOption(idunn: Command, environment: Environment, finish: Finish): void {
   // The ladder's generations have a --host of their own, which a global option would take from them.
-  const isLadder = environment.argv.some((word, at, all) => word === 'ladder' && ROUTED.has(all[at + 1] ?? ''));
+  const [first, second = ''] = environment.argv.filter((word, at, all) => word[0] !== '-' && all[at - 1] !== '--fleet');
+  const isLadder = first === 'ladder' && ROUTED.has(second);
   if (!isLadder) idunn.option('--host <url>', 'act on a server: ssh[+sudo]://[USER@]SERVER[:PORT]', hostName);
   const variable = (name: string): string | null => environment.variable(name) || null;
   const endWith = (code: number): never => {

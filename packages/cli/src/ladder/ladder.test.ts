@@ -123,6 +123,7 @@ test('a dry run prints the plan, and reads and changes nothing', async (t) => {
     'ladder sleep qa --dry-run',
     'ladder wake qa --dry-run',
     'ladder switch qa qa-20261130-0000 --host qa.example.test --service web --port 80 --dry-run',
+    'ladder --fleet . switch qa qa-20261130-0000 --host qa.example.test --service web --port 80 --dry-run',
     'ladder raise qa --manifests . --host qa.example.test --service web --port 80 --dry-run',
     'bundle seal prod x.tar.zst --dry-run',
   ]) {
