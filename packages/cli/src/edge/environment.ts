@@ -41,7 +41,7 @@ export interface Environment {
   secretInput?(prompt: HiddenPrompt, limitBytes: number): Promise<Buffer | null>;
 }
 
-const sinkOf = (stream: NodeJS.WriteStream): TextOutput => ({
+export const sinkOf = (stream: Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'>): TextOutput => ({
   write: (text) => void stream.write(text),
   get terminal() {
     return stream.isTTY;

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { PlanAnswer } from '@idunn/client';
+import { prebuiltRows } from './plan.ts';
+
+const BUILD = `sha256:${'b'.repeat(64)}`;
+const FILE = `sha256:${'f'.repeat(64)}`;
+
+/** What `inspect` and `plan` say of a prebuilt target's one artifact. */
+function said(build: string | null, ...artifacts: object[]): string[] {
+  const plan = { artifacts: [{ id: 'app' }], prebuilt: { artifacts }, source: { authorization: { build } } };
+  return prebuiltRows(plan as unknown as PlanAnswer, String).map(([, text]) => text);
+}
+
+test('the artifact of a promoted build is not called missing, though nobody brought it here', () => {
+  assert.deepEqual(said(BUILD), [`app: taken from the authorized build ${BUILD}; not built here`]);
+  assert.deepEqual(said(null), ['app: not brought; idunn up needs --artifact app=…']);
+});
+
+test('an artifact that was brought for an authorized build names who brought it', () => {
+  const brought = { id: 'app', sha256: FILE, url: null, broughtBy: 'user:ci' };
+  assert.deepEqual(said(BUILD, brought), [`app: ${FILE} uploaded by user:ci; not built by Idunn`]);
+});
