@@ -127,9 +127,15 @@ export const proof: Proof = {
       for (const [index, death] of deaths.entries()) {
         const [way] = death;
         if ((await notes.runner()) === (way === 'in' ? 'idunn' : 'systemd')) await move(way === 'in' ? 'back' : 'in');
+        // The unit can serve again before systemd has restarted a killed daemon.
+        await until(
+          () => server.run(['idunn', 'history', '-n', '1']),
+          ({ code }) => code === 0,
+        );
         const afterMs = (index * 137) % 400;
         note(`killing the ${death[2]} ${afterMs} ms into: ${death[1]}`);
         if (await interrupt(server, death, afterMs)) reached += 1;
+        else note('the command ended before that step');
         // Nobody types anything, and one side serves again.
         await settled();
         const serving = await until(

@@ -12,6 +12,8 @@ const { values, positionals } = parseArgs({
 /** The dearest promises first: a run that has time for some proofs only begins there. */
 const DEAREST_FIRST = [
   'deploy-under-load',
+  'adopt',
+  'own-server',
   'bad-candidates',
   'rollback',
   'web-worker',
