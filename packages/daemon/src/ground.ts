@@ -29,6 +29,10 @@ export const OBSERVER_TARGET = 'observer';
 
 /** The record kinds that the store holds beside the engine's. */
 export const DAEMON_KINDS = [AUTHORIZATION_KIND, BOOTSTRAP_KIND, ...EXEC_KINDS, ...SECRET_KINDS] as const;
+export const ALL_KINDS = [...RECORD_KINDS, ...DAEMON_KINDS] as const;
+
+/** The record store's file in the state directory. */
+export const RECORDS = 'records.sqlite';
 
 /** The machine's own edges, brought by the program. */
 export interface DaemonHost {
@@ -72,7 +76,7 @@ export async function openGround(
   const made = await makeDirectories(directories, machine.user.uid);
   if (!made.ok) return made;
   const log = logTo(directories.logs);
-  const store = await openStore(join(directories.state, 'records.sqlite'), machine);
+  const store = await openStore(join(directories.state, RECORDS), machine);
   if (!store.ok) return store;
   const keyring = openKeyring(directories.state, machine.clock);
   const authority = await keyring.authority();
@@ -130,7 +134,7 @@ const LOCK_WAIT = { everyMs: 50, times: 60 };
 async function openStore(file: string, { clock, timers }: DaemonHost): Promise<Outcome<SqliteRecordStore>> {
   for (let attempt = 0; ; attempt++) {
     try {
-      return ok(await openRecordStore({ file, kinds: [...RECORD_KINDS, ...DAEMON_KINDS], clock }));
+      return ok(await openRecordStore({ file, kinds: ALL_KINDS, clock }));
     } catch (error) {
       if (!(error instanceof StoreFault) || error.code !== 'store-locked') throw error;
       if (attempt === LOCK_WAIT.times) return refused(refusal('daemon-already-running', error.message));

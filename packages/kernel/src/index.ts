@@ -97,7 +97,7 @@ export { ownUser } from './system/own-user.ts';
 export { type PlainFile, readPlainFile, readPlainFileSync } from './system/plain-file.ts';
 export { listenPrivately, type PrivateServer, type SocketAudience } from './system/private-socket.ts';
 export { holdLock, type LockAttempt } from './system/process-lock.ts';
-export { replaceFile, type Written } from './system/replace-file.ts';
+export { replaceFile, syncToDisk, type Written } from './system/replace-file.ts';
 export { SMALL_HEAP } from './system/small-heap.ts';
 export { systemTimers } from './system/timers.ts';
 export {

@@ -1,6 +1,7 @@
 import { moment, type Outcome, ok } from '@idunn/kernel';
 import { decide as decideStep } from '../decisions/decide.ts';
 import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
+import type { IncidentCode } from '../model/incident-code.ts';
 import {
   type EngineOptions,
   type EnginePorts,
@@ -16,7 +17,7 @@ import { takeUp } from './adopt.ts';
 import type { Command, EngineApi, EngineEvent, OperationReceipt, TargetView, Withdrawal } from './api.ts';
 import { BuildGate, recordCollected, releasesToKeep } from './collect.ts';
 import type { EngineCore } from './core.ts';
-import { IncidentBook } from './incident-book.ts';
+import { type Causes, IncidentBook } from './incident-book.ts';
 import { takeIn } from './intake.ts';
 import { JobBook } from './job-book.ts';
 import { Journal } from './journal.ts';
@@ -270,17 +271,12 @@ export function createEngine(
     reportBackups: (target, causes, unsure) => core.incidents.report(target, causes, 'backups', unsure),
 
     reportCertificates: (target, detail) =>
-      core.incidents.report(
-        target,
-        new Map(detail === null ? [] : [['certificate-order-failed', detail]]),
-        'certificates',
-      ),
+      core.incidents.report(target, soleCause('certificate-order-failed', detail), 'certificates'),
 
     reportAdoption: (target, detail) =>
-      core.incidents.report(target, new Map(detail === null ? [] : [['adopt-interrupted', detail]]), 'adoption'),
+      core.incidents.report(target, soleCause('adopt-interrupted', detail), 'adoption'),
 
-    reportBinding: (target, detail) =>
-      core.incidents.report(target, new Map(detail === null ? [] : [['binding-missing', detail]]), 'binding'),
+    reportBinding: (target, detail) => core.incidents.report(target, soleCause('binding-missing', detail), 'binding'),
 
     subscribe(listener) {
       listeners.add(listener);
@@ -298,6 +294,9 @@ export function createEngine(
     },
   };
 }
+
+const soleCause = (code: IncidentCode, detail: string | null): Causes =>
+  new Map(detail === null ? [] : [[code, detail]]);
 
 const targetIn = (incarnation: string): string => incarnation.slice(0, incarnation.lastIndexOf('@'));
 

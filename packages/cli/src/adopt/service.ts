@@ -1,5 +1,5 @@
 import type { Located } from '@idunn/client';
-import { shellLine } from '../remote/host.ts';
+import { shellLine } from '../shell.ts';
 
 /** A unit of the system's service manager, or with `user` of the caller's own. */
 export interface UnitName {

@@ -3,6 +3,7 @@ import { type Context } from '../context.ts';
 import { printJson } from '../render/print.ts';
 import { type Reporter, reporterFor } from '../render/reporter.ts';
 import { duration } from '../render/words.ts';
+import { shellQuoted } from '../shell.ts';
 import { unmeasured } from './outcome-line.ts';
 
 export interface FollowOptions {
@@ -102,7 +103,7 @@ function choiceOf(request: CommandRequest): string {
   if (request.kind === 'up') {
     const { ref, artifacts = [], noCache } = request;
     const brought = artifacts.map(({ id, url, sha256 }) =>
-      url === null ? `${id}=${sha256}` : `'${id}=${url.replaceAll("'", "'\\''")}#${sha256.replace(':', '=')}'`,
+      url === null ? `${id}=${sha256}` : shellQuoted(`${id}=${url}#${sha256.replace(':', '=')}`),
     );
     return [
       ref === null ? '' : ` --ref ${ref}`,
@@ -110,7 +111,7 @@ function choiceOf(request: CommandRequest): string {
       noCache === true ? ' --no-cache' : '',
     ].join('');
   }
-  if (request.kind === 'restore') return ` --from '${request.file.replaceAll("'", "'\\''")}'`;
+  if (request.kind === 'restore') return ` --from ${shellQuoted(request.file)}`;
   if (request.kind === 'remove') {
     return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;
   }

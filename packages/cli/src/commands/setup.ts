@@ -6,7 +6,6 @@ import { sudoCaller } from '../edge/sudo-caller.ts';
 import { systemdRuns } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { OBSERVER } from '../observer-target.ts';
-import { shellLine } from '../remote/host.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderChanges, renderKept, withoutPasswords } from '../render/setup.ts';
 import { signsOf, styleOf } from '../render/style.ts';
@@ -16,6 +15,7 @@ import type { SetupFacts, SetupPlan } from '../setup/model.ts';
 import { placeSetup, type SetupPlace } from '../setup/place.ts';
 import { planSetup } from '../setup/plan.ts';
 import { planRemoval } from '../setup/removal.ts';
+import { shellLine } from '../shell.ts';
 
 export interface SetupOptions extends CommonOptions {
   readonly yes?: boolean;

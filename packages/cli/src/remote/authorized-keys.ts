@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { shellLine } from './host.ts';
+import { shellLine } from '../shell.ts';
 import type { Restriction } from './permit.ts';
 
 export interface SshPublicKey {

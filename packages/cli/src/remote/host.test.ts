@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { destinationOf, hostOf, shellLine } from './host.ts';
+import { shellLine } from '../shell.ts';
+import { destinationOf, hostOf } from './host.ts';
 
 test('a host becomes the arguments of ssh, and leaves to its configuration what it does not name', () => {
   for (const [url, words] of [

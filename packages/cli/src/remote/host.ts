@@ -26,9 +26,3 @@ export const destinationOf = ({ user, name, port }: SshHost, configuration: stri
   ...(port === null ? [] : ['-p', port]),
   user === null ? name : `${user}@${name}`,
 ];
-
-/** A line of which a POSIX shell makes exactly these words. */
-export const shellLine = (words: readonly string[]): string =>
-  words
-    .map((word) => (/^[\w@:,./+-][\w@:,./+=-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
-    .join(' ');

@@ -1,5 +1,6 @@
 import type { RefusalAnswer } from '@idunn/client';
-import { destinationOf, type SshHost, shellLine } from './host.ts';
+import { shellLine } from '../shell.ts';
+import { destinationOf, type SshHost } from './host.ts';
 
 /** Commands that need only the daemon's API, or a person's own files. Whatever is not listed is refused. */
 const REMOTE: ReadonlySet<string> = new Set(

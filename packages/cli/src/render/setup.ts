@@ -1,6 +1,6 @@
 import { systemctl, type Unit } from '../edge/unit.ts';
-import { shellLine } from '../remote/host.ts';
 import type { SetupAction, SetupPlan } from '../setup/model.ts';
+import { shellLine } from '../shell.ts';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 

@@ -2,9 +2,10 @@ import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, open, readdir, readFile, readlink, rename, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type FleetDirectories, fleetIdIn } from '@idunn/client';
-import { STORE_FORMAT } from '@idunn/kernel';
+import { STORE_FORMAT, syncToDisk } from '@idunn/kernel';
 import { type IdunnInstallation, ownInstallation } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
+import { shellQuoted } from '../shell.ts';
 
 /** A version that a fleet can run. A package is copied, so its root is the copy; the others stay where they are. */
 export interface KeptVersion extends IdunnInstallation {
@@ -58,7 +59,7 @@ export async function point(versions: string, link: VersionLink, to: KeptVersion
   if (to !== null && (await readlink(path).catch(() => null)) !== to.build) {
     await symlink(to.build, draft).then(() => rename(draft, path));
   }
-  await sync(versions);
+  await syncToDisk(versions);
 }
 
 export const keepOwn = (versions: string): Promise<KeptVersion> =>
@@ -79,13 +80,17 @@ export async function keep(versions: string, version: KeptVersion, node: readonl
     } else {
       const entry = join(version.root, version.kind === 'clone' ? 'packages/cli/bin/idunn.mjs' : 'idunn.js');
       await makeOpen(join(draft, 'bin'));
-      await write(commandOf(draft, '.'), `#!/bin/sh\nexec ${[...node, entry].map(quoted).join(' ')} "$@"\n`, 0o755);
+      await write(
+        commandOf(draft, '.'),
+        `#!/bin/sh\nexec ${[...node, entry].map(shellQuoted).join(' ')} "$@"\n`,
+        0o755,
+      );
     }
     await write(join(draft, 'kept.json'), `${JSON.stringify(kept)}\n`, 0o644);
-    await sync(draft);
+    await syncToDisk(draft);
     // Another command may have kept the same build meanwhile.
     await rename(draft, place).catch((error: unknown) => (existsSync(place) ? undefined : Promise.reject(error)));
-    await sync(versions);
+    await syncToDisk(versions);
   } finally {
     await removeTree(draft);
   }
@@ -115,7 +120,7 @@ async function copy(from: string, to: string): Promise<void> {
     await copyFile(from, to, constants.COPYFILE_FICLONE);
     await chmod(to, status.mode & 0o100 ? 0o755 : 0o644);
   }
-  await sync(to);
+  await syncToDisk(to);
 }
 
 async function write(file: string, text: string, mode: number): Promise<void> {
@@ -123,12 +128,5 @@ async function write(file: string, text: string, mode: number): Promise<void> {
   await handle.writeFile(text);
   await handle.chmod(mode);
   await handle.sync();
-  await sync(dirname(file));
+  await syncToDisk(dirname(file));
 }
-
-async function sync(path: string): Promise<void> {
-  await using handle = await open(path, 'r');
-  await handle.sync();
-}
-
-const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;

@@ -9,8 +9,9 @@ import { ownInstallation } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Fleet, StateStore } from '@idunn/release';
 import { openFleet } from '../fleet/fleet-source.ts';
+import { RECORDS } from '../ground.ts';
 import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from './content.ts';
-import { copyStores, namesIn, RECORDS, type Site, scratchIn } from './site.ts';
+import { copyStores, namesIn, type Site, scratchIn } from './site.ts';
 import { answerOf, archiverSite, unpackFleet } from './unpack.ts';
 
 /** The copy is made again so often if a key or another file changes meanwhile. */

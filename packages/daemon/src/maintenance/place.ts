@@ -1,9 +1,11 @@
 import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
-import { cp, mkdir, open, readdir, rename, rmdir } from 'node:fs/promises';
+import { cp, mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { RECORDS } from '../ground.ts';
 import { isOwnState, OF_PROCESSES } from './content.ts';
-import { namesIn, RECORDS } from './site.ts';
+import { namesIn } from './site.ts';
 
 /** Lies in the state directory while a restore is under way. */
 const RESTORING = '.restoring';
@@ -24,7 +26,7 @@ export async function addMissing(from: string, to: string): Promise<string[]> {
     } else if (ours.isDirectory() && theirs.isDirectory()) kept.push(...(await addMissing(source, place)));
     else if (!ours.isFile() || !theirs.isFile() || !readFileSync(source).equals(readFileSync(place))) kept.push(place);
   }
-  await sync(to);
+  await syncToDisk(to);
   return kept;
 }
 
@@ -56,14 +58,14 @@ export async function exchange(
     await move(join(state, name), join(outgoing, existsSync(join(outgoing, name)) ? `${name}.${nowMs}` : name));
   }
   for (const name of recordsLast(names)) {
-    await sync(state);
+    await syncToDisk(state);
     await move(join(incoming, name), join(state, name));
   }
   const time = new Date(nowMs).toISOString().replaceAll(':', '-');
   const replaced = (await namesIn(outgoing)).length === 0 ? null : join(state, `.replaced-${time}`);
   await (replaced === null ? rmdir(outgoing) : move(outgoing, replaced));
   await removeTree(join(state, RESTORING));
-  await sync(state);
+  await syncToDisk(state);
   return replaced;
 }
 
@@ -73,10 +75,5 @@ const recordsLast = (names: readonly string[]): readonly string[] =>
 async function syncTree(path: string): Promise<void> {
   const status = lstatSync(path);
   if (status.isDirectory()) for (const name of await readdir(path)) await syncTree(join(path, name));
-  if (!status.isSymbolicLink()) await sync(path);
-}
-
-async function sync(path: string): Promise<void> {
-  await using handle = await open(path, 'r');
-  await handle.sync();
+  if (!status.isSymbolicLink()) await syncToDisk(path);
 }

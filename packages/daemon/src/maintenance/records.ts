@@ -12,8 +12,8 @@ import {
   undoReturn,
 } from '@idunn/kernel';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { OBSERVER_TARGET } from '../ground.ts';
-import { copyStores, RECORDS, type Site, scratchIn, withCopy } from './site.ts';
+import { OBSERVER_TARGET, RECORDS } from '../ground.ts';
+import { copyStores, type Site, scratchIn, withCopy } from './site.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
 export async function checkFleet(site: Site): Promise<Outcome<FleetCheck>> {

@@ -6,11 +6,11 @@ import type { FleetBackup, FleetRestore } from '@idunn/client';
 import { lockStore, type Outcome, ok, type RecordStore, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type Fleet, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
 import { openFleet } from '../fleet/fleet-source.ts';
-import { makeDirectories } from '../ground.ts';
+import { ALL_KINDS, makeDirectories, RECORDS } from '../ground.ts';
 import { listRecords } from '../records.ts';
 import { pathsIn } from './content.ts';
 import { addMissing, exchange, hasRecordsOrKeys } from './place.ts';
-import { ALL_KINDS, RECORDS, type Site, scratchIn, withCopy } from './site.ts';
+import { type Site, scratchIn, withCopy } from './site.ts';
 import { unpackFleet } from './unpack.ts';
 
 interface RestoreOrder {

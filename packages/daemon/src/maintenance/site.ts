@@ -1,34 +1,18 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { RECORD_KINDS, recordsOf } from '@idunn/authority';
+import { recordsOf } from '@idunn/authority';
 import { runCopier } from '@idunn/drivers';
-import {
-  type Clock,
-  type Outcome,
-  ok,
-  openRecordStore,
-  refusal,
-  refused,
-  type SqliteRecordStore,
-  type Timers,
-} from '@idunn/kernel';
+import { type Outcome, ok, openRecordStore, refusal, refused, type SqliteRecordStore } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { DirectoryOwner, StateStore } from '@idunn/release';
-import { DAEMON_KINDS } from '../ground.ts';
+import type { StateStore } from '@idunn/release';
+import { ALL_KINDS, type DaemonHost } from '../ground.ts';
 
 /** Where the work is done, and by whom. */
-export interface Site {
+export interface Site extends Pick<DaemonHost, 'account' | 'user' | 'clock' | 'timers'> {
   /** The fleet's directory. */
   readonly directory: string;
-  readonly account: DirectoryOwner;
-  readonly user: { readonly name: string; readonly uid: number };
-  readonly clock: Clock;
-  readonly timers: Timers;
 }
-
-export const RECORDS = 'records.sqlite';
-export const ALL_KINDS = [...RECORD_KINDS, ...DAEMON_KINDS] as const;
 
 export const namesIn = (directory: string): Promise<readonly string[]> =>
   readdir(directory).then(

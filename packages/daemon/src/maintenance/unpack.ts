@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import type { FleetBackup } from '@idunn/client';
 import { type BackupManifest, type CopySite, runArchiver } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { RECORDS } from '../ground.ts';
 import { FLEET_STATE } from './content.ts';
-import { RECORDS, type Site, scratchIn, withCopy } from './site.ts';
+import { type Site, scratchIn, withCopy } from './site.ts';
 
 export const archiverSite = ({ timers }: Site): CopySite => ({
   activation: 'maintenance',

@@ -6,7 +6,7 @@ import { stateEntries } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backupSettings } from '../backups/settings.ts';
 import type { Drivers } from '../drivers.ts';
-import type { Ground } from '../ground.ts';
+import { type Ground, RECORDS } from '../ground.ts';
 import { recordedState } from './records.ts';
 import { whyNotDeletable } from './state.ts';
 
@@ -37,7 +37,7 @@ export async function previewRemoval(
     ...[...backups].map((path) => ({ what: 'backups', path }) as const),
     { what: 'binding', path: bound?.document.file ?? join(fleet.directory, 'bindings', `${target}.toml`) },
     { what: 'steward-freeze', path: binding?.steward?.store },
-    { what: 'history', path: join(directories.state, 'records.sqlite') },
+    { what: 'history', path: join(directories.state, RECORDS) },
     { what: 'fleet-logs', path: directories.logs },
   ] as const;
   const named = leaves.flatMap(({ what, path }) => (path === undefined ? [] : [{ what, path }]));

@@ -32,14 +32,19 @@ export async function replaceFile(
   }
   if (survives === 'process') return { kind: 'durable' };
   try {
-    const directory = await open(dirname(path), 'r');
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    await syncToDisk(dirname(path));
     return { kind: 'durable' };
   } catch (error) {
     return { kind: 'not-synced', because: String(error) };
+  }
+}
+
+/** Makes a file's bytes, or a directory's entries, durable. It follows a link. */
+export async function syncToDisk(path: string): Promise<void> {
+  const handle = await open(path, 'r');
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
   }
 }
