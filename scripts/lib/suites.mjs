@@ -132,7 +132,7 @@ export const WHOLE_BUDGET_S = 15 * 60;
  * Debian packages that a suite needs, each with a program that shows whether it is there. `unit` is a server
  * that the package would start and enable; the tests start their own.
  *
- * @type {readonly { package: string, program: string, because: string, unit?: string }[]}
+ * @type {readonly { package: string, program: string, because: string, unit?: string | string[] }[]}
  */
 export const DEBIAN_PACKAGES = [
   { package: 'git', program: 'git', because: 'sources are read by git plumbing' },
@@ -147,6 +147,20 @@ export const DEBIAN_PACKAGES = [
   { package: 'iproute2', program: 'ip', because: 'the hosts of a region have a network of their own' },
   { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
   { package: 'nginx', program: '/usr/sbin/nginx', because: 'a guide puts it in front of a route', unit: 'nginx' },
+  {
+    package: 'libnginx-mod-stream',
+    program: '/usr/lib/nginx/modules/ngx_stream_module.so',
+    because: 'nginx carries streams',
+  },
+  { package: 'haproxy', program: '/usr/sbin/haproxy', because: 'it carries routes', unit: 'haproxy' },
+  { package: 'nftables', program: '/usr/sbin/nft', because: 'routes are allowed in a firewall', unit: 'nftables' },
+  {
+    package: 'podman',
+    program: 'podman',
+    because: 'programs and steps run in containers',
+    unit: ['podman.service', 'podman.socket', 'podman-restart', 'podman-auto-update', 'podman-auto-update.timer'],
+  },
+  { package: 'runc', program: 'runc', because: 'Podman starts containers with it' },
   { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
   { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh', unit: 'ssh' },

@@ -41,6 +41,7 @@ export { readersOf } from './fleet/readers.ts';
 export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, regionSettings } from './fleet/region.ts';
 export type { NotifierFile } from './fleet/schema.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
+export type * from './model/drivers.ts';
 export type * from './model/plan.ts';
 export { startKindOf } from './model/plan.ts';
 export type * from './model/prebuilt.ts';

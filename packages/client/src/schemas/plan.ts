@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import { digest, rollout } from './common.ts';
+import { manager, proxy } from './drivers.ts';
 
 const listenAddress = z.object({ host: z.string(), port: z.int() });
 const limits = z.object({
   memoryBytes: z.number().nullable(),
   processes: z.number().nullable(),
   openFiles: z.number().nullable(),
+  cpuMillis: z.exactOptional(z.number()),
   logBytes: z.number(),
   logFiles: z.number(),
 });
@@ -79,6 +81,7 @@ const launch = z.object({
       group: namedGroup,
     }),
   ),
+  manager: z.exactOptional(manager),
   singleProcess: z.boolean(),
   jobs: z.exactOptional(
     z.array(
@@ -290,6 +293,8 @@ export const plan = z.object({
       prefixes: z.array(z.string()).optional(),
       stripPrefix: z.literal(true).optional(),
       inRegion: z.literal(true).optional(),
+      proxy: z.exactOptional(proxy),
+      firewall: z.exactOptional(z.literal(true)),
       trustedProxies: z.array(z.string()).optional(),
       serviceProtocol: z.literal('h2c').optional(),
       limits: z

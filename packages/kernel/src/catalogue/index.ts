@@ -8,6 +8,7 @@ import { driversErrors } from './drivers.ts';
 import type { CatalogueEntry } from './entry.ts';
 import { kernelErrors } from './kernel.ts';
 import { ladderErrors } from './ladder.ts';
+import { optionalDriversErrors } from './optional-drivers.ts';
 import { readinessErrors } from './readiness.ts';
 import { regionErrors } from './region.ts';
 import { releaseErrors } from './release.ts';
@@ -25,6 +26,7 @@ export const catalogueByRoom = {
   readiness: readinessErrors,
   authority: authorityErrors,
   drivers: driversErrors,
+  'optional drivers': optionalDriversErrors,
   backup: backupErrors,
   adopt: adoptErrors,
   upgrade: upgradeErrors,
@@ -46,6 +48,7 @@ const parts = {
   ...readinessErrors,
   ...authorityErrors,
   ...driversErrors,
+  ...optionalDriversErrors,
   ...backupErrors,
   ...adoptErrors,
   ...upgradeErrors,

@@ -1,5 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import type { Schedule } from '../schedule/schedule.ts';
+import type { ManagerContract, ProxyContract } from './drivers.ts';
 import type { PrebuiltContract } from './prebuilt.ts';
 import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
@@ -203,6 +204,8 @@ export interface LaunchContract {
   readonly limits: ResourceLimits;
   /** Whom the program runs as; absent: the daemon's own user. */
   readonly identity?: WorkloadIdentity;
+  /** Who starts the program; absent: the daemon itself. */
+  readonly manager?: ManagerContract;
   /** The binding's word that the program never forks, which stands in for a control group. */
   readonly singleProcess: boolean;
   /** Further processes with the same environment, secrets, user and limits. Absent: none. */
@@ -276,6 +279,8 @@ export interface ResourceLimits {
   readonly memoryBytes: number | null;
   readonly processes: number | null;
   readonly openFiles: number | null;
+  /** Thousandths of one core; absent: no limit. */
+  readonly cpuMillis?: number;
   readonly logBytes: number;
   readonly logFiles: number;
 }
@@ -422,6 +427,10 @@ export interface RouteContract {
   readonly limits?: RouteLimits;
   /** Its requests follow the service to another machine; left out: they stay on this one. */
   readonly inRegion?: true;
+  /** Who carries it; left out: the built-in router. */
+  readonly proxy?: ProxyContract;
+  /** Its addresses are allowed in Idunn's table of the firewall while it has a member. */
+  readonly firewall?: true;
 }
 
 /** What is left out is not limited, but for the router's own time for a first byte. */

@@ -1,0 +1,17 @@
+import { z } from 'zod';
+
+const systemd = z.object({ driver: z.literal('systemd') });
+
+const container = z.object({ driver: z.literal('container') });
+
+const nomad = z.object({ driver: z.literal('nomad') });
+
+/** Who starts a program in the daemon's place. */
+export const manager = z.discriminatedUnion('driver', [systemd, container, nomad]);
+
+const haproxy = z.object({ driver: z.literal('haproxy') });
+
+const nginx = z.object({ driver: z.enum(['nginx', 'nginx-stream']) });
+
+/** Who carries a route in the router's place. */
+export const proxy = z.discriminatedUnion('driver', [haproxy, nginx]);

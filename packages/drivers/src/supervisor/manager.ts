@@ -1,0 +1,55 @@
+import type { Exit } from '@idunn/authority';
+import type { Evidence, Outcome } from '@idunn/kernel';
+import type { ManagerContract } from '@idunn/release';
+import type { LaunchWords } from '../activations/launch-words.ts';
+import type { RunsAs } from '../user/words.ts';
+import type { StartRequest } from './start-request.ts';
+
+/**
+ * A program of this machine that starts and holds processes in the daemon's place, such as systemd. What it starts is
+ * still a Linux process in a control group. So tickets, gates, observation and the proof of an end stay with the
+ * process supervisor, which takes no manager's word for any of them.
+ */
+export interface ProcessManager<Contract extends ManagerContract = ManagerContract> {
+  /**
+   * Starts it under a name that follows from the fleet and `name`, with the manager's own restarts off. The supervisor
+   * calls it once for a name, after the ticket is taken.
+   */
+  start(request: ManagedStart<Contract>): Promise<Outcome<ManagedProcess>>;
+  /** What the manager holds under the name; `absent` only if it answers that it holds nothing and will start nothing. */
+  find(name: string, contract: Contract): Promise<Evidence<ManagedState>>;
+  /** Ends whatever is left under the name, and makes the manager forget it. Safe to repeat. */
+  remove(name: string, contract: Contract): Promise<Outcome<'removed'>>;
+  /** Tells a name whose main process may have ended. It is a hint: the supervisor looks for itself. */
+  subscribe(listener: (name: string) => void): void;
+  /** Closes the connection. The programs run on. */
+  close(): void;
+}
+
+export interface ManagedStart<Contract extends ManagerContract> {
+  /** The activation's id; for a further process of an activation, that id, a dot and the process's name. */
+  readonly name: string;
+  readonly contract: Contract;
+  readonly request: StartRequest;
+  /** What to run: the program, or the launcher of a gated start. The environment may hold secrets. */
+  readonly words: LaunchWords;
+  /** `null`: the binding names no user. */
+  readonly runs: RunsAs | null;
+  /** All that the process needs of this machine's files, at the same paths: release, activation, sockets and state. */
+  readonly paths: { readonly read: readonly string[]; readonly write: readonly string[] };
+}
+
+export interface ManagedProcess {
+  /** Of the main process, as the daemon sees it. */
+  readonly pid: number;
+  /** The manager's id of this one run: an invocation, a container, an allocation. */
+  readonly run: string;
+  /** The manager's name for it, as an operator would type it. */
+  readonly unit: string;
+}
+
+export type ManagedState =
+  | { readonly kind: 'starting' }
+  /** `changed`: how the manager's definition differs from what Idunn gave it; `null` if it does not. */
+  | ({ readonly kind: 'running'; readonly changed: string | null } & ManagedProcess)
+  | { readonly kind: 'ended'; readonly exit: Exit | null };
