@@ -16,7 +16,7 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
    * calls it once for a name, after the ticket is taken.
    */
   start(request: ManagedStart<Contract>): Promise<Outcome<ManagedProcess>>;
-  /** What the manager holds under the name; `absent` only if it answers that it holds nothing and will start nothing. */
+  /** `absent` only if the manager answers that it holds nothing under the name, and will start nothing. */
   find(name: string, contract: Contract): Promise<Evidence<ManagedState>>;
   /** Ends whatever is left under the name, and makes the manager forget it. Safe to repeat. */
   remove(name: string, contract: Contract): Promise<Outcome<'removed'>>;
