@@ -6,6 +6,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   readiness: 'Expected, Present and Ready',
   authority: 'Transactions, leases and routes',
   drivers: 'Drivers',
+  'optional drivers': 'Optional drivers',
   backup: 'Backups and restores',
   adopt: 'Adopting a systemd service',
   upgrade: 'Upgrades, and backups of a fleet',
