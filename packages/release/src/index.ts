@@ -93,6 +93,7 @@ export { foldedName, unsafePath } from './source/tree-path.ts';
 
 // Aliases for the names that were released.
 
+export { writeDurably } from './adapters/files.ts';
 export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';

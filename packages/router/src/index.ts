@@ -1,9 +1,20 @@
 export { type Answers, type Ask, type Hello, type Notice, type Operation, PROTOCOL } from './control/protocol.ts';
 export { OBSERVE_HEADER } from './http/fields.ts';
-export { addressText, nameToAsk, reachable } from './model/place.ts';
-export type { MemberProcess } from './model/snapshot.ts';
+export { addressText, nameToAsk, placesOf, type RouteAddress, reachable } from './model/place.ts';
+export { membersSchema } from './model/schema.ts';
+export {
+  decidePublish,
+  decideStage,
+  type MemberProcess,
+  memberOf,
+  type RouteRecord,
+  type Snapshot,
+  type StagedMember,
+  type StageRequest,
+} from './model/snapshot.ts';
 export { routerBuild, routerProgram } from './program.ts';
 export type { RouteMetrics } from './proxy/route-counts.ts';
 export type { StampHeard, TrafficProblem } from './region/schema.ts';
 export type { RouterMetrics } from './router.ts';
 export { acmeDirectory, acmeFiles, type PendingChallenge } from './tls/acme.ts';
+export { readPair } from './tls/pair.ts';

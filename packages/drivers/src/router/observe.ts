@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import type { RouteState } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
 import { addressText, nameToAsk, OBSERVE_HEADER, reachable } from '@idunn/router';
@@ -8,7 +9,13 @@ const BODY_BYTES = 2_048;
 /** What a client of the stable route saw. */
 export type Glimpse =
   /** `body`: the beginning of an answer other than 2xx, which says what is wrong (F5); `null` of a good one. */
-  { readonly kind: 'answered'; readonly body: string | null } | { readonly kind: 'failed'; readonly because: string };
+  | {
+      readonly kind: 'answered';
+      readonly status: number;
+      readonly headers: IncomingHttpHeaders;
+      readonly body: string | null;
+    }
+  | { readonly kind: 'failed'; readonly because: string };
 
 /** One real request through the stable endpoint, on a connection of its own. */
 export function requestThroughRoute(
@@ -37,9 +44,10 @@ export function requestThroughRoute(
     };
     attempt.on('response', (answer) => {
       const status = answer.statusCode ?? 0;
-      if (status >= 200 && status < 300) return end({ kind: 'answered', body: null });
+      const head = { kind: 'answered', status, headers: answer.headers } as const;
+      if (status >= 200 && status < 300) return end({ ...head, body: null });
       let body = Buffer.alloc(0);
-      const tell = (): void => end({ kind: 'answered', body: body.toString('utf8') });
+      const tell = (): void => end({ ...head, body: body.toString('utf8') });
       answer.on('data', (chunk: Buffer) => {
         body = Buffer.concat([body, chunk]).subarray(0, BODY_BYTES);
         if (body.length === BODY_BYTES) tell();
