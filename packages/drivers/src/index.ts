@@ -24,5 +24,6 @@ export type * from './supervisor/port.ts';
 export type { ReaderAccount as Account } from './git/reader.ts';
 export type { ObserverDriver as ObserverLink } from './observer-link/observer-link.ts';
 export type * from './proxies/port.ts';
+export { type RouteBook, readBook } from './proxies/records.ts';
 export type * from './supervisor/manager.ts';
 export type * from './trial.ts';
