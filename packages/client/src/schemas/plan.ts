@@ -136,6 +136,7 @@ const runner = z.discriminatedUnion('kind', [
     kind: z.literal('bubblewrap'),
     ...anyRunner,
     mounts: z.array(z.object({ source: z.string(), destination: z.string() })),
+    devices: z.exactOptional(z.array(z.string())),
     limits: z.object({
       memoryBytes: z.number().nullable(),
       processes: z.number().nullable(),

@@ -3,6 +3,7 @@ import { relative } from 'node:path';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { BubblewrapGrant, StepLimits } from '@idunn/release';
 import type { Aftermath, Confinement, StartedStep, StepSite } from '../runner/confinement.ts';
+import { groupsOf } from '../runner/devices.ts';
 import { stepMark, stepRun } from '../runner/environment.ts';
 import type { Ended } from '../runner/judge.ts';
 import { endLeftovers } from '../runner/leftovers.ts';
@@ -15,7 +16,7 @@ import { giveToSteps, showToSteps } from './ownership.ts';
 import { PLACES } from './places.ts';
 import type { SandboxStatus } from './status.ts';
 import { covers, placeProgram, type Shown, systemView } from './view.ts';
-import { countProcesses, type Privilege } from './words.ts';
+import { countProcesses, type Privilege, type SandboxSite } from './words.ts';
 
 export interface SandboxMeans extends Launcher {
   readonly groups: GroupMeans;
@@ -71,6 +72,7 @@ function allowed({ limits, network }: BubblewrapGrant): StepLimits {
 /** What a step sees, and where its program is in it. */
 interface View {
   readonly shown: readonly Shown[];
+  readonly devices: NonNullable<SandboxSite['devices']>;
   readonly program: string;
 }
 
@@ -79,6 +81,7 @@ async function whatIsShown(
   egress: Egress | null,
   hidden: readonly string[],
 ): Promise<View> {
+  const { devices = [] } = grant;
   const mounts = grant.mounts.map((mount): Shown => ({ kind: 'read-only', ...mount }));
   const view = [...(await systemView()), ...mounts];
   const programs = await Promise.all(
@@ -94,6 +97,7 @@ async function whatIsShown(
       ...programs.flatMap((placed) => placed.shown),
       ...(egress === null ? [] : egressShown(egress.socket)),
     ],
+    devices: { paths: devices, groups: await groupsOf(devices) },
     program: programs.find(({ name }) => name === step.argv[0])?.path ?? program,
   };
 }
@@ -107,10 +111,11 @@ interface Prepared extends View {
 
 function begin(means: SandboxMeans, site: Site, prepared: Prepared): StartedStep {
   const { request, paths } = site;
-  const { group, egress, shown, program, counted } = prepared;
+  const { group, egress, shown, devices, program, counted } = prepared;
   const run = stepRun(request.stage, request.requestId);
   const place = {
     shown,
+    devices,
     stage: { ...paths, tree: site.tree },
     directory: relative(site.tree, site.directory),
     environment: {

@@ -27,11 +27,12 @@ export function launchSandbox(
   { group, mark }: { readonly group: StepGroup; readonly mark: Readonly<Record<string, string>> },
 ): Launched {
   const words = sandboxWords({ ...site, privilege, filtered: seccomp !== null });
+  const asNobody = becomeNobody(privilege, site.devices?.groups);
   const made = Object.values(MADE_FILES);
   const pipes = made.map(() => 'pipe' as const);
   const child = withNothing((nothing) =>
     group.inside(() =>
-      spawn(bubblewrap, ['--args', String(DESCRIPTORS.words), '--', ...becomeNobody(privilege), ...command], {
+      spawn(bubblewrap, ['--args', String(DESCRIPTORS.words), '--', ...asNobody, ...command], {
         // The launcher is known by it; the program's own environment comes from the words.
         env: mark,
         cwd: '/',

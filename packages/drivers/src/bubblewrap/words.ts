@@ -14,6 +14,7 @@ export type Privilege = 'root' | 'user-namespace';
 export interface SandboxSite {
   readonly privilege: Privilege;
   readonly shown: readonly Shown[];
+  readonly devices?: { readonly paths: readonly string[]; readonly groups: readonly number[] };
   /** Host directories of the stage. */
   readonly stage: { readonly tree: string; readonly inputs: string; readonly home: string; readonly temporary: string };
   /** Relative to the tree; empty for the tree itself. */
@@ -24,7 +25,9 @@ export interface SandboxSite {
 }
 
 /** Bubblewrap's own words; they travel through a pipe, so that no value of the environment is in a command line. */
-export function sandboxWords({ privilege, shown, stage, directory, environment, filtered }: SandboxSite): string[] {
+export function sandboxWords(site: SandboxSite): string[] {
+  const { privilege, shown, stage, directory, environment, filtered } = site;
+  const devices = site.devices?.paths ?? [];
   const environmentWords = Object.entries(environment).map(([name, value]) => ['--setenv', name, value]);
   const made = Object.keys(MADE_FILES).map((path, index) => [
     '--perms',
@@ -42,7 +45,10 @@ export function sandboxWords({ privilege, shown, stage, directory, environment, 
     directories([...shown.map(({ destination }) => destination), ...Object.keys(MADE_FILES), PLACES.tree]),
     ...shown.map(shownWords),
     ...made,
-    ['--proc', '/proc', '--dev', '/dev', '--perms', '1777', '--tmpfs', '/dev/shm', '--remount-ro', '/dev'],
+    ['--proc', '/proc', '--dev', '/dev', '--perms', '1777', '--tmpfs', '/dev/shm'],
+    directories(devices),
+    ...devices.map((path) => ['--dev-bind', path, path]),
+    ['--remount-ro', '/dev'],
     ['--bind', stage.tree, PLACES.tree],
     ['--bind', stage.home, PLACES.home],
     ['--bind', stage.temporary, PLACES.temporary],
@@ -100,10 +106,11 @@ function shownWords(shown: Shown): readonly string[] {
 }
 
 /** Before the program: the last privileges go, and with them every capability. */
-export function becomeNobody(privilege: Privilege): readonly string[] {
+export function becomeNobody(privilege: Privilege, groups: readonly number[] = []): readonly string[] {
   if (privilege === 'user-namespace') return [];
   const { uid, gid } = STEP_USER;
-  return ['/usr/bin/setpriv', '--reuid', `${uid}`, '--regid', `${gid}`, '--clear-groups', '--inh-caps=-all', '--'];
+  const further = groups.length === 0 ? '--clear-groups' : `--groups=${groups.join(',')}`;
+  return ['/usr/bin/setpriv', '--reuid', `${uid}`, '--regid', `${gid}`, further, '--inh-caps=-all', '--'];
 }
 
 /**

@@ -1,5 +1,6 @@
 import { constants } from 'node:fs';
-import { access, lstat, realpath, stat } from 'node:fs/promises';
+import { access, lstat, realpath, stat, statfs } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import { basename, dirname } from 'node:path';
 import { absent, type Digest, type Evidence, type Outcome, type Refusal, seen, unknown } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
@@ -30,12 +31,16 @@ export function createHost({ digests, uid, signer, barTo, endsProvable, sandbox,
   return {
     async look(questions: HostQuestions): Promise<HostFacts> {
       const trust = new PathTrust(uid);
+      const { disk } = questions;
       return {
         interpreters: await each(questions.interpreters, (path) => interpreter(path, digests)),
         programs: await each(questions.programs, program),
         secrets: await each(questions.secrets, (path) => secret(path, uid)),
         directories: await each(questions.directories, async (path) => seen(await lineage(path))),
         mounts: await each(questions.mounts, async (path) => seen(await existing(await realpath(path)))),
+        devices: await each(questions.devices ?? [], device),
+        cpuMillis: availableParallelism() * 1_000,
+        ...(disk === undefined ? {} : { disk: { path: disk, freeBytes: await freeBytes(disk).catch(asEvidence) } }),
         users: await each(questions.users, uidOf),
         accounts: await each(questions.accounts ?? [], accountOf),
         groups: await each(questions.groups ?? [], groupOf),
@@ -93,6 +98,15 @@ async function program(path: string): Promise<Evidence<'executable' | 'not-execu
       () => 'not-executable' as const,
     ),
   );
+}
+
+const device = async (path: string): Promise<Evidence<'character-device' | 'other'>> =>
+  seen((await stat(path)).isCharacterDevice() ? 'character-device' : 'other');
+
+/** A directory that is not made yet will be on the file system of the one above it. */
+async function freeBytes(path: string): Promise<Evidence<number>> {
+  const found = await statfs(path).catch(absentAsNull);
+  return found === null ? freeBytes(dirname(path)) : seen(found.bavail * found.bsize);
 }
 
 async function secret(path: string, uid: number): Promise<HostFacts['secrets'][string]> {

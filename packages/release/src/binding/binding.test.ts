@@ -163,7 +163,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   replicas: ['node = "local"', 'replicas = 2'],
   'runner.*.kind': ['kind = "host-native"', 'kind = "container"'],
   'runner.*.image': ['kind = "host-native"', `kind = "container"\nimage = "sha256:0"`],
-  'runner.*.devices.*': ['kind = "host-native"', 'kind = "host-native"\ndevices = ["/dev/kvm"]'],
   'roots.*': ['[endpoint]', '[roots]\ncache = "/c"\n[endpoint]'],
   'state.transition': ['root = "/srv/ghostlight"', 'root = "/s"\ntransition = "migrate"'],
   'state.irreversible_cut': ['root = "/srv/ghostlight"', 'root = "/s"\nirreversible_cut = "permit"'],
@@ -175,9 +174,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'workload.carry': ['[endpoint]', '[workload.carry]\nsource = "/c"\ndestination = "config.json"\n[endpoint]'],
   'workload.user': ['[endpoint]', '[workload]\nuser = "app"\n[endpoint]'],
   'workload.group': ['[endpoint]', '[workload]\ngroup = "app"\n[endpoint]'],
-  'workload.network': ['[endpoint]', '[workload]\nnetwork = "private"\n[endpoint]'],
-  'workload.mount.*': ['[endpoint]', '[[workload.mount]]\nsource = "/a"\ndestination = "/b"\n[endpoint]'],
-  'workload.devices.*': ['[endpoint]', '[workload]\ndevices = ["/dev/dri"]\n[endpoint]'],
   'external_capability.*': [
     '[endpoint]',
     '[[external_capability]]\nname = "c"\nschema = "c/1"\nendpoint = "e"\n[endpoint]',
@@ -187,7 +183,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'route.configuration': ['[route]', '[route]\nconfiguration = "/etc/nginx/conf.d/a.conf"'],
   'route.firewall': ['[route]', '[route]\nfirewall = true'],
   trust: ['[endpoint]', '[trust]\nanchors = "/a"\n[endpoint]'],
-  'limits.cpu_millis': ['[limits]', '[limits]\ncpu_millis = 500'],
 };
 
 for (const { at, feature } of unsupportedInBinding) {

@@ -4,7 +4,7 @@ import type { Sections } from '../configuration/sections.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
 /** Only a runner that confines can hold these. */
-const CONFINED = ['network', 'mount', 'memory_bytes', 'processes', 'cpu_millis'] as const;
+const CONFINED = ['network', 'mount', 'devices', 'memory_bytes', 'processes', 'cpu_millis'] as const;
 
 export function checkRunners(document: Document, { runner = {}, network }: Sections<BindingShape>): ConfigFault[] {
   return Object.entries(runner).flatMap(([name, grant]) => {

@@ -5,6 +5,7 @@ import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import type { BindingShape } from './schema.ts';
 import { checkSecretTables } from './secrets.ts';
+import { checkWorkloadGrants } from './workload-grants.ts';
 
 /** What must hold between fields of a binding. A field that is itself faulty is left out. */
 export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
@@ -13,6 +14,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkAccess(document, binding.source),
     ...checkSelection(document, binding),
     ...checkRunners(document, binding),
+    ...checkWorkloadGrants(document, binding),
     ...checkInterpreters(document, binding),
     ...checkSecretTables(document, binding.secret),
     ...checkEndpoint(document, binding),

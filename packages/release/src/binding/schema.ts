@@ -85,6 +85,9 @@ const network = z.strictObject({
   max_bytes: positive(Number.MAX_SAFE_INTEGER).default(4_096 * MEBIBYTE),
 });
 
+/** The kernel's least quota is a hundredth of a core. */
+const cpuMillis = z.int().min(10).max(1_000_000);
+
 const runnerMount = z.strictObject({ source: absolutePath, destination: absolutePath.optional() });
 
 const runner = z.strictObject({
@@ -98,7 +101,7 @@ const runner = z.strictObject({
   devices: list(absolutePath),
   memory_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
   processes: positive(1_000_000).optional(),
-  cpu_millis: positive(1_000_000).optional(),
+  cpu_millis: cpuMillis.optional(),
 });
 
 /** `path` for the host's own interpreter, `input` for one that is a pinned input of the recipe. */
@@ -205,7 +208,7 @@ const limits = z.strictObject({
   memory_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
   processes: positive(1_000_000).optional(),
   open_files: positive(10_000_000).optional(),
-  cpu_millis: positive(1_000_000).optional(),
+  cpu_millis: cpuMillis.optional(),
   log_bytes: positive(1_024 * MEBIBYTE).default(8 * MEBIBYTE),
   log_files: positive(100).default(4),
 });

@@ -87,6 +87,8 @@ export interface BubblewrapGrant extends AnyRunnerGrant {
   readonly kind: 'bubblewrap';
   /** Host directories and files that are shown, read-only. */
   readonly mounts: readonly { readonly source: string; readonly destination: string }[];
+  /** Character devices of the host that are passed on. Absent: none. */
+  readonly devices?: readonly string[];
   readonly limits: StepLimits;
   /** `null`: no network at all. */
   readonly network: NetworkProfile | null;

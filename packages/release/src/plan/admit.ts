@@ -59,7 +59,7 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   checkService(asked, bound, not);
   checkPlaces(asked, bound, not, faults);
   checkProtocol(asked, bound, not);
-  for (const measure of ['memory_bytes', 'processes', 'open_files'] as const) {
+  for (const measure of ['memory_bytes', 'processes', 'open_files', 'cpu_millis'] as const) {
     const least = recipe.capacity[measure];
     const limit = binding.limits[measure];
     if (least === undefined || limit === undefined || least <= limit) continue;

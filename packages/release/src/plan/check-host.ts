@@ -25,6 +25,7 @@ export function checkHost(
     ...checkSigner(bound, host),
     ...checkStateRoot(fleet, bound, host),
     ...checkMounts(fleet, bound, host),
+    ...checkDevices(bound, host),
     ...checkSteward(fleet, bound, host),
     ...checkIdentity(fleet, bound, host),
     ...checkPorts(bound, host),
@@ -171,6 +172,19 @@ function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host:
         if (found === null || found === 'holds') return [];
         return [faultAt(document, at, 'mount-refused', `${source} ${found} ${what} ${path}`)];
       });
+    }),
+  );
+}
+
+/** I11: a block device would show a step every file on it. */
+function checkDevices({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  return Object.entries(binding.runner).flatMap(([name, { devices }]) =>
+    devices.flatMap((path, index): ConfigFault[] => {
+      const found = host.devices?.[path];
+      const isInDev = path.startsWith('/dev/');
+      if (isInDev && found?.kind === 'seen' && found.value === 'character-device') return [];
+      const message = `${path} ${isInDev ? problem(found, 'is not a character device') : 'is not in /dev'}`;
+      return [faultAt(document, ['runner', name, 'devices', index], 'device-refused', message)];
     }),
   );
 }

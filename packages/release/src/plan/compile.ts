@@ -19,6 +19,7 @@ import type { SourceFacts } from '../model/source-facts.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { checkAdmission } from './admit.ts';
+import { checkCapacity } from './check-capacity.ts';
 import { checkEnd } from './check-holding.ts';
 import { checkHost } from './check-host.ts';
 import { checkRehearsal } from './check-rehearsal.ts';
@@ -49,6 +50,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
   const faults: readonly ConfigFault[] = [
     ...checkHost(fleet, bound, machine, hostFacts),
     ...checkAdmission(asked, bound),
+    ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
   ];
   if (faults.length > 0) return refusedFaults(faults);

@@ -18,6 +18,10 @@ export interface HostQuestions {
   readonly directories: readonly string[];
   /** What runners are to show to their steps; it has to be there. */
   readonly mounts: readonly string[];
+  /** What runners are to pass to their steps. */
+  readonly devices?: readonly string[];
+  /** The directory whose file system must have the room that a recipe asks for. */
+  readonly disk?: string;
   /** Logins. */
   readonly users: readonly string[];
   /** Users and groups by name; those of every target's workload, and who may read, because no two may be the same. */
@@ -44,6 +48,10 @@ export interface HostFacts {
   readonly secrets: Readonly<Record<string, Evidence<'private' | 'readable-by-others' | 'not-a-file' | 'link'>>>;
   readonly directories: Readonly<Record<string, Evidence<Lineage>>>;
   readonly mounts: Readonly<Record<string, Evidence<Lineage>>>;
+  readonly devices?: Readonly<Record<string, Evidence<'character-device' | 'other'>>>;
+  /** Thousandths of a core that programs can use. */
+  readonly cpuMillis?: number;
+  readonly disk?: { readonly path: string; readonly freeBytes: Evidence<number> };
   /** The uid of each login. */
   readonly users: Readonly<Record<string, Evidence<number>>>;
   /** Absent where none was asked for. */
@@ -88,6 +96,8 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
     secrets: Object.values(binding.secret).flatMap(({ file }) => file ?? []),
     directories: alone ? [] : [...roots, ...Object.values(fleet.directories), fleet.root],
     mounts,
+    devices: Object.values(binding.runner).flatMap(({ devices }) => devices),
+    disk: binding.state?.root ?? fleet.directories.releases,
     users: binding.steward === undefined ? [] : [binding.steward.user],
     listen: listenAddresses(binding),
     sandbox: binding.state !== undefined,

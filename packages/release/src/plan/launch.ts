@@ -76,6 +76,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
       memoryBytes: limits.memory_bytes ?? null,
       processes: limits.processes ?? null,
       openFiles: limits.open_files ?? null,
+      ...(limits.cpu_millis === undefined ? {} : { cpuMillis: limits.cpu_millis }),
       logBytes: limits.log_bytes,
       logFiles: limits.log_files,
     },

@@ -304,3 +304,39 @@ test('I11: a mount may not lie in what the authority keeps or in a state, and ha
   // What holds one of them is admitted: the runner covers it.
   assert.ok(compile({ binding: sandboxed, host: { mounts: { '/opt/tools': seen(['/']) } } }).ok);
 });
+
+const messages = (outcome: Outcome<Plan>): string[] =>
+  faultsOf(refusalOf(outcome)).map(({ code, message }) => `${code} ${message}`);
+
+test('a limit of CPU reaches the plan, and the least that a recipe needs is held against binding and machine', () => {
+  const limited = change(bindingText, '[limits]', '[limits]\ncpu_millis = 500');
+  assert.equal(valueOf(compile({ binding: limited })).launch.limits.cpuMillis, 500);
+  const needy = change(recipeText, '[capacity]', '[capacity]\ncpu_millis = 2_000\ndisk_bytes = 100');
+  const host = (cpuMillis: number, free: number | null) => ({
+    cpuMillis,
+    disk: { path: '/srv/ghostlight', freeBytes: free === null ? unknown('no answer') : seen(free) },
+  });
+  assert.ok(compile({ recipe: needy, host: host(2_000, 100) }).ok);
+  assert.deepEqual(messages(compile({ recipe: needy, binding: limited, host: host(1_000, 99) })), [
+    'not-admitted the recipe needs 2000, limits.cpu_millis grants 500',
+    'capacity-short capacity.cpu_millis: the recipe needs 2000, this machine has 1000',
+    'capacity-short capacity.disk_bytes: the recipe needs 100, /srv/ghostlight has 99 free',
+  ]);
+  assert.deepEqual(messages(compile({ recipe: needy, host: host(2_000, null) })), [
+    'capacity-short capacity.disk_bytes: the recipe needs 100, and the free space could not be read',
+  ]);
+});
+
+test('I11: a runner gets character devices in /dev, and no others', () => {
+  const asking = (paths: readonly string[]) =>
+    compile({
+      binding: change(bindingText, 'kind = "host-native"', `kind = "bubblewrap"\ndevices = ${JSON.stringify(paths)}`),
+      host: { devices: { '/dev/kvm': seen('character-device'), '/dev/sda': seen('other'), '/dev/gone': absent } },
+    });
+  assert.partialDeepStrictEqual(valueOf(asking(['/dev/kvm'])).runners['build'], { devices: ['/dev/kvm'] });
+  assert.deepEqual(messages(asking(['/dev/sda', '/dev/gone', '/srv/node'])), [
+    'device-refused /dev/sda is not a character device',
+    'device-refused /dev/gone does not exist',
+    'device-refused /srv/node is not in /dev',
+  ]);
+});

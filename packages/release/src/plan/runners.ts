@@ -33,6 +33,7 @@ function compileRunner(name: string, asked: AskedRunner, binding: Binding): Runn
     kind: 'bubblewrap',
     ...common,
     mounts: grant.mount.map(({ source, destination = source }) => ({ source, destination })),
+    ...(grant.devices.length === 0 ? {} : { devices: grant.devices }),
     limits: {
       memoryBytes: grant.memory_bytes ?? null,
       processes: grant.processes ?? null,

@@ -42,7 +42,7 @@ export function withdrawnGrants(
 
 function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: HostFacts): readonly Grant[] {
   const interpreters = Object.values(binding.interpreter);
-  const limit = (name: 'memory_bytes' | 'processes' | 'open_files', had: number | null): Grant => [
+  const limit = (name: 'memory_bytes' | 'processes' | 'open_files' | 'cpu_millis', had: number | null): Grant => [
     ['limits', name],
     (had ?? Infinity) <= (binding.limits[name] ?? Infinity),
     had === null ? 'has no such limit' : `has ${had}`,
@@ -71,6 +71,7 @@ function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: Ho
     limit('memory_bytes', launch.limits.memoryBytes),
     limit('processes', launch.limits.processes),
     limit('open_files', launch.limits.openFiles),
+    limit('cpu_millis', launch.limits.cpuMillis ?? null),
   ];
 }
 

@@ -121,8 +121,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'service.protocol': ['protocol = "http"', 'protocol = "tcp"'],
   'state.store.*.kind': ['kind = "sqlite"', 'kind = "postgres"'],
   'conflicts.*': ['target = "ghostlight"', 'target = "ghostlight"\nconflicts = ["almanac"]'],
-  'capacity.cpu_millis': ['memory_bytes = 67_108_864', 'cpu_millis = 500'],
-  'capacity.disk_bytes': ['memory_bytes = 67_108_864', 'disk_bytes = 500'],
 };
 
 for (const { at, feature } of unsupportedInRecipe) {

@@ -8,6 +8,4 @@ export const unsupportedInRecipe: readonly Unsupported[] = [
   { at: ['dependency', '*'], feature: 'capability dependencies' },
   { at: ['ordering'], feature: 'startup ordering' },
   { at: ['conflicts', '*'], feature: 'conflicts' },
-  { at: ['capacity', 'cpu_millis'], feature: 'minimum CPU capacity' },
-  { at: ['capacity', 'disk_bytes'], feature: 'minimum disk capacity' },
 ];

@@ -13,6 +13,24 @@ export const buildErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'device-refused': {
+    reason: 'A device of a runner is missing, or is not a character device in /dev.',
+    remedy: 'Name character devices such as /dev/kvm in devices of the binding; a disk would expose all its files.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'capacity-short': {
+    reason: 'The machine has less CPU or free disk space than the recipe needs.',
+    remedy: 'Free disk space, bind the target to a larger machine, or lower [capacity] in the recipe.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'driver-cannot-confine': {
+    reason: 'The binding gives a program a network, mounts or devices, and its workload driver cannot do that.',
+    remedy: 'Set workload.driver to one that the message names, or remove the field.',
+    blame: 'user',
+    retry: 'final',
+  },
   'mount-refused': {
     reason: 'A runner’s mount would expose Idunn’s own files or a target’s state to a step.',
     remedy: 'Name a directory outside the fleet, its directories and every state root in mount of the binding.',

@@ -1,0 +1,24 @@
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Sections } from '../configuration/sections.ts';
+import type { BindingShape } from './schema.ts';
+
+/** What only a driver that confines its programs can give them, and the drivers that do. */
+const GIVEN_BY: readonly (readonly [field: 'network' | 'mount' | 'devices', drivers: readonly string[]])[] = [
+  ['network', ['systemd', 'container']],
+  ['mount', ['systemd', 'container']],
+  ['devices', ['systemd', 'container']],
+];
+
+/** A grant that the driver would ignore is refused: the operator would believe in a confinement that is not there. */
+export function checkWorkloadGrants(document: Document, { workload }: Sections<BindingShape>): ConfigFault[] {
+  if (workload === undefined) return [];
+  return GIVEN_BY.flatMap(([field, drivers]): ConfigFault[] => {
+    const value = workload[field];
+    const asked = Array.isArray(value) ? value.length > 0 : value !== undefined;
+    if (!asked || drivers.includes(workload.driver)) return [];
+    const others = drivers.map((driver) => `"${driver}"`).join(' or ');
+    const message = `workload.${field}: driver "${workload.driver}" cannot give it; choose ${others}`;
+    return [faultAt(document, ['workload', field], 'driver-cannot-confine', message)];
+  });
+}

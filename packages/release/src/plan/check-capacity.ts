@@ -1,0 +1,23 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { HostFacts } from './host-facts.ts';
+
+/** What the recipe needs at least, held against the machine as it is now. Nothing is reserved. */
+export function checkCapacity(
+  { recipe: { capacity }, document }: RecipeDocument,
+  bound: BindingDocument,
+  { cpuMillis, disk }: HostFacts,
+): readonly ConfigFault[] {
+  const short = (measure: 'cpu_millis' | 'disk_bytes', has: number | undefined, instead: string): ConfigFault[] => {
+    const least = capacity[measure];
+    // I10: what could not be measured is not enough.
+    if (least === undefined || least <= (has ?? 0)) return [];
+    const message = `capacity.${measure}: the recipe needs ${least}, ${instead}`;
+    return [faultAt(document, ['capacity', measure], 'capacity-short', message, bound.document.place(['node']))];
+  };
+  const free = disk?.freeBytes.kind === 'seen' ? disk.freeBytes.value : undefined;
+  const room = free === undefined ? 'and the free space could not be read' : `${disk?.path} has ${free} free`;
+  return [...short('cpu_millis', cpuMillis, `this machine has ${cpuMillis}`), ...short('disk_bytes', free, room)];
+}
