@@ -10,6 +10,7 @@ import {
   type Outcome,
   ok,
   openRecordStore,
+  pause,
   refusal,
   refused,
   type SqliteRecordStore,
@@ -145,7 +146,7 @@ async function openStore(file: string, { clock, timers }: DaemonHost): Promise<O
     } catch (error) {
       if (!(error instanceof StoreFault) || error.code !== 'store-locked') throw error;
       if (attempt === LOCK_WAIT.times) return refused(refusal('daemon-already-running', error.message));
-      await new Promise<void>((resolve) => void timers.after(LOCK_WAIT.everyMs, resolve));
+      await pause(timers, LOCK_WAIT.everyMs);
     }
   }
 }

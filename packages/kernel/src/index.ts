@@ -116,3 +116,4 @@ export {
 
 export { isPrivateAddress } from './private-address.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
+export { pause, unless, within } from './waiting.ts';

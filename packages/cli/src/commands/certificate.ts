@@ -1,4 +1,5 @@
 import { type Answer, answered, type CertificateAnswer, declined } from '@idunn/client';
+import { pause } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -95,7 +96,7 @@ async function afterOrder(
 ): Promise<Answer<CertificateAnswer>> {
   let now = first;
   while (now.ordering && environment.nowMs() < untilMs) {
-    await new Promise<void>((resolve) => void environment.after(LOOK_MS, resolve));
+    await pause(environment, LOOK_MS);
     const listed = await client.certificates(target);
     if (!listed.ok) return listed;
     const found = listed.value.certificates.find(({ name }) => name === first.name);

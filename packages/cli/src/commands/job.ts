@@ -1,4 +1,5 @@
 import { type Answer, declined, type JobRun } from '@idunn/client';
+import { pause } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -66,6 +67,6 @@ async function follow(
     attempt = job.current.attempt;
     // Nothing runs while the target is down, however long that is.
     if (job.nextAt === null || environment.nowMs() >= untilMs) return { ok: true, value: asked };
-    await new Promise<void>((resolve) => void environment.after(POLL_MS, resolve));
+    await pause(environment, POLL_MS);
   }
 }

@@ -7,6 +7,7 @@ import {
   type OutcomeLine,
   type RefusalAnswer,
 } from '@idunn/client';
+import { pause } from '@idunn/kernel';
 import type { ArtifactWord } from '../artifact-option.ts';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -125,7 +126,7 @@ async function submit(
   environment.err.write(`The ${who} disconnected before it answered; retrying for up to a minute.\n`);
   const untilMs = environment.nowMs() + ASK_AGAIN_TIMES * ASK_AGAIN_MS;
   for (let asked = 0; asked < ASK_AGAIN_TIMES && environment.nowMs() < untilMs; asked++) {
-    await new Promise<void>((resolve) => void environment.after(ASK_AGAIN_MS, resolve));
+    await pause(environment, ASK_AGAIN_MS);
     const answer = await client.command(request);
     if (answer.ok || !/^(?:daemon-unreachable$|host-)/.test(answer.refusal.code)) return answer;
   }

@@ -1,4 +1,5 @@
 import type { RegionAnswer, RegionMoves, RegionRequest } from '@idunn/client';
+import { pause } from '@idunn/kernel';
 import type { FollowOptions } from '../commands/follow.ts';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -131,7 +132,7 @@ async function follow(
       break;
     }
     if (![...moves.values()].some(isOpen) || nowMs >= untilMs) break;
-    await new Promise<void>((resolve) => void environment.after(LOOK_MS, resolve));
+    await pause(environment, LOOK_MS);
   }
   forget();
   return [...moves.values()];

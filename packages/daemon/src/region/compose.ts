@@ -4,7 +4,7 @@ import type { DeepReadonly, RegionAnswer } from '@idunn/client';
 import { createCopies, type ServiceStores } from '@idunn/drivers/copies';
 import { createFileCopies, startCleanUp } from '@idunn/drivers/file-copies';
 import { createBucket } from '@idunn/drivers/s3';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView, type Services } from '@idunn/region';
 import type { RegionSettings } from '@idunn/release';
 import { readRegionKey, routerKey } from './key.ts';
@@ -71,6 +71,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
       const read = await services.read(service);
       return read.kind === 'unknown' || (read.kind === 'seen' && read.value.busy);
     },
+    isArriving: (service) => region.claims().some((claim) => claim.service === service && !claim.settled),
     files: createFileCopies({ clock, timers, bucket }),
     alarm(service, problem) {
       own.alarm(service, problem);
@@ -128,7 +129,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
   async function until(holds: () => boolean): Promise<void> {
     const untilMs = clock.monotonicMs() + WRITTEN_WITHIN_MS;
     while (!holds() && clock.monotonicMs() < untilMs) {
-      await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
+      await pause(timers, LOOK_MS);
     }
   }
 

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { Agent } from 'node:https';
-import { type Clock, readTextFile, type Timers } from '@idunn/kernel';
+import { type Clock, pause, readTextFile, type Timers } from '@idunn/kernel';
 import type { AcmeAuthority } from '@idunn/release';
 import acme, { type Client } from 'acme-client';
 import { readIfThere } from '../files.ts';
@@ -53,7 +53,7 @@ export async function connect(
         const seen = await read();
         if (done(seen)) return seen;
         const askedMs = (notBeforeMs ?? 0) - clock.wallMs();
-        await new Promise<void>((resolve) => void timers.after(Math.max(waitMs, askedMs), resolve));
+        await pause(timers, Math.max(waitMs, askedMs));
       }
     },
   };

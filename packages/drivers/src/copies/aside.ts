@@ -1,10 +1,9 @@
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { refusal } from '@idunn/kernel';
+import { pause, refusal } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Copy, Kept } from '@idunn/region';
 import { KEEP_MS } from '../database-copies/means.ts';
-import { pause } from '../database-copies/waiting.ts';
 import { isThere } from '../sqlite-lease/exchange.ts';
 import { Turns } from '../turns.ts';
 import { sentence } from './attempt.ts';

@@ -187,6 +187,23 @@ test('a new path shows nothing until it holds the whole source', needs, async (t
   assert.deepEqual(await failOver(a, 2), [1]);
 });
 
+test('a new path is begun once the program serves, and at once for a flush', needs, async (t) => {
+  let [asked, copies] = [0, 0];
+  const isArriving = () => ++asked > 0;
+  const { a, b } = await region(t, { isArriving }, (bucket) => ({
+    ...bucket,
+    copy: (from, to) => (copies++, bucket.copy(from, to)),
+  }));
+  await serve(a);
+  const copy = await finish(a);
+  given(await b.copies.install('shop', take(copy, 'end')));
+  given(await b.copies.send('shop', 2, copy));
+  await until('it has asked again', () => asked > 1);
+  assert.equal(copies, 0);
+  await finish(b, 2);
+  assert.deepEqual(await failOver(a, 2), [1]);
+});
+
 test('a home that cannot flush is refused in time, goes on, and later takes its own data again', needs, async (t) => {
   let isAway = false;
   const { a, b, fulls } = await region(t, {}, (bucket) => ({

@@ -1,7 +1,6 @@
-import { absent, type Code, type Evidence, type Outcome, seen } from '@idunn/kernel';
+import { absent, type Code, type Evidence, type Outcome, seen, within } from '@idunn/kernel';
 import type { Copy, FollowPace } from '@idunn/region';
 import { DatabaseCopier } from '../database-copies/driver.ts';
-import { within } from '../database-copies/waiting.ts';
 import { Turns } from '../turns.ts';
 import { Asides } from './aside.ts';
 import { all, attempt, look, must } from './attempt.ts';

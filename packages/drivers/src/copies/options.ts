@@ -30,6 +30,8 @@ export interface CopiesOptions {
   readonly storesOf: (service: string) => Promise<Outcome<ServiceStores>>;
   /** Whether a deployment is at work on the service. No new log and no proof begins meanwhile. */
   readonly isBusy: (service: string) => Promise<boolean>;
+  /** Whether the service has come here and does not serve yet. Its first copy waits a little for that. */
+  readonly isArriving?: (service: string) => boolean;
   /** The copier of stores of files. */
   readonly files: StoreCopier;
   /** Told what a person must know, such as a copy that differed from its database. */

@@ -1,8 +1,8 @@
+import { pause } from '@idunn/kernel';
 import type { Following, FollowPace } from '@idunn/region';
 import { messageOf } from '../errors.ts';
 import type { FollowedDatabase } from './followed.ts';
 import type { Means } from './means.ts';
-import { pause } from './waiting.ts';
 
 /** How often it asks for the next piece and lists all, and how old the last look at a current copy may be. */
 const PACES = {

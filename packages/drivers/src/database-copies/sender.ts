@@ -1,3 +1,4 @@
+import { pause, within } from '@idunn/kernel';
 import { must } from '../copies/attempt.ts';
 import type { StorePlace, StorePosition, StoreSending } from '../copies/store-copier.ts';
 import { messageOf } from '../errors.ts';
@@ -9,12 +10,13 @@ import { guardedOf, type Means } from './means.ts';
 import type { Span } from './piece.ts';
 import { PieceShelf } from './shelf.ts';
 import { keepUp } from './upkeep.ts';
-import { pause, within } from './waiting.ts';
 
 const COPIES_AT_ONCE = 16;
 const RETRY_MS = 25;
 /** A request that cannot be withdrawn is waited for so long. What lands later is after every named position. */
 const END_MS = 2_000;
+/** The first copy under a stamp lets the program start first: it looks so often whether that is over, and so long. */
+const ARRIVAL = { everyMs: 25, withinMs: 3_000 } as const;
 
 /** Has one database cut at intervals, and uploads the pieces in their order. */
 export class Sender {
@@ -24,6 +26,7 @@ export class Sender {
   readonly #means: Means;
   readonly #store: StorePlace;
   readonly #ending = new AbortController();
+  readonly #flushing = new AbortController();
   readonly #turns = new Turns();
   readonly #loops: Promise<unknown>;
   /** What the bucket holds; `null` when it must be asked. */
@@ -41,6 +44,7 @@ export class Sender {
   /** Stores all that is committed, sees the bucket list it, and answers the position. */
   async flush(withinMs: number): Promise<number> {
     const { timers } = this.#means;
+    this.#flushing.abort();
     const asking = new AbortController();
     const flushed = async (): Promise<number | 'late'> => {
       while (!asking.signal.aborted && !this.#ending.signal.aborted) {
@@ -131,6 +135,7 @@ export class Sender {
   /** Begins the path with the source, inside the bucket. Answers the position reached: 0 if the source has gone. */
   async #seed(base: StorePosition): Promise<number> {
     const { bucket } = this.#means;
+    await this.#arrival();
     const source = new PieceShelf(bucket, this.#store, base.stamp);
     const [full, ...changes] = chainTo(await source.list(), 0, base.position) ?? [];
     if (full === undefined) return 0;
@@ -142,6 +147,16 @@ export class Sender {
       for (const copied of await Promise.all(copies)) must(copied);
     }
     return base.position;
+  }
+
+  /** Seeding grows with the data, and would slow the start for which clients wait. Nothing is written before that. */
+  async #arrival(): Promise<void> {
+    const { clock, timers, isArriving } = this.#means;
+    const signal = AbortSignal.any([this.#ending.signal, this.#flushing.signal]);
+    const untilMs = clock.monotonicMs() + ARRIVAL.withinMs;
+    while (isArriving?.(this.#store.service) === true && !signal.aborted && clock.monotonicMs() < untilMs) {
+      await pause(timers, ARRIVAL.everyMs, signal);
+    }
   }
 
   #say(change: Partial<StoreSending>): void {

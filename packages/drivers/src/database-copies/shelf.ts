@@ -18,6 +18,9 @@ const AHEAD = { pieces: 16, mostBytes: 262_144 } as const;
 /** An upload beyond this size tells how far it is. */
 const COUNTED_BYTES = 8 * 1_048_576;
 
+/** One sync of gigabytes would stall every commit on the same disk for seconds. */
+const UNSYNCED_BYTES = 16 * 1_048_576;
+
 function seenOf<T>(evidence: Evidence<T>): T | null {
   if (evidence.kind === 'unknown') throw new Error(evidence.because);
   return evidence.kind === 'seen' ? evidence.value : null;
@@ -107,6 +110,7 @@ export async function applyPiece(file: FileHandle, span: Span, bytes: Bytes, sig
   await using piece = await openPiece(bytes);
   const { head, pages } = piece;
   if (head.from !== span.from || head.to !== span.to) throw new Damaged(`the piece ${nameOf(span)} holds another`);
+  let unsyncedBytes = 0;
   for await (const batch of pages) {
     signal.throwIfAborted();
     if (isFull(head) && batch.length < head.pages) await needRoom(file);
@@ -115,6 +119,10 @@ export async function applyPiece(file: FileHandle, span: Span, bytes: Bytes, sig
       const { bytesWritten } = await file.writev(buffers, ((run[0]?.number ?? 0) - 1) * head.pageBytes);
       if (bytesWritten !== run.length * head.pageBytes) throw new Error('the disk is full');
     }
+    unsyncedBytes += batch.length * head.pageBytes;
+    if (unsyncedBytes < UNSYNCED_BYTES) continue;
+    await file.datasync();
+    unsyncedBytes = 0;
   }
   await file.truncate(head.pages * head.pageBytes);
 }

@@ -1,6 +1,6 @@
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { refusal } from '@idunn/kernel';
+import { pause, refusal, unless } from '@idunn/kernel';
 import { readNote, writeNote } from '../copies/notes.ts';
 import type { StorePlace, StoreSending } from '../copies/store-copier.ts';
 import { messageOf } from '../errors.ts';
@@ -11,7 +11,6 @@ import { Damaged, firstOfEach, openPiece, type Pages, writePiece } from './piece
 import { inspect, restore } from './restore.ts';
 import type { PieceShelf, StoredPiece } from './shelf.ts';
 import { thinning } from './thinning.ts';
-import { pause, unless } from './waiting.ts';
 
 interface Sent {
   readonly order: HoldOrder;

@@ -7,6 +7,7 @@ import {
   isDigest,
   type Outcome,
   ok,
+  pause,
   refusal,
   refused,
   risingId,
@@ -143,7 +144,7 @@ async function commanded({ client, timers }: FleetOptions, request: Parameters<C
   for (let repeat = 0; ; repeat += 1) {
     const answer = await client.command(request);
     if (answer.ok || answer.refusal.code !== 'daemon-unreachable' || repeat === REPEATS) return answer;
-    await new Promise<void>((resolve) => timers.after(REPEAT_MS, resolve));
+    await pause(timers, REPEAT_MS);
   }
 }
 

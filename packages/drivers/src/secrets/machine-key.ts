@@ -1,10 +1,10 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type Outcome, ok, type RecordKey, refusal, refused, replaceFile } from '@idunn/kernel';
+import { decryptFor, encryptFor } from './cipher.ts';
 import { readSecretFile } from './file.ts';
 
-const CIPHER = 'aes-256-gcm';
-const [KEY_BYTES, NONCE_BYTES, TAG_BYTES] = [32, 12, 16];
+const KEY_BYTES = 32;
 
 /** The newest first. There are several only until a rotation has ended. */
 export type MachineKeys = readonly Buffer[];
@@ -31,27 +31,13 @@ export async function writeKeys(file: string, keys: MachineKeys): Promise<Outcom
 }
 
 /** A ciphertext is bound to its record, so that it cannot stand in for another secret. */
-const placeOf = ({ kind, id }: RecordKey): Buffer => Buffer.from(`${kind}/${id}`);
+const placeOf = ({ kind, id }: RecordKey): string => `${kind}/${id}`;
 
 export function encrypt([key]: MachineKeys, place: RecordKey, bytes: Buffer): string {
   if (key === undefined) throw new TypeError('there is no key');
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, key, nonce).setAAD(placeOf(place));
-  const text = Buffer.concat([cipher.update(bytes), cipher.final()]);
-  return Buffer.concat([nonce, cipher.getAuthTag(), text]).toString('base64');
+  return encryptFor(key, placeOf(place), bytes);
 }
 
 /** `null` when none of the keys encrypted it for this record. */
-export function decrypt(keys: MachineKeys, place: RecordKey, encrypted: string): Buffer | null {
-  const bytes = Buffer.from(encrypted, 'base64');
-  for (const key of keys) {
-    try {
-      const decipher = createDecipheriv(CIPHER, key, bytes.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
-      decipher.setAAD(placeOf(place)).setAuthTag(bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES));
-      return Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()]);
-    } catch {
-      // Another key may fit.
-    }
-  }
-  return null;
-}
+export const decrypt = (keys: MachineKeys, place: RecordKey, encrypted: string): Buffer | null =>
+  keys.reduce<Buffer | null>((bytes, key) => bytes ?? decryptFor(key, placeOf(place), encrypted), null);

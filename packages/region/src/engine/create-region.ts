@@ -61,6 +61,8 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   }
 
   async function look(): Promise<RegionView> {
+    // `drain` looks several times a second. Those requests would lengthen the very cut that it waits for.
+    await claims.afterCuts(LOOK_WITHIN_MS);
     const read = Promise.withResolvers<unknown>();
     const withdraw = ports.timers.after(LOOK_WITHIN_MS, () => read.resolve(null));
     await Promise.race([read.promise, Promise.all([members.refresh(), claims.refresh()])]).finally(withdraw);

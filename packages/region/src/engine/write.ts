@@ -3,6 +3,7 @@ import {
   canonicalJson,
   decodeJson,
   type Evidence,
+  pause,
   type Shape,
   seen,
   type Timers,
@@ -88,7 +89,7 @@ export async function settleWrite<T extends { readonly write: string }>(
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
     const result = await attemptWrite(bucket, write);
     if (result.kind !== 'unsettled' || clock.monotonicMs() + pauseMs > untilMs) return result;
-    await new Promise<void>((resolve) => timers.after(pauseMs, resolve));
+    await pause(timers, pauseMs);
   }
 }
 

@@ -63,6 +63,8 @@ export const claimSchema = z.strictObject({
   attempts: z.int().nonnegative(),
   /** How long the program's start took when it last arrived. */
   startMs: z.number().exactOptional(),
+  /** From the last take to the admission; `null` where no one daemon saw both. The old home adds it to its cut. */
+  arrivalMs: z.number().nullable().exactOptional(),
   losses: z.array(lossSchema).max(LOSSES_KEPT).readonly(),
 });
 export type Claim = z.infer<typeof claimSchema>;

@@ -31,6 +31,8 @@ export interface Claims {
   refresh(): Promise<boolean>;
   /** Services that are leaving, arriving or being prepared for on this machine. */
   moving(): readonly string[];
+  /** Resolves when this machine takes part in no cut, or after `withinMs`. */
+  afterCuts(withinMs: number): Promise<void>;
   troubles(): readonly Trouble[];
   subscribe(listener: (event: MoveEvent) => void): void;
 }

@@ -1,7 +1,7 @@
+import { decryptFor, encryptFor } from '@idunn/drivers';
 import { type Digest, digestJson } from '@idunn/kernel';
 import { type RouteTls, rebased, type SecretGrant } from '@idunn/release';
 import { derivedKey, type RegionKey, readRegionKeys } from '../key.ts';
-import { decrypt, encrypt } from './cipher.ts';
 import { filesOf, keepText, readText } from './files.ts';
 
 /** What a service needs beside its package, and nobody outside the region may read. Only its home writes it. */
@@ -38,12 +38,12 @@ export const ANY_FLEET = '/{fleet}';
 const placeOf = (service: string): string => `idunn.sealed-secrets/v1 ${service}`;
 
 export const sealBundle = (key: RegionKey, service: string, bundle: Bundle): string =>
-  encrypt(derivedKey(key, 'secrets'), placeOf(service), JSON.stringify(bundle));
+  encryptFor(derivedKey(key, 'secrets'), placeOf(service), JSON.stringify(bundle));
 
 /** `null` when none of the keys sealed it. */
 export function openBundle(keys: readonly RegionKey[], service: string, sealed: string): Bundle | null {
   for (const key of keys) {
-    const text = decrypt(derivedKey(key, 'secrets'), placeOf(service), sealed);
+    const text = decryptFor(derivedKey(key, 'secrets'), placeOf(service), sealed)?.toString() ?? null;
     if (text !== null) return JSON.parse(text);
   }
   return null;

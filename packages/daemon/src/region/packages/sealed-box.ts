@@ -7,7 +7,7 @@ import {
   hkdfSync,
   type KeyObject,
 } from 'node:crypto';
-import { decrypt, encrypt } from './cipher.ts';
+import { decryptFor, encryptFor } from '@idunn/drivers';
 
 /** A text that only the holder of one Ed25519 key can read. */
 export interface SealedBox {
@@ -51,9 +51,16 @@ const sharedKey = (privateKey: KeyObject, publicKey: KeyObject, ephemeral: strin
 export function sealBox(recipient: string, text: string): SealedBox {
   const { privateKey, publicKey } = generateKeyPairSync('x25519');
   const ephemeral = publicKey.export({ format: 'jwk' }).x ?? '';
-  return { ephemeral, encrypted: encrypt(sharedKey(privateKey, exchangeKeyOf(recipient), ephemeral), recipient, text) };
+  return {
+    ephemeral,
+    encrypted: encryptFor(sharedKey(privateKey, exchangeKeyOf(recipient), ephemeral), recipient, text),
+  };
 }
 
 /** `null` when it is for somebody else. */
 export const openBox = (recipient: string, privateKey: KeyObject, { ephemeral, encrypted }: SealedBox): string | null =>
-  decrypt(sharedKey(exchangeSecretOf(privateKey), publicKeyOf(ephemeral), ephemeral), recipient, encrypted);
+  decryptFor(
+    sharedKey(exchangeSecretOf(privateKey), publicKeyOf(ephemeral), ephemeral),
+    recipient,
+    encrypted,
+  )?.toString() ?? null;

@@ -1,10 +1,9 @@
 import { join } from 'node:path';
-import type { Clock, Timers } from '@idunn/kernel';
+import { type Clock, pause, type Timers, within } from '@idunn/kernel';
 import { removeNote } from '../../copies/notes.ts';
 import type { StorePosition } from '../../copies/store-copier.ts';
 import { Turns } from '../../turns.ts';
 import { writePiece } from '../piece.ts';
-import { pause, within } from '../waiting.ts';
 import { Cutter } from './cutter.ts';
 import { allPages } from './log.ts';
 import { settleLog, tidyLog } from './new-log.ts';

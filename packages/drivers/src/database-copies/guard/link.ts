@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SMALL_HEAP, type Timers } from '@idunn/kernel';
+import { pause, SMALL_HEAP, type Timers } from '@idunn/kernel';
 import { startHelper } from '@idunn/kernel/helper';
 import { ControlLink, outcomeOf } from '../../helper/link.ts';
-import { pause } from '../waiting.ts';
 import { GUARD_VERSION, type GuardProtocol } from './protocol.ts';
 
 const MAIN = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url));

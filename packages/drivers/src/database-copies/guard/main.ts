@@ -2,12 +2,11 @@
 import { closeSync, existsSync, writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { parseArgs } from 'node:util';
-import { holdLock, listenPrivately, refusal, systemClock, systemTimers } from '@idunn/kernel';
+import { holdLock, listenPrivately, pause, refusal, systemClock, systemTimers } from '@idunn/kernel';
 import { readLines, writeLine } from '@idunn/kernel/helper';
 import { messageOf } from '../../errors.ts';
 import { isBusy } from '../../sqlite-lease/store-connection.ts';
 import { Turns } from '../../turns.ts';
-import { pause } from '../waiting.ts';
 import { LogGuard } from './guard.ts';
 import { readMarkRow, writeMarkRow } from './mark-row.ts';
 import { withConnection } from './open-database.ts';

@@ -1,6 +1,5 @@
-import type { Timers } from '@idunn/kernel';
+import { pause, type Timers } from '@idunn/kernel';
 import { isBusy } from '../../sqlite-lease/store-connection.ts';
-import { pause } from '../waiting.ts';
 import type { Cutter } from './cutter.ts';
 import { readIndex } from './log.ts';
 import type { OpenDatabase } from './open-database.ts';

@@ -15,6 +15,8 @@ export interface ActionResult {
   readonly survey?: Survey;
   readonly installed?: Installed;
   readonly arrived?: Arrived;
+  /** Of an arrival: the time since this daemon took the claim. */
+  readonly arrivalMs?: number;
   readonly copy?: Copy;
 }
 
@@ -39,6 +41,7 @@ export interface ServiceMemory {
   /** Packages whose program did not get ready under this stamp. */
   readonly tried: readonly Digest[];
   readonly arrival: { readonly startMs: number; readonly bytes: number } | null;
+  readonly arrivalMs: number | null;
   readonly bytes: number;
   /** Failures in a row, by action. */
   readonly failed: { readonly [kind in ActionKind]?: { readonly count: number; readonly why: Refusal } };
@@ -51,6 +54,7 @@ export const NO_MEMORY: ServiceMemory = {
   sent: null,
   tried: [],
   arrival: null,
+  arrivalMs: null,
   bytes: 0,
   failed: {},
 };
@@ -62,7 +66,7 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
   const { [action.kind]: _, ...failed } = before.failed;
   const memory = { ...before, failed };
   const did = (done: Done): ServiceMemory => ({ ...memory, done: { ...memory.done, ...done } });
-  const { stored, survey, installed, arrived, copy } = result;
+  const { stored, survey, installed, arrived, arrivalMs = null, copy } = result;
   switch (action.kind) {
     case 'record':
       return { ...memory, done: {} };
@@ -78,7 +82,7 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
       return { ...memory, sent: action.release };
     case 'arrive': {
       const arrival = { startMs: arrived?.startMs ?? 0, bytes: memory.bytes };
-      return { ...did({ arrived: true }), prepared: null, tried: [], arrival };
+      return { ...did({ arrived: true }), prepared: null, tried: [], arrival, arrivalMs };
     }
     case 'leave':
       return did({ left: true });

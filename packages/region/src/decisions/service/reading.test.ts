@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { evidence } from '../testing/evidence.ts';
+import type { Claim } from '../../model/claim.ts';
+import { aTenure, evidence, RELEASED } from '../testing/evidence.ts';
 import { aClaim, aPeer } from '../testing/peers.ts';
-import { readEveryMs } from './reading.ts';
+import { isInCut, readEveryMs } from './reading.ts';
 
 const claim = aClaim('shop', 'b');
 const services = [
@@ -23,4 +24,17 @@ test('a next home that is ready reads often, but not for ever', () => {
   const following = { stamp: 1, pace: 'close', state: 'current', problem: null } as const;
   const ready = evidence({ ...claim, next: 'a' }, { following });
   assert.deepEqual([readEveryMs(ready, 0), readEveryMs(ready, 60_000)], [25, 250]);
+});
+
+test('an old home reads often until the take, and is in the cut until the new home has settled', () => {
+  const open = { ...aClaim('shop', 'a'), home: null, source: RELEASED };
+  const taken = { ...open, home: claim.home, stamp: 2, settled: false };
+  const seenAs = (now: Claim, claimKnownForMs = 0) => {
+    const e = evidence(now, { tenure: aTenure('releasing', open), claimKnownForMs });
+    return [readEveryMs(e, 0), isInCut(e)];
+  };
+  assert.deepEqual(seenAs(open), [25, true]);
+  assert.deepEqual(seenAs(taken), [250, true]);
+  assert.deepEqual(seenAs(taken, 60_000), [1_000, false]);
+  assert.deepEqual(seenAs({ ...taken, settled: true }), [1_000, false]);
 });

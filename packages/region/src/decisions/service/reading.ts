@@ -18,12 +18,26 @@ export function readEveryMs(e: ServiceEvidence, readyForMs: number): number | nu
   const claim = known(e.claim);
   if (claim === null) return e.claim.kind === 'unknown' ? UNSETTLED_READ_MS : null;
   if (isRemoved(claim)) return null;
-  if (followedOf(e)?.state === 'ready') return readyForMs < HURRY_MS ? CUT_READ_MS : WAITING_READ_MS;
-  const hasReleased = e.tenure?.phase === 'releasing' && claim.stamp <= e.tenure.claim.stamp + 1;
-  const isCut = hasReleased && (claim.home === null || !claim.settled) && !isSameRun(claim.home, e.me);
-  if (isCut && e.claimKnownForMs < HURRY_MS) return CUT_READ_MS;
-  if (isSameRun(claim.home, e.me)) return e.heardStamp > claim.stamp ? UNSETTLED_READ_MS : null;
+  const isTaken = isSameRun(claim.home, e.me);
+  if (followedOf(e)?.state === 'ready' && !isTaken) return readyForMs < HURRY_MS ? CUT_READ_MS : WAITING_READ_MS;
+  // Held requests go on to the new home as soon as it has taken the claim. Nobody waits for the news that it settled.
+  if (awaitsSuccessor(e, claim)) return claim.home === null ? CUT_READ_MS : WAITING_READ_MS;
+  if (isTaken) return e.heardStamp > claim.stamp ? UNSETTLED_READ_MS : null;
   return isAtRest(e, claim) ? null : UNSETTLED_READ_MS;
+}
+
+/** This machine is one of the two of a cut, so clients wait for what it does now. */
+export function isInCut(e: ServiceEvidence): boolean {
+  const claim = known(e.claim);
+  if (claim === null) return false;
+  const isArriving = isSameRun(claim.home, e.me) && !claim.settled && claim.source?.how === 'released';
+  return e.tenure?.phase === 'leaving' || awaitsSuccessor(e, claim) || (isArriving && e.claimKnownForMs < HURRY_MS);
+}
+
+function awaitsSuccessor(e: ServiceEvidence, claim: Claim): boolean {
+  const hasReleased = e.tenure?.phase === 'releasing' && claim.stamp <= e.tenure.claim.stamp + 1;
+  const isOpen = (claim.home === null || !claim.settled) && !isSameRun(claim.home, e.me);
+  return hasReleased && isOpen && e.claimKnownForMs < HURRY_MS;
 }
 
 /** The home beats, and says that it holds this very claim. */

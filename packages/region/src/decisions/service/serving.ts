@@ -51,7 +51,7 @@ function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDe
 function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): ServiceDecision | null {
   const local = known(e.local);
   const sealed = local?.state === 'admitted' ? local.admitted : null;
-  const { stored, arrival } = e.memory;
+  const { stored, arrival, arrivalMs } = e.memory;
   const isStored = stored !== null && stored.sealed.plan === sealed?.plan && stored.sealed.release === sealed.release;
   if (sealed !== null && !isStored && !e.resting.includes('store-package')) return { kind: 'store-package', sealed };
   const isKnown = sealed === null || isStored;
@@ -64,7 +64,8 @@ function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): Ser
   }
   const avoid = claim.release === release ? claim.avoid : [];
   const start = arrival === null ? {} : { startMs: arrival.startMs };
-  return writeClaim(e, claim, { settled: true, attempts: 0, wanted, release, needs, avoid, ...start });
+  const took = claim.settled || claim.source === null ? {} : { arrivalMs };
+  return writeClaim(e, claim, { settled: true, attempts: 0, wanted, release, needs, avoid, ...start, ...took });
 }
 
 /** A deployment that failed leaves its package in the mark, and a restored backup brings an old mark or none. */

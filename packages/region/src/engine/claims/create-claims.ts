@@ -1,5 +1,6 @@
 import { canonicalJson } from '@idunn/kernel';
 import { known } from '../../decisions/service/evidence.ts';
+import { isInCut } from '../../decisions/service/reading.ts';
 import { followedOf, hostedOf, troublesOf } from '../../decisions/service/report.ts';
 import { standingOf } from '../../decisions/service/standing.ts';
 import type { BeatReport } from '../../model/beat.ts';
@@ -22,6 +23,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   const actors = new Map<string, ServiceActor>();
   const hearers = { events: [] as ((event: MoveEvent) => void)[], standings: [] as ((service: string) => void)[] };
   /** Targets without an actor that were told `unknown`. */
+  const cutWaiters = new Set<() => void>();
   const waiting = new Set<string>();
   let life: 'new' | 'running' | 'stopped' = 'new';
   let claims: readonly Claim[] = [];
@@ -60,6 +62,7 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   function report(): void {
     reporting = null;
     const all = [...actors.values()].map((actor) => ({ actor, e: actor.state.evidence() }));
+    if (!all.some(({ e }) => isInCut(e))) for (const resume of cutWaiters) resume();
     const next: BeatReport = {
       services: all.flatMap(({ e }) => hostedOf(e) ?? []),
       copies: all.flatMap(({ e }) => followedOf(e) ?? []),
@@ -163,6 +166,15 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
           claim !== null && claim.next !== null && (claim.next === member || claim.home?.member === member);
         return isNamed || state === 'arriving' || state === 'leaving' ? [service] : [];
       }),
+    async afterCuts(withinMs) {
+      if (![...actors.values()].some(({ state }) => isInCut(state.evidence()))) return;
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const withdraw = timers.after(withinMs, resolve);
+      cutWaiters.add(resolve);
+      await promise;
+      cutWaiters.delete(resolve);
+      withdraw();
+    },
     troubles: (): readonly Trouble[] => [
       ...[...actors].flatMap(([subject, { state, trouble }]) =>
         [...(trouble === undefined ? [] : [trouble]), ...troublesOf(state.evidence())].map((one) => ({

@@ -7,8 +7,10 @@ import { readEveryMs } from '../../decisions/service/reading.ts';
 import { edgeOf, followedOf } from '../../decisions/service/report.ts';
 import { isDeposed, liveTenure, standingOf } from '../../decisions/service/standing.ts';
 import type { Cut } from '../../model/beat.ts';
+import type { Claim } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
 import type { ClaimsContext } from './context.ts';
+import { CutTimer } from './cut-timer.ts';
 import { EdgeKeeper } from './edge-keeper.ts';
 import { ServiceState } from './service-state.ts';
 
@@ -31,7 +33,7 @@ export class ServiceActor {
   #timer: { readonly atMs: number; readonly cancel: () => void } | null = null;
   #readAtMs = Number.NEGATIVE_INFINITY;
   #readySinceMs: number | null = null;
-  #leaving: { readonly stamp: number; readonly sinceMs: number } | null = null;
+  #leaving: CutTimer | null = null;
 
   constructor(context: ClaimsContext, service: string, tenure: Tenure | null) {
     this.#context = context;
@@ -81,7 +83,7 @@ export class ServiceActor {
       // The router must know of the move before it loses or gains a member.
       if (decision.kind === 'leave' || decision.kind === 'arrive') await this.#edge.keep(undefined);
       if (decision.kind === 'leave' && e.tenure?.phase === 'leaving') {
-        this.#leaving = { stamp: e.tenure.claim.stamp, sinceMs: ports.clock.monotonicMs() };
+        this.#leaving = new CutTimer(e.tenure.claim.stamp, ports.clock.monotonicMs());
       }
       await this.state.act(decision, version);
     }
@@ -97,7 +99,7 @@ export class ServiceActor {
     this.#fenceAtOnce(e);
     if (e.sending !== null && claim !== null && claim.next !== null) this.#context.ports.copies.hasten?.(this.#service);
     void this.#edge.keep(claim === null ? undefined : edgeOf(claim, e.peers));
-    if (claim !== null && claim.settled && claim.stamp > (this.#leaving?.stamp ?? claim.stamp)) void this.#endCut();
+    if (claim !== null) void this.#timeCut(claim);
     this.#schedule(e);
     this.#context.reportChanged();
   }
@@ -113,13 +115,12 @@ export class ServiceActor {
     this.#context.ports.services.leave(this.#service).then((left) => left.ok || tryAgain(), tryAgain);
   }
 
-  /** The cut lasts from the leave until this machine has read that the new home serves. */
-  async #endCut(): Promise<void> {
-    const leaving = this.#leaving;
-    if (leaving === null) return;
-    this.#leaving = null;
+  async #timeCut(claim: Claim): Promise<void> {
     const { clock, services } = this.#context.ports;
-    const cutMs = clock.monotonicMs() - leaving.sinceMs;
+    const leaving = this.#leaving;
+    const cutMs = leaving?.read(claim, clock.monotonicMs()) ?? null;
+    if (leaving === null || cutMs === null) return;
+    this.#leaving = null;
     const counts = await services.switchReport(this.#service).catch(() => null);
     const { held, failed } = counts?.kind === 'seen' ? counts.value : { held: null, failed: null };
     this.cut = { service: this.#service, stamp: leaving.stamp, cutMs, held, failed };

@@ -29,6 +29,7 @@ export class ServiceState {
   #mark: Evidence<Mark> = UNSEEN;
   #stale = { local: true, mark: true };
   #memory = NO_MEMORY;
+  #take: { readonly stamp: number; readonly atMs: number } | null = null;
   readonly #restUntilMs = new Map<ActionKind, number>();
   readonly #context: ClaimsContext;
   readonly #service: string;
@@ -93,6 +94,9 @@ export class ServiceState {
   async act(action: ServiceAction, over: string | null): Promise<Outcome<ActionResult>> {
     const { ports } = this.#context;
     const stamp = known(this.view.claim)?.stamp;
+    if (action.kind === 'write-claim' && action.claim.stamp !== stamp) {
+      this.#take = { stamp: action.claim.stamp, atMs: ports.clock.monotonicMs() };
+    }
     const outcome = await this.#perform(action, over);
     const isCurrent = stamp === undefined || stamp === known(this.view.claim)?.stamp;
     if (outcome.ok) this.#succeeded(action, outcome.value);
@@ -127,7 +131,9 @@ export class ServiceState {
   }
 
   #succeeded(action: ServiceAction, result: ActionResult): void {
-    this.#memory = afterSuccess(this.#memory, action, result);
+    const take = action.kind === 'arrive' && action.stamp === this.#take?.stamp ? this.#take : null;
+    const took = take === null ? {} : { arrivalMs: this.#context.ports.clock.monotonicMs() - take.atMs };
+    this.#memory = afterSuccess(this.#memory, action, { ...result, ...took });
     if (action.kind === 'write-mark' || action.kind === 'finish') this.#mark = seen(action.mark);
     if (result.installed !== undefined) this.#mark = seen(result.installed.mark);
     if (action.kind !== 'record') return;

@@ -5,7 +5,7 @@ const NONCE_BYTES = 12;
 const HEAD_BYTES = NONCE_BYTES + 16;
 
 /** Nonce, tag and ciphertext in base64. `place` is authenticated, so that the text cannot stand in for another. */
-export function encrypt(key: Buffer, place: string, text: string): string {
+export function encryptFor(key: Buffer, place: string, text: Buffer | string): string {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(place));
   const bytes = Buffer.concat([cipher.update(text), cipher.final()]);
@@ -13,12 +13,12 @@ export function encrypt(key: Buffer, place: string, text: string): string {
 }
 
 /** `null` unless this key encrypted it for this place. */
-export function decrypt(key: Buffer, place: string, encrypted: string): string | null {
+export function decryptFor(key: Buffer, place: string, encrypted: string): Buffer | null {
   const bytes = Buffer.from(encrypted, 'base64');
   try {
     const decipher = createDecipheriv(CIPHER, key, bytes.subarray(0, NONCE_BYTES), { authTagLength: 16 });
     decipher.setAAD(Buffer.from(place)).setAuthTag(bytes.subarray(NONCE_BYTES, HEAD_BYTES));
-    return Buffer.concat([decipher.update(bytes.subarray(HEAD_BYTES)), decipher.final()]).toString();
+    return Buffer.concat([decipher.update(bytes.subarray(HEAD_BYTES)), decipher.final()]);
   } catch {
     return null;
   }

@@ -1,7 +1,7 @@
-import type { Timers } from '@idunn/kernel';
+import type { Timers } from './clock.ts';
 
 /** Resolves after `ms`, or as soon as `signal` is aborted. */
-export function pause(timers: Timers, ms: number, signal?: AbortSignal): Promise<void> {
+export function pause(timers: Pick<Timers, 'after'>, ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) return resolve();
     const done = (): void => {

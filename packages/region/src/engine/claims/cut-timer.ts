@@ -1,0 +1,22 @@
+import type { Claim } from '../../model/claim.ts';
+
+/** Times one cut from the leave to the admission at the new home. No clocks of two machines are compared. */
+export class CutTimer {
+  readonly stamp: number;
+  readonly #leftMs: number;
+  #takenMs: number | null = null;
+
+  constructor(stamp: number, nowMs: number) {
+    this.stamp = stamp;
+    this.#leftMs = nowMs;
+  }
+
+  /** The length of the cut, once the claim says that it is over. Where the new home cannot say, it lasts until now. */
+  read(claim: Pick<Claim, 'stamp' | 'settled' | 'arrivalMs'>, nowMs: number): number | null {
+    if (claim.stamp <= this.stamp) return null;
+    this.#takenMs ??= nowMs;
+    if (!claim.settled) return null;
+    const arrivalMs = claim.stamp === this.stamp + 1 ? (claim.arrivalMs ?? null) : null;
+    return Math.min(nowMs, arrivalMs === null ? nowMs : this.#takenMs + arrivalMs) - this.#leftMs;
+  }
+}
