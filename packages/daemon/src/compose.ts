@@ -175,6 +175,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       drivers.attendant.letGo();
       drivers.link.close();
       drivers.bootstrap.close();
+      drivers.routes.close();
       drivers.router.close();
       await drivers.lease.close();
       drivers.workload.close();
@@ -250,7 +251,7 @@ async function engineOver(
       on: () => local,
       // Planning refuses a binding that names another machine.
       machineOf: () => machine.name,
-      route: drivers.router,
+      route: drivers.routes,
       home,
       freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),

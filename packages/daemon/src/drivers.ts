@@ -31,6 +31,7 @@ import {
   type ObserverDriver,
   type ProcessDriver,
   type Reading,
+  type RouteDispatch,
   type RouterDriver,
   readSecret,
   routerBuild,
@@ -64,6 +65,8 @@ import { admitBindings } from './fleet/admit-bindings.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { assembleObserver } from './observer/installed-program.ts';
+import { admitRoute } from './routes/admit.ts';
+import { composeRoutes } from './routes/compose.ts';
 import { servedLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
@@ -84,7 +87,9 @@ export interface Drivers {
   readonly attendant: AttendantDriver;
   readonly lease: SqliteLease;
   readonly backup: BackupDriver;
+  /** The built-in router alone; what is about one route goes through `routes`. */
   readonly router: RouterDriver;
+  readonly routes: RouteDispatch;
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
@@ -213,6 +218,8 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       const planned = admitted.ok ? await local.plan(request, signal) : admitted;
       if (!planned.ok) return planned;
       const { plan } = planned.value;
+      const routable = await admitRoute(ground, plan);
+      if (!routable.ok) return routable;
       // A retained release is not built again.
       const needed = request.retained === undefined ? plannedSecrets(plan) : plan.launch.secrets;
       const readable = await checkReadable(plan.target, needed, secrets);
@@ -277,6 +284,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   });
   const routing = await router.ensure();
   if (!routing.ok) return routing;
+  const routes = await composeRoutes(ground, router, (activation, text) => workload.redact(activation, text));
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,
@@ -340,11 +348,12 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     attendant,
     lease,
     backup,
-    router: {
-      ...router,
+    router,
+    routes: {
+      ...routes,
       stage: async (target, route, members) =>
-        router.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
-    } satisfies RouterDriver,
+        routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
+    } satisfies RouteDispatch,
     acme: createAcmeDriver(directories.state, timers),
     link,
     bootstrap,

@@ -27,6 +27,8 @@ export interface RouteState {
   readonly members: readonly RouteMember[];
   /** Requests and streams that faults of the proxy's own ended lately; left out when there are none. */
   readonly faults?: number;
+  /** The proxy has not taken up what was published, or somebody changed Idunn's file there. */
+  readonly amiss?: { readonly kind: 'lagging' | 'edited'; readonly because: string };
 }
 
 export interface CertificateState {
@@ -88,6 +90,8 @@ export const ROUTE_DEFAULTS: RouteCapabilities = {
 export interface RoutePort {
   /** Left out: it has all of them. */
   readonly capabilities?: RouteCapabilities;
+  /** Where they differ from route to route; it goes before `capabilities`. */
+  capabilitiesOf?(contract: RouteContract): RouteCapabilities | undefined;
   /** What the proxy says it serves; `absent` when it is reachable and has no such route. */
   read(route: string): Promise<Evidence<RouteState>>;
   /** Renders, validates and acknowledges a snapshot with exactly these members, not yet served. */

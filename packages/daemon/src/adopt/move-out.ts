@@ -46,9 +46,9 @@ export async function releaseRoute(
 ): Promise<Outcome<Record<string, never>>> {
   const served = await new BackupKeeper(ground, drivers).servedPlan(target);
   for (const name of new Set([route ?? [], served?.route?.name ?? []].flat())) {
-    const read = await drivers.router.read(name);
+    const read = await drivers.routes.read(name);
     if (read.kind === 'seen' && read.value.members.some((one) => !one.incarnation.startsWith(`${target}@`))) continue;
-    const removed = await drivers.router.remove(name);
+    const removed = await drivers.routes.remove(name);
     if (!removed.ok) return removed;
   }
   return ok({});

@@ -178,9 +178,8 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
     '[endpoint]',
     '[[external_capability]]\nname = "c"\nschema = "c/1"\nendpoint = "e"\n[endpoint]',
   ],
-  'route.driver': ['[route]', '[route]\ndriver = "nginx-stream"'],
+  'route.driver': ['[route]', '[route]\ndriver = "nginx"'],
   'route.protocol': ['[route]', '[route]\nprotocol = "tcp"'],
-  'route.configuration': ['[route]', '[route]\nconfiguration = "/etc/nginx/conf.d/a.conf"'],
   'route.firewall': ['[route]', '[route]\nfirewall = true'],
   trust: ['[endpoint]', '[trust]\nanchors = "/a"\n[endpoint]'],
 };

@@ -1,6 +1,7 @@
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
+import { checkProxy } from '../proxies/check.ts';
 import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import type { BindingShape } from './schema.ts';
@@ -19,6 +20,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkSecretTables(document, binding.secret),
     ...checkEndpoint(document, binding),
     ...checkRoute(document, binding),
+    ...checkProxy(document, binding),
     ...checkRollout(document, binding),
     ...checkBackups(document, binding),
   ];

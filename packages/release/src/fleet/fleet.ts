@@ -155,7 +155,8 @@ function placesOf(route: BindingDocument['binding']['route']): readonly Claimed[
   if (route === undefined) return [];
   const { listen, redirect, protocol, tls } = route;
   const address = `${listen.host}:${listen.port}`;
-  const kind = tls === undefined ? protocol : `${protocol} over TLS`;
+  const through = route.driver === 'router' ? '' : ` through ${route.driver}`;
+  const kind = (tls === undefined ? protocol : `${protocol} over TLS`) + through;
   const names = route.names.length === 0 ? [''] : route.names;
   const claimed: Claimed[] = names
     .flatMap((name) => (route.prefixes ?? ['']).map((prefix) => name + prefix))
@@ -168,7 +169,7 @@ function placesOf(route: BindingDocument['binding']['route']): readonly Claimed[
     }));
   if (redirect === undefined) return claimed;
   const from = { address: `${redirect.host}:${redirect.port}`, name: null };
-  return [...claimed, { path: ['route', 'redirect'], key: from, kind: 'redirects', message: '' }];
+  return [...claimed, { path: ['route', 'redirect'], key: from, kind: `redirects${through}`, message: '' }];
 }
 
 /** The route's name: its own, else the target's; `null` without a route. */

@@ -5,6 +5,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { type Path } from '../configuration/path.ts';
 import { slotsOf } from '../configuration/slots.ts';
+import { rulesOf } from '../proxies/check.ts';
 import { slotNeeds } from '../recipe/checks.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { programsAsked, type Recipe } from '../recipe/schema.ts';
@@ -179,7 +180,10 @@ function checkPlaces(asked: RecipeDocument, bound: BindingDocument, not: Not, fa
 function checkProtocol({ recipe }: RecipeDocument, { binding }: BindingDocument, not: Not): void {
   const asked = recipe.service?.protocol;
   if (recipe.service?.routed !== true || asked === undefined || binding.route === undefined) return;
-  const { protocol } = binding.route;
+  const { protocol, driver } = binding.route;
+  if (asked === 'h2c' && rulesOf(binding.route)?.speaksH2c === false) {
+    not(['service', 'protocol'], ['route', 'driver'], `the service speaks h2c, and the driver "${driver}" does not`);
+  }
   if (asked === protocol || (asked === 'h2c' && protocol === 'http')) return;
   not(
     ['service', 'protocol'],

@@ -1,9 +1,8 @@
 import type { BindingDocument } from '../binding/parse.ts';
-import type { Binding } from '../binding/schema.ts';
 import { routeName } from '../fleet/fleet.ts';
 import type { RouteContract, RouteLimits, RouteTls } from '../model/plan.ts';
-
-type BoundRoute = NonNullable<Binding['route']>;
+import { rulesOf } from '../proxies/check.ts';
+import type { BoundRoute } from '../proxies/rules.ts';
 
 /** A move gives a program at least this long to start. */
 const MOVE_HOLD_MS = 15_000;
@@ -14,6 +13,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
   const name = routeName(bound);
   if (route === undefined || name === null) return null;
   const saysHold = Object.hasOwn(bound.document.value['route'] ?? {}, 'hold_ms');
+  const proxy = rulesOf(route)?.contract(route);
   return {
     name,
     listen: route.listen,
@@ -32,6 +32,8 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     ...(speaks === 'h2c' ? { serviceProtocol: speaks } : {}),
     ...(route.limits === undefined ? {} : { limits: compileLimits(route.limits) }),
     ...(region === undefined ? {} : { inRegion: true }),
+    ...(proxy === undefined ? {} : { proxy }),
+    ...(route.firewall ? { firewall: true } : {}),
   };
 }
 

@@ -118,6 +118,8 @@ function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Gr
   return [
     [['route', 'name'], name === route.name, `calls its route ${name}`],
     [['route', 'listen'], isEqual(listen, route.listen), `listens on ${listen.host}:${listen.port}`],
+    [['route', 'driver'], isEqual(used.proxy, route.proxy), `is carried by ${used.proxy?.driver ?? 'the router'}`],
+    [['route', 'firewall'], used.firewall !== true || route.firewall === true, 'is let through the firewall'],
     [['route', 'protocol'], protocol === route.protocol, `is routed as ${protocol}`],
     [['route', 'names'], hasNames, `answers for ${names.join(', ') || 'every name'}`],
     [['route', 'prefixes'], hasPrefixes, `answers under ${used.prefixes?.join(', ') ?? 'every path'}`],

@@ -7,4 +7,22 @@ export const proxiesErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'route-driver-unable': {
+    reason: "The binding asks for something that the route's driver cannot do.",
+    remedy: 'Change or remove the field that is named, or choose another route.driver.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'route-driver-changed': {
+    reason: 'The target is served through one route driver, and its binding names another.',
+    remedy: 'Put route.driver back. Or run idunn down TARGET and then idunn up TARGET; nothing serves in between.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'driver-unavailable': {
+    reason: 'The binding names a driver that cannot be used on this machine.',
+    remedy: 'Run idunn doctor, which says what the driver lacks, or choose another driver.',
+    blame: 'user',
+    retry: 'final',
+  },
 });

@@ -1,0 +1,108 @@
+import type { RouteEvent, RoutePort } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import type { ProxyDriver, ProxyName } from './port.ts';
+
+export type Carrier = 'router' | ProxyName;
+
+export interface DispatchOptions {
+  readonly router: RoutePort;
+  /** The proxies that have had a route of this fleet. */
+  readonly used: readonly ProxyName[];
+  readonly open: (name: ProxyName) => Promise<ProxyDriver>;
+}
+
+/** One port for all routes of a fleet, whoever carries them. */
+export interface RouteDispatch extends Required<Omit<RoutePort, 'capabilities'>> {
+  carrierOf(route: string): Carrier;
+  /** The routes that proxies have on record. */
+  proxied(): readonly string[];
+  close(): void;
+}
+
+export const carrierFor = ({ proxy }: Pick<RouteContract, 'proxy'>): Carrier =>
+  proxy === undefined ? 'router' : proxy.driver === 'haproxy' ? 'haproxy' : 'nginx';
+
+/** It keeps no record of its own: a route is a proxy's while that proxy has it on record, and else the router's. */
+export async function createRouteDispatch({ router, used, open }: DispatchOptions): Promise<RouteDispatch> {
+  const opening = new Map<ProxyName, Promise<ProxyDriver>>();
+  const opened = new Map<Carrier, ProxyDriver>();
+  const carriers = new Map<string, ProxyName>();
+  const listeners = new Set<(event: RouteEvent) => void>();
+  const tell = (event: RouteEvent): void => {
+    for (const listener of listeners) listener(event);
+  };
+  const carrierOf = (route: string): Carrier => carriers.get(route) ?? 'router';
+  const portOf = (route: string): RoutePort => opened.get(carrierOf(route)) ?? router;
+
+  async function load(name: ProxyName): Promise<ProxyDriver> {
+    const driver = await open(name);
+    for (const route of await driver.routes()) carriers.set(route, name);
+    driver.subscribe?.(tell);
+    opened.set(name, driver);
+    return driver;
+  }
+
+  function proxy(name: ProxyName): Promise<ProxyDriver> {
+    const driver = opening.get(name) ?? load(name);
+    opening.set(name, driver);
+    driver.catch(() => opening.delete(name));
+    return driver;
+  }
+
+  async function remove(route: string): Promise<Outcome<'removed'>> {
+    const removed = await portOf(route).remove(route);
+    if (removed.ok) carriers.delete(route);
+    return removed;
+  }
+
+  /** The old driver lets go first, so no two have a route on record, and the address is free for the new one. */
+  async function takeFromCarrier(route: string): Promise<Outcome<'removed'>> {
+    const served = await portOf(route).read(route);
+    if (served.kind === 'unknown') return refused(refusal('route-unreadable', served.because));
+    if (served.kind === 'absent' || served.value.members.length === 0) return remove(route);
+    return refused(refusal('route-driver-changed', `Route ${route} has a member in ${carrierOf(route)}.`));
+  }
+
+  router.subscribe?.(tell);
+  await Promise.all(used.map(proxy));
+  return {
+    carrierOf,
+    proxied: () => [...carriers.keys()],
+    capabilitiesOf(contract) {
+      const port = contract.proxy === undefined ? router : opened.get(carrierFor(contract));
+      // Until its first stage a driver is not loaded, and nothing is held, drained or observed.
+      return port?.capabilitiesOf?.(contract) ?? port?.capabilities;
+    },
+    async stage(target, contract, members) {
+      const carrier = carrierFor(contract);
+      const driver = carrier === 'router' ? null : await proxy(carrier);
+      const taken = carrier === carrierOf(contract.name) ? null : await takeFromCarrier(contract.name);
+      if (taken?.ok === false) return taken;
+      if (carrier === 'router' || driver === null) return router.stage(target, contract, members);
+      const staged = await driver.stage(target, contract, members);
+      // A stage that was refused may be on record all the same.
+      if (staged.ok || (await driver.routes()).includes(contract.name)) carriers.set(contract.name, carrier);
+      // A publication names no route, and may come from the next daemon.
+      return staged.ok ? ok({ ...staged.value, stage: `${carrier}:${staged.value.stage}` }) : staged;
+    },
+    async publish(staged) {
+      const name = (['haproxy', 'nginx'] as const).find((one) => staged.stage.startsWith(`${one}:`));
+      if (name === undefined) return router.publish(staged);
+      return (await proxy(name)).publish({ ...staged, stage: staged.stage.slice(name.length + 1) });
+    },
+    read: (route) => portOf(route).read(route),
+    hold: (route, termMs) => portOf(route).hold(route, termMs),
+    release: (route) => portOf(route).release(route),
+    observe: (route, path, host) => portOf(route).observe(route, path, host),
+    open: (route, incarnation) => portOf(route).open(route, incarnation),
+    drain: (route, incarnation, withinMs) =>
+      portOf(route).drain?.(route, incarnation, withinMs) ?? portOf(route).open(route, incarnation),
+    switchReport: (route) => portOf(route).switchReport(route),
+    remove,
+    subscribe: (listener) => void listeners.add(listener),
+    close() {
+      for (const driver of opened.values()) driver.close();
+    },
+  };
+}

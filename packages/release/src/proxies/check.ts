@@ -1,0 +1,30 @@
+import type { BindingShape } from '../binding/schema.ts';
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Sections } from '../configuration/sections.ts';
+import { haproxyRules } from './haproxy.ts';
+import { nginxRules } from './nginx.ts';
+import type { BoundRoute, ProxyRules } from './rules.ts';
+
+/** `null`: the built-in router carries the route. */
+export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
+  ({ router: null, haproxy: haproxyRules, nginx: nginxRules, 'nginx-stream': nginxRules })[driver];
+
+/** A field that the route's driver cannot honour is refused, never ignored. */
+export function checkProxy(document: Document, { route }: Sections<BindingShape>): readonly ConfigFault[] {
+  if (route === undefined) return [];
+  const said = (field: string): boolean =>
+    field.split('.').reduce<unknown>((table, key) => Object(table)[key], document.value) !== undefined;
+  const unmet = {
+    'route.configuration': route.driver === 'router' && said('route.configuration') && 'it has no such file',
+    'route.protocol':
+      (route.driver === 'nginx' && route.protocol === 'tcp' && 'it carries http; "nginx-stream" carries tcp') ||
+      (route.driver === 'nginx-stream' && route.protocol === 'http' && 'it carries tcp; "nginx" carries http'),
+    ...rulesOf(route)?.unmet(route, said),
+  };
+  return Object.entries(unmet).flatMap(([field, why]) => {
+    if (why === false) return [];
+    const message = `${field}: with route.driver = "${route.driver}": ${why}`;
+    return [faultAt(document, field.split('.'), 'route-driver-unable', message, document.place(['route', 'driver']))];
+  });
+}

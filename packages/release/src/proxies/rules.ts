@@ -1,0 +1,14 @@
+import type { Binding } from '../binding/schema.ts';
+import type { ProxyContract } from '../model/drivers.ts';
+
+export type BoundRoute = NonNullable<Binding['route']>;
+
+/** What planning knows of one proxy. */
+export interface ProxyRules {
+  /** Why the proxy cannot do what a field asks, by the field's path, such as `route.tls.acme` or `region`. */
+  unmet(route: BoundRoute, said: (field: string) => boolean): Readonly<Record<string, string | false>>;
+  /** It can speak HTTP/2 without TLS to a service. */
+  readonly speaksH2c: boolean;
+  /** Asked only for a route of which nothing is unmet. */
+  contract(route: BoundRoute): ProxyContract;
+}
