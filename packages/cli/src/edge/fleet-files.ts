@@ -17,7 +17,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['runtime', /^copiers$/],
   ['state', /^region-copies$/],
   ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
-  ['state', /^(?:acme|packages|pushes|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
+  ['state', /^(?:acme|packages|pushes|proxies|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];
 
 /**
