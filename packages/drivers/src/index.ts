@@ -23,6 +23,7 @@ export type * from './supervisor/port.ts';
 
 export type { ReaderAccount as Account } from './git/reader.ts';
 export type { ObserverDriver as ObserverLink } from './observer-link/observer-link.ts';
+export * from './proxies/directory.ts';
 export * from './proxies/dispatch.ts';
 export type * from './proxies/port.ts';
 export { type RouteBook, readBook } from './proxies/records.ts';

@@ -1,8 +1,11 @@
-import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { RoutePort } from '@idunn/authority';
-import { createRouteDispatch, type ProxyName, type ProxyOptions, type RouteDispatch } from '@idunn/drivers';
+import {
+  createRouteDispatch,
+  makeProxyDirectory,
+  type ProxyOptions,
+  type RouteDispatch,
+  usedProxies,
+} from '@idunn/drivers';
 import type { Ground } from '../ground.ts';
 import { PROXIES } from './proxies.ts';
 
@@ -14,15 +17,13 @@ export function composeRoutes(
 ): Promise<RouteDispatch> {
   const { machine, directories, fleet, log } = ground;
   const { clock, timers, ids } = machine;
-  const directoryOf = (name: ProxyName): string => join(directories.state, 'proxies', name);
   return createRouteDispatch({
     router,
-    used: (['haproxy', 'nginx'] as const).filter((name) => existsSync(directoryOf(name))),
+    used: usedProxies(directories.state),
     async open(name) {
       const entry = PROXIES[name];
       if (entry === undefined) throw new TypeError(`no driver for ${name}`);
-      const directory = directoryOf(name);
-      await mkdir(directory, { recursive: true, mode: 0o700 });
+      const directory = await makeProxyDirectory(directories.state, name);
       const means = { redact, clock, timers, ids, log: (text: string) => log.info({ part: name }, text) };
       return entry.open({ ...means, fleet: fleet.last.fleet.id, directory, runtime: directories.runtime }, ground);
     },
