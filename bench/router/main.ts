@@ -7,12 +7,13 @@ import { NO_RELEASE, RELEASE, releasedRouter } from '../../tests/e2e/lib/release
 import { LOADS, type LoadName } from './loads.ts';
 import { type Contender, type Cost, costsOf, type Switching, switchingOf } from './measure.ts';
 import { isInstalled, ON_LOAD_CORE, residentMib, run } from './programs.ts';
-import { haproxy, idunn, kamalProxy, nginx, type Starter } from './proxies.ts';
+import { haproxy, idunn, kamalProxy, nginx, nginxDriver, type Starter } from './proxies.ts';
 import { startServices } from './services.ts';
 import { tablesOf } from './tables.ts';
 
 const PEERS: Readonly<Record<string, Starter>> = {
   nginx,
+  'nginx-driver': nginxDriver,
   haproxy,
   'kamal-proxy': kamalProxy,
   [RELEASE]: idunn(releasedRouter),
@@ -71,7 +72,7 @@ async function startProxies(peers: readonly string[]): Promise<readonly Contende
   const built = new URL('../../packages/router/dist/program.js', import.meta.url).href;
   const { routerProgram } = (await import(built)) as { routerProgram: () => readonly string[] };
   const chosen = Object.entries(PEERS).filter(([name]) => {
-    const lack = name === RELEASE ? NO_RELEASE : !isInstalled(name) && 'it is not on the PATH';
+    const lack = name === RELEASE ? NO_RELEASE : !isInstalled(name.replace('-driver', '')) && 'it is not on the PATH';
     if (peers.includes(name) && lack !== false) console.error(`${name} is left out: ${lack}`);
     return peers.includes(name) && lack === false;
   });

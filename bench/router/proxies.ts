@@ -1,9 +1,12 @@
 import { once } from 'node:events';
-import { existsSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { RoutePort } from '@idunn/authority';
 import { contractOf, memberAt } from '@idunn/router/testing';
 import { FOR_A, pairIn } from '../../tests/router/lib/certificates.ts';
+import { nginxRig } from '../../tests/router/lib/nginx.ts';
 import { eventually, rig, value } from '../../tests/router/lib/rig.ts';
 import { listening, ON_PROXY_CORE, run, start } from './programs.ts';
 import { SERVICES, type Service } from './services.ts';
@@ -20,26 +23,40 @@ export interface Running {
 export type Starter = (directory: string, port: number) => Promise<Running>;
 
 /** A switch as a deployment makes it: staged on disk, held, published. */
+async function driven(driver: RoutePort, directory: string, port: number): Promise<Running['switchTo']> {
+  const plain = await contractOf({ listen: { host: '127.0.0.1', port }, names: [HOST] });
+  const tls = { certificates: [pairIn(directory)] };
+  const secure = { ...plain, name: 'secure', listen: { host: '127.0.0.1', port: port + 1 }, tls };
+  const stage = async (contract: typeof plain, service: Service) =>
+    value(await driver.stage('web', contract, [memberAt(service, SERVICES[service])]));
+  for (const contract of [plain, secure]) value(await driver.publish(await stage(contract, 'a')));
+  const holds = driver.capabilities?.holdsRequests !== false;
+  return async (service) => {
+    const staged = await stage(plain, service);
+    if (holds) value(await driver.hold(plain.name, 2_000));
+    value(await driver.publish(staged));
+    const report = await driver.switchReport(plain.name);
+    return holds && report.kind === 'seen' ? report.value.longestHoldMs : null;
+  };
+}
+
+/** Everything ends with the benchmark's namespace. */
+const FOR_EVER = { after: () => undefined };
+
 export const idunn =
   (program: (directory: string) => readonly string[]): Starter =>
   async (directory, port) => {
-    const router = await rig({ after: () => undefined }, { program: [...ON_PROXY_CORE, ...program(directory)] });
-    const { driver } = router;
-    const plain = await contractOf({ listen: { host: '127.0.0.1', port }, names: [HOST] });
-    const tls = { certificates: [pairIn(directory)] };
-    const secure = { ...plain, name: 'secure', listen: { host: '127.0.0.1', port: port + 1 }, tls };
-    for (const contract of [plain, secure]) await router.serve(contract, [memberAt('a', SERVICES.a)]);
-    return {
-      pid: await router.pid(),
-      async switchTo(service) {
-        const staged = value(await driver.stage('web', plain, [memberAt(service, SERVICES[service])]));
-        value(await driver.hold(plain.name, 2_000));
-        value(await driver.publish(staged));
-        const report = await driver.switchReport(plain.name);
-        return report.kind === 'seen' ? report.value.longestHoldMs : null;
-      },
-    };
+    const router = await rig(FOR_EVER, { program: [...ON_PROXY_CORE, ...program(directory)] });
+    return { pid: await router.pid(), switchTo: await driven(router.driver, directory, port) };
   };
+
+/** One worker and no log, with the fragments that the driver writes. */
+export const nginxDriver: Starter = async (directory, port) => {
+  // Its worker is another user.
+  chmodSync(tmpdir(), 0o711);
+  const own = await nginxRig(FOR_EVER, { before: ON_PROXY_CORE, workers: 1, http: 'keepalive_requests 100000000;' });
+  return { pid: own.nginx.pid(), switchTo: await driven(own.driver, directory, port) };
+};
 
 /** One worker, kept connections, bodies streamed, no log. A switch is a reload. */
 export const nginx: Starter = async (directory, port) => {

@@ -32,13 +32,15 @@ export function tablesOf({ proxies, costs, residentMib, switching }: Results): s
     title,
     ...proxies.map((_, at) => shown(switching[at]?.[field])),
   ];
+  const ratios = switching.map(({ medianMs }) => (medianMs / (switching[0]?.medianMs ?? medianMs)).toFixed(2));
   return [
     table('µs of CPU a request (router ÷ this)', cpu),
     table('requests a second', rates),
     table('µs of added latency', latencies),
-    table('memory and switches', [
-      ['MiB resident after the loads', ...residentMib.map(shown)],
+    table('memory', [['MiB resident after the loads', ...residentMib.map(shown)]]),
+    table('switches', [
       ofSwitch('ms to the new member, median', 'medianMs'),
+      ['this ÷ router', ...proxies.map((_, at) => ratios[at] ?? '–')],
       ofSwitch('ms to the new member, longest', 'longestMs'),
       ofSwitch('ms of the longest hold', 'longestHoldMs'),
       ofSwitch('requests during the switches', 'requests'),

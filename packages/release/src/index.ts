@@ -36,6 +36,7 @@ export { type BuildExport, openBuildExport } from './carry/statement.ts';
 export { type ConfigFault, type ConfigLocation, faultsOf, refusedFaults, renderFaults } from './configuration/fault.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
 export { type AcmeAuthority, type Fleet, routeName } from './fleet/fleet.ts';
+export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, regionSettings } from './fleet/region.ts';
@@ -93,7 +94,7 @@ export { foldedName, unsafePath } from './source/tree-path.ts';
 
 // Aliases for the names that were released.
 
-export { writeDurably } from './adapters/files.ts';
+export { syncPath, writeDurably } from './adapters/files.ts';
 export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';

@@ -1,5 +1,5 @@
 import type { DriverTrial, ProxyDriver, ProxyName, ProxyOptions } from '@idunn/drivers';
-import type { RouteContract } from '@idunn/release';
+import { NGINX_DEFAULTS, type NginxSettings, type RouteContract } from '@idunn/release';
 import type { Ground } from '../ground.ts';
 
 /** Each imports its driver when it is called, so a fleet without that proxy loads none of it. */
@@ -9,7 +9,13 @@ export interface ProxyEntry {
   trial(ground: Ground, route: RouteContract | null): Promise<DriverTrial>;
 }
 
+const nginxOf = ({ fleet }: Ground): NginxSettings => fleet.last.fleet.nginx ?? NGINX_DEFAULTS;
+
 export const PROXIES: { readonly [name in ProxyName]?: ProxyEntry } = {
   // haproxy
-  // nginx
+  nginx: {
+    open: async (options, ground) => (await import('@idunn/drivers/nginx')).createNginxDriver(options, nginxOf(ground)),
+    trial: async (ground, route) =>
+      (await import('@idunn/drivers/nginx')).tryNginx(nginxOf(ground), route?.protocol === 'tcp' ? 'stream' : 'http'),
+  },
 };

@@ -2,6 +2,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
 import type { Directories } from './directories.ts';
+import type { NginxSettings } from './nginx.ts';
 import type { FleetDocument } from './parse.ts';
 import { type RegionSettings, regionSettings } from './region.ts';
 import type { NotifierFile } from './schema.ts';
@@ -29,6 +30,8 @@ export interface Fleet {
   readonly acme?: AcmeAuthority;
   /** Absent: the machine is in no region. */
   readonly region?: RegionSettings;
+  /** Absent: the usual places. */
+  readonly nginx?: NginxSettings;
   /** Profile name to its targets. */
   readonly profiles: Readonly<Record<string, readonly string[]>>;
   /** By target. */
@@ -74,6 +77,7 @@ export function assembleFleet(
         ? {}
         : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),
+      ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
       profiles,
       bindings: byTarget,
     },

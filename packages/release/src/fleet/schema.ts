@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { id, port, positive, target, word } from '../configuration/fields.ts';
+import { nginxTable } from './nginx.ts';
 import { regionTable } from './region.ts';
 
 /** An absolute path, or one relative to the fleet directory. */
@@ -74,6 +75,7 @@ export const fleetShape = {
     })
     .optional(),
   region: regionTable.optional(),
+  nginx: nginxTable.optional(),
   notify: z.array(notifier).max(16).default([]),
   profiles: z
     .record(

@@ -184,6 +184,9 @@ function checkProtocol({ recipe }: RecipeDocument, { binding }: BindingDocument,
   if (asked === 'h2c' && rulesOf(binding.route)?.speaksH2c === false) {
     not(['service', 'protocol'], ['route', 'driver'], `the service speaks h2c, and the driver "${driver}" does not`);
   }
+  if (recipe.service.socket === true && rulesOf(binding.route)?.needsPort === true) {
+    not(['service', 'socket'], ['route', 'driver'], `the service has a Unix socket, and "${driver}" needs a port`);
+  }
   if (asked === protocol || (asked === 'h2c' && protocol === 'http')) return;
   not(
     ['service', 'protocol'],

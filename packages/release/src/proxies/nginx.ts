@@ -1,7 +1,35 @@
+import { z } from 'zod';
+import { isNginxPath, NGINX_PATH } from '../fleet/nginx.ts';
 import type { ProxyRules } from './rules.ts';
 
+const ip = z.union([z.ipv4(), z.ipv6()]);
+const unlessIp = (host: string | undefined): string | false =>
+  host !== undefined && !ip.safeParse(host).success && 'it needs an IP address';
+const unlessPlain = (path: string | undefined): string | false =>
+  path !== undefined && !isNginxPath(path) && `it needs ${NGINX_PATH}`;
+
 export const nginxRules: ProxyRules = {
-  unmet: () => ({}),
+  unmet: ({ protocol, listen, redirect, tls, limits, proxy_protocol }, said) => ({
+    region: said('region') && 'it does not pass requests between machines',
+    'route.configuration': said('route.configuration') && 'all routes share one file; see [nginx] in fleet.toml',
+    'route.listen.host': unlessIp(listen.host),
+    'route.redirect.host': unlessIp(redirect?.host),
+    'route.tls': protocol === 'tcp' && tls !== undefined && 'it passes a stream on as it is',
+    'route.tls.acme': tls?.acme === true && 'it needs the files of a certificate',
+    'route.tls.more': (tls?.more.length ?? 0) > 0 && 'it serves one certificate for a route',
+    'route.tls.certificate': unlessPlain(tls?.certificate),
+    'route.tls.key': unlessPlain(tls?.key),
+    'route.proxy_protocol': proxy_protocol && 'it does not send version 2 of the PROXY protocol',
+    'route.limits.first_byte_ms': limits?.first_byte_ms !== undefined && 'route.idle_ms limits every silence',
+    'route.limits.connections': limits?.connections !== undefined && 'it cannot make a request wait for a connection',
+    ...Object.fromEntries(
+      ['route.hold_ms', 'route.hold_requests', 'route.hold_bytes'].map((field) => [
+        field,
+        protocol === 'tcp' && said(field) && 'it holds no stream',
+      ]),
+    ),
+  }),
   speaksH2c: false,
+  needsPort: true,
   contract: ({ protocol }) => ({ driver: protocol === 'tcp' ? 'nginx-stream' : 'nginx' }),
 };

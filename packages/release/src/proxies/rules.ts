@@ -9,6 +9,8 @@ export interface ProxyRules {
   unmet(route: BoundRoute, said: (field: string) => boolean): Readonly<Record<string, string | false>>;
   /** It can speak HTTP/2 without TLS to a service. */
   readonly speaksH2c: boolean;
+  /** It cannot reach a service on a Unix socket. */
+  readonly needsPort?: true;
   /** Asked only for a route of which nothing is unmet. */
   contract(route: BoundRoute): ProxyContract;
 }

@@ -1,0 +1,198 @@
+import { join } from 'node:path';
+import type { CertificateState, RouteCapabilities } from '@idunn/authority';
+import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { type ListenAddress, type NginxSettings, syncPath, writeDurably } from '@idunn/release';
+import type { Snapshot } from '@idunn/router';
+import { messageOf } from '../errors.ts';
+import { readOwnIfThere, unlinkIfThere } from '../files.ts';
+import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
+import {
+  type RouteBook,
+  readBook,
+  recordOf,
+  withoutRoute,
+  withPublished,
+  withStaged,
+  writeBook,
+} from '../proxies/records.ts';
+import { Turns } from '../turns.ts';
+import { connectionsTo, servedCertificates } from './ask.ts';
+import { Fragments } from './fragments.ts';
+import { Holds } from './holds.ts';
+import { makeOpenDirectory, pointAtMember, removeLinks } from './links.ts';
+import { nginxPlaces } from './places.ts';
+import { observeRoute, readRoute } from './reading.ts';
+import { type Rendered, render } from './render.ts';
+
+export const NGINX_HTTP: RouteCapabilities = { holdsRequests: true, countsOpenRequests: true, identifiesMember: true };
+export const NGINX_STREAM: RouteCapabilities = { ...NGINX_HTTP, holdsRequests: false, identifiesMember: false };
+
+/** Between two reloads of an nginx that lags, and two handshakes for a certificate. */
+const AGAIN_MS = 10_000;
+/** Members that left, for each route, whose requests can still be counted. */
+const REMEMBERED = 32;
+const NO_FRAGMENTS: Rendered = { digest: '', http: null, stream: null };
+
+const servedIn = ({ routes }: RouteBook): Snapshot[] => routes.flatMap(({ served }) => served ?? []);
+
+/** The book of routes says what is published. Links and fragments follow it, after any death. */
+export async function createNginxDriver(options: ProxyOptions, settings: NginxSettings): Promise<ProxyDriver> {
+  const { directory, clock, timers, ids, log } = options;
+  const places = nginxPlaces(options.fleet, settings);
+  const [bookFile, tokenFile] = [join(directory, 'routes.json'), join(directory, 'token')];
+  // Only the daemon may send an observation, which passes holds and prefixes.
+  const token = readOwnIfThere(tokenFile) ?? ids.fresh('observe');
+  await writeDurably(tokenFile, token, 0o600);
+  const [fragments, holds, turns] = [new Fragments(places, timers), new Holds(places, options), new Turns()];
+  const left = new Map<string, { incarnation: string; backend: ListenAddress }[]>();
+  const certificates = new Map<string, { stage: string; atMs: number; states: readonly CertificateState[] }>();
+  let book = readBook(bookFile);
+  let mendAtMs = 0;
+
+  const servedOf = (route: string): Snapshot | null => (book.ok ? (recordOf(book.value, route)?.served ?? null) : null);
+  const rendered = (of: RouteBook): Rendered =>
+    of.routes.length === 0 ? NO_FRAGMENTS : render(places, servedIn(of), token);
+
+  /** All routes share the fragments, so their changes take turns. */
+  const change = <T>(act: (now: RouteBook) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+    turns.take('', async () => {
+      if (!book.ok) book = readBook(bookFile);
+      if (!book.ok) return book;
+      return act(book.value).catch((error: unknown) => {
+        if (error instanceof TypeError) throw error;
+        return refused(refusal('nginx-files-unusable', `${messageOf(error)}.`));
+      });
+    });
+
+  async function keep(next: RouteBook): Promise<Outcome<'written'>> {
+    const written = await writeBook(bookFile, next);
+    if (written.ok) book = ok(next);
+    return written;
+  }
+
+  /** Makes nginx serve what is published. */
+  async function follow(now: RouteBook): Promise<Outcome<'adopted'>> {
+    const moved = servedIn(now).filter((snapshot) => pointAtMember(places, snapshot));
+    if (moved.length > 0) await syncPath(places.links);
+    return fragments.adopt(rendered(now));
+  }
+
+  async function mend(): Promise<void> {
+    if (clock.monotonicMs() < mendAtMs) return;
+    mendAtMs = clock.monotonicMs() + AGAIN_MS;
+    const mended = await change((now) => {
+      for (const { route } of now.routes) if (!holds.isHeld(route)) holds.end(route);
+      return follow(now);
+    });
+    if (!mended.ok) log(mended.refusal.reason);
+  }
+  const mendSoon = (): void => void mend().catch((error: unknown) => log(messageOf(error)));
+
+  async function certificatesOf({ contract, stage }: Snapshot): Promise<readonly CertificateState[]> {
+    const known = certificates.get(contract.name);
+    if (known?.stage === stage && clock.monotonicMs() < known.atMs + AGAIN_MS) return known.states;
+    const states = await servedCertificates(contract);
+    certificates.set(contract.name, { stage, atMs: clock.monotonicMs(), states });
+    return states;
+  }
+
+  if (book.ok && book.value.routes.length > 0) mendSoon();
+  mendAtMs = 0;
+  return {
+    capabilities: NGINX_HTTP,
+    capabilitiesOf: ({ protocol }) => (protocol === 'http' ? NGINX_HTTP : NGINX_STREAM),
+    routes: () => Promise.resolve(book.ok ? book.value.routes.map(({ route }) => route) : []),
+    async read(route) {
+      if (!book.ok) return unknown(book.refusal.reason);
+      const served = servedOf(route);
+      if (served === null) return absent;
+      const state = await readRoute(places, served);
+      const edited = fragments.edited();
+      const lags = state.kind === 'seen' && state.value.amiss !== undefined;
+      if (edited === null && (lags || fragments.areMissing(served.contract))) mendSoon();
+      if (state.kind !== 'seen') return state;
+      const amiss = edited === null ? {} : { amiss: { kind: 'edited', because: edited.reason } as const };
+      return seen({ ...state.value, ...amiss, certificates: lags ? [] : await certificatesOf(served) });
+    },
+    stage: (target, contract, members) =>
+      change(async (now) => {
+        const staged = withStaged(now, { target, contract, members });
+        if (!staged.ok) return staged;
+        const { book: next, snapshot } = staged.value;
+        const published = withPublished(next, snapshot);
+        const valid = published.ok ? await fragments.validate(rendered(published.value.book)) : published;
+        if (!valid.ok) return valid;
+        // On record before the first fragment is, so that none is left without an owner.
+        const kept = await keep(next);
+        if (!kept.ok) return kept;
+        makeOpenDirectory(places.links);
+        await holds.listen();
+        // An nginx that is down or lags is found out here, before the incumbent is touched (I7).
+        const followed = await follow(next);
+        return followed.ok ? ok({ stage: snapshot.stage, generation: snapshot.generation }) : followed;
+      }),
+    async hold(route, termMs) {
+      const served = servedOf(route);
+      if (served === null) return refused(refusal('route-unknown', `nginx has no route ${route}.`));
+      await holds.listen();
+      holds.begin(served.contract, termMs);
+      return ok('held');
+    },
+    release(route) {
+      holds.end(route);
+      holds.takeTally(route);
+      return Promise.resolve(ok('released'));
+    },
+    publish: (staged) =>
+      change(async (now) => {
+        const published = withPublished(now, staged);
+        if (!published.ok) return published;
+        const { book: next, snapshot } = published.value;
+        const route = snapshot.contract.name;
+        const [before, after] = [servedOf(route), rendered(next)];
+        const adopted = fragments.areInPlace(after) ? ok('adopted') : await fragments.adopt(after);
+        const kept = adopted.ok ? await keep(next) : adopted;
+        if (!kept.ok) {
+          // What nginx did not take up, such as a taken address, would also keep it from starting.
+          if (fragments.edited() === null) await fragments.place(rendered(now));
+          return kept;
+        }
+        left.set(route, [...(before?.members ?? []), ...(left.get(route) ?? [])].slice(0, REMEMBERED));
+        pointAtMember(places, snapshot);
+        holds.end(route);
+        await syncPath(places.links);
+        return ok('published');
+      }),
+    observe(route, path, host) {
+      const served = servedOf(route);
+      return served === null ? Promise.resolve(absent) : observeRoute(served, { path, host, token }, options);
+    },
+    async open(route, incarnation) {
+      const known = [...(servedOf(route)?.members ?? []), ...(left.get(route) ?? [])];
+      const member = known.find((one) => one.incarnation === incarnation);
+      return member === undefined
+        ? unknown('it left before this daemon began')
+        : seen(await connectionsTo(member.backend));
+    },
+    remove: (route) =>
+      change(async (now) => {
+        if (recordOf(now, route) === undefined) return ok('removed');
+        const next = withoutRoute(now, route);
+        const adopted = await fragments.adopt(rendered(next));
+        // An nginx that is down starts without it.
+        if (!adopted.ok && adopted.refusal.code !== 'nginx-unreachable') return adopted;
+        holds.end(route);
+        await unlinkIfThere(places.memberLink(route));
+        if (next.routes.length === 0) {
+          holds.close();
+          await removeLinks(places);
+        }
+        left.delete(route);
+        certificates.delete(route);
+        const kept = await keep(next);
+        return kept.ok ? ok('removed') : kept;
+      }),
+    switchReport: (route) => Promise.resolve(seen({ ...holds.takeTally(route) })),
+    close: () => holds.close(),
+  };
+}

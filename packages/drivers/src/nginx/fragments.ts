@@ -1,0 +1,93 @@
+import { existsSync } from 'node:fs';
+import { type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type RouteContract, writeDurably } from '@idunn/release';
+import { readOwnIfThere, unlinkIfThere } from '../files.ts';
+import { askNginx, pause } from './ask.ts';
+import type { NginxPlaces } from './places.ts';
+import { CONTEXTS, runNginx, validate } from './program.ts';
+import { isAsWritten, type Rendered } from './render.ts';
+
+/** nginx tries a taken address for 2.5 s before it gives a reload up. */
+const ADOPT_MS = 5_000;
+/** Old workers go on accepting for 100 ms beside the new ones. */
+const STEADY_MS = 150;
+const LOOK_MS = 10;
+
+/** The fleet's files in nginx's configuration. One caller at a time. */
+export class Fragments {
+  readonly #places: NginxPlaces;
+  readonly #timers: Timers;
+  /** A handover stages again what was staged before it, and should not wait for `nginx -t`. */
+  #valid: string | null = null;
+
+  constructor(places: NginxPlaces, timers: Timers) {
+    this.#places = places;
+    this.#timers = timers;
+  }
+
+  /** An edited fragment is never overwritten: somebody meant something by it. */
+  edited(): Refusal | null {
+    const files = CONTEXTS.map((context) => this.#places.fragment(context));
+    const file = files.find((one) => existsSync(one) && !isAsWritten(readOwnIfThere(one) ?? ''));
+    return file === undefined ? null : refusal('nginx-fragment-edited', `${file} was edited; delete it to go on.`);
+  }
+
+  areMissing({ protocol }: RouteContract): boolean {
+    return (
+      !existsSync(this.#places.fragment('http')) || (protocol === 'tcp' && !existsSync(this.#places.fragment('stream')))
+    );
+  }
+
+  areInPlace(rendered: Rendered): boolean {
+    return CONTEXTS.every((context) => readOwnIfThere(this.#places.fragment(context)) === rendered[context]);
+  }
+
+  async validate(rendered: Rendered): Promise<Outcome<'valid'>> {
+    if (this.#valid === rendered.digest || this.areInPlace(rendered)) return ok('valid');
+    const valid = await validate(this.#places, rendered);
+    if (valid.ok) this.#valid = rendered.digest;
+    return valid;
+  }
+
+  /** The stream's first: the digest that nginx answers is in the other. */
+  async place(rendered: Rendered): Promise<void> {
+    for (const context of CONTEXTS) {
+      const [file, text] = [this.#places.fragment(context), rendered[context]];
+      if (text !== readOwnIfThere(file)) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
+    }
+  }
+
+  /** Ends when nginx itself says that it serves these. It is reloaded only if it serves others. */
+  async adopt(rendered: Rendered): Promise<Outcome<'adopted'>> {
+    const edited = this.edited();
+    if (edited !== null) return refused(edited);
+    const valid = await this.validate(rendered);
+    if (!valid.ok) return valid;
+    await this.place(rendered);
+    if (await this.#serves(rendered)) return ok('adopted');
+    this.#valid = null;
+    const { settings } = this.#places;
+    const told = await runNginx(settings, '-s', 'reload', '-c', settings.configuration);
+    if (!told.ok) {
+      const code = /\[emerg\]/.test(told.said) ? 'nginx-configuration-refused' : 'nginx-unreachable';
+      return refused(refusal(code, `nginx could not be reloaded: ${told.said}`));
+    }
+    const time = { isUp: false };
+    const withdraw = this.#timers.after(ADOPT_MS, () => Object.assign(time, { isUp: true }));
+    let isAdopted = false;
+    while (!isAdopted && !time.isUp) {
+      const wasSeen = await this.#serves(rendered);
+      await pause(this.#timers, wasSeen ? STEADY_MS : LOOK_MS);
+      isAdopted = wasSeen && (await this.#serves(rendered));
+    }
+    withdraw();
+    return isAdopted ? ok('adopted') : refused(refusal('nginx-lagging', 'nginx keeps its old configuration.'));
+  }
+
+  async #serves({ digest, http }: Rendered): Promise<boolean> {
+    const said = await askNginx(this.#places, '');
+    // Without the fragments nobody answers, or another fleet's server does.
+    if (http === null) return said.kind !== 'seen' || !said.value.startsWith(this.#places.name);
+    return said.kind === 'seen' && said.value === digest;
+  }
+}

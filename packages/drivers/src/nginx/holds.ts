@@ -1,0 +1,106 @@
+import { once } from 'node:events';
+import { chmodSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type Server, type ServerResponse } from 'node:http';
+import type { Clock, Timers } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import { TURNED_AWAY } from './locations.ts';
+import type { NginxPlaces } from './places.ts';
+
+interface Hold {
+  readonly contract: RouteContract;
+  /** Each lets one request go on. */
+  readonly waiting: Set<() => void>;
+  readonly withdraw: () => void;
+}
+
+export interface HoldTally {
+  held: number;
+  failed: number;
+  longestHoldMs: number;
+}
+
+const noTally = (): HoldTally => ({ held: 0, failed: 0, longestHoldMs: 0 });
+
+/**
+ * While a route's mark is there, nginx asks here before it chooses a member, and the answer waits for the hold's end.
+ * The request stays in nginx. When the daemon dies the question fails, and nginx goes on.
+ */
+export class Holds {
+  readonly #places: NginxPlaces;
+  readonly #time: { readonly clock: Clock; readonly timers: Timers };
+  readonly #holds = new Map<string, Hold>();
+  readonly #tallies = new Map<string, HoldTally>();
+  #server: Server | null = null;
+
+  constructor(places: NginxPlaces, time: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#places = places;
+    this.#time = time;
+  }
+
+  async listen(): Promise<void> {
+    const { holdSocket } = this.#places;
+    if (this.#server?.listening === true) return;
+    rmSync(holdSocket, { force: true });
+    this.#server = createServer(({ url = '' }, response) => this.#take(url.slice(1), response)).unref();
+    await once(this.#server.listen({ path: holdSocket, backlog: 4_096 }), 'listening');
+    chmodSync(holdSocket, 0o666);
+  }
+
+  begin(contract: RouteContract, termMs: number): void {
+    const { name } = contract;
+    writeFileSync(this.#places.holdMark(name), '');
+    const earlier = this.#holds.get(name);
+    earlier?.withdraw();
+    const withdraw = this.#time.timers.after(termMs, () => this.end(name));
+    this.#holds.set(name, { contract, waiting: earlier?.waiting ?? new Set(), withdraw });
+    if (!this.#tallies.has(name)) this.#tallies.set(name, noTally());
+  }
+
+  end(route: string): void {
+    const hold = this.#holds.get(route);
+    this.#holds.delete(route);
+    hold?.withdraw();
+    for (const letGo of hold?.waiting ?? []) letGo();
+    rmSync(this.#places.holdMark(route), { force: true });
+  }
+
+  isHeld(route: string): boolean {
+    return this.#holds.has(route);
+  }
+
+  /** The next hold counts from nothing. */
+  takeTally(route: string): HoldTally {
+    const tally = this.#tallies.get(route) ?? noTally();
+    this.#tallies.delete(route);
+    return tally;
+  }
+
+  close(): void {
+    for (const route of this.#holds.keys()) this.end(route);
+    this.#server?.close();
+  }
+
+  #take(route: string, response: ServerResponse): void {
+    const hold = this.#holds.get(route);
+    if (hold === undefined) return void response.writeHead(204).end();
+    const { clock, timers } = this.#time;
+    const [tally, sinceMs] = [this.#tallies.get(route) ?? noTally(), clock.monotonicMs()];
+    if (hold.waiting.size >= hold.contract.holdRequests) {
+      tally.failed++;
+      return void response.writeHead(TURNED_AWAY).end();
+    }
+    const answer = (status: number): void => {
+      withdraw();
+      if (!hold.waiting.delete(letGo)) return;
+      if (status === TURNED_AWAY) tally.failed++;
+      tally.longestHoldMs = Math.max(tally.longestHoldMs, clock.monotonicMs() - sinceMs);
+      response.writeHead(status).end();
+    };
+    const letGo = (): void => answer(204);
+    const withdraw = timers.after(hold.contract.holdMs, () => answer(TURNED_AWAY));
+    tally.held++;
+    hold.waiting.add(letGo);
+    // A client that has left makes room.
+    response.once('close', letGo);
+  }
+}

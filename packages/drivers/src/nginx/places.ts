@@ -1,0 +1,32 @@
+import { join } from 'node:path';
+import type { NginxSettings } from '@idunn/release';
+
+export type NginxContext = 'http' | 'stream';
+
+/** Where one fleet meets nginx. */
+export interface NginxPlaces {
+  readonly settings: NginxSettings;
+  /** Names the fleet's fragments, and the server that says what nginx serves. */
+  readonly name: string;
+  /** What nginx's workers look at for each request. */
+  readonly links: string;
+  readonly holdSocket: string;
+  fragment(context: NginxContext): string;
+  /** A link to a directory that is named after the address of the route's member. */
+  memberLink(route: string): string;
+  /** A file that is there while the route is held. */
+  holdMark(route: string): string;
+}
+
+export function nginxPlaces(fleet: string, settings: NginxSettings): NginxPlaces {
+  const [name, links] = [`idunn-${fleet}`, join(settings.links, fleet)];
+  return {
+    settings,
+    name,
+    links,
+    holdSocket: join(links, 'hold.sock'),
+    fragment: (context) => join(settings[context], `${name}.conf`),
+    memberLink: (route) => join(links, `${route}.member`),
+    holdMark: (route) => join(links, `${route}.held`),
+  };
+}

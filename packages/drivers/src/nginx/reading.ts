@@ -1,0 +1,49 @@
+import type { RouteObservation, RouteState } from '@idunn/authority';
+import { type Evidence, seen, unknown } from '@idunn/kernel';
+import type { Snapshot } from '@idunn/router';
+import type { ProxyOptions } from '../proxies/port.ts';
+import { routeStateOf } from '../proxies/records.ts';
+import { requestThroughRoute } from '../router/observe.ts';
+import { askNginx, streamReaches } from './ask.ts';
+import { MEMBER_HEADER } from './locations.ts';
+import type { NginxPlaces } from './places.ts';
+import { backendOf, shortDigest } from './words.ts';
+
+const OBSERVE_MS = 5_000;
+
+/** The published route, held against what nginx says: a member counts only if nginx sends to it (I3). */
+export async function readRoute(places: NginxPlaces, served: Snapshot): Promise<Evidence<RouteState>> {
+  const said = await askNginx(places, served.contract.name);
+  if (said.kind !== 'seen') return said;
+  const [digest, backend = ''] = said.value.split(' ');
+  const state = routeStateOf(served, []);
+  const isCurrent = digest === shortDigest(served.contract);
+  if (isCurrent && backend === backendOf(served)) return seen(state);
+  const because = isCurrent ? `nginx sends to ${backend || 'nobody'}.` : 'nginx has not taken up the route.';
+  return seen({ ...state, members: [], amiss: { kind: 'lagging', because } });
+}
+
+/** One request, or with `path: null` one connection, through the stable address. */
+export async function observeRoute(
+  served: Snapshot,
+  { path, host, token }: { readonly path: string | null; readonly host: string | undefined; readonly token: string },
+  { timers, redact }: ProxyOptions,
+): Promise<Evidence<RouteObservation>> {
+  const { contract, members } = served;
+  const [member] = members;
+  if (member === undefined) return unknown('the route has no member');
+  const { incarnation, activation, backend } = member;
+  if (path === null) {
+    const isReached = await streamReaches(contract.listen, backend, timers);
+    return isReached ? seen({ incarnation, status: null, body: null }) : unknown('nginx connected to no member');
+  }
+  const secure = { file: '', names: [], validFromMs: null, expiresAtMs: null, problem: null };
+  const state = routeStateOf(served, contract.tls === null ? [] : [secure]);
+  const glimpse = await requestThroughRoute(state, { path, host }, `${token} ${contract.name}`, OBSERVE_MS, timers);
+  if (glimpse.kind === 'failed') return unknown(glimpse.because);
+  const { status, headers, body } = glimpse;
+  const [used, tookS = '-'] = String(headers[MEMBER_HEADER] ?? '').split(' ');
+  if (tookS === '-') return unknown(`no member answered: nginx answered ${status} by itself`);
+  if (used !== backendOf(served)) return unknown(`nginx sent the request to ${used}`);
+  return seen({ incarnation, status, body: body === null ? null : await redact(activation, body) });
+}

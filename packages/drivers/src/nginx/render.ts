@@ -1,0 +1,102 @@
+import type { RouteContract } from '@idunn/release';
+import { placesOf, type RouteAddress, type Snapshot } from '@idunn/router';
+import { locationsOf, variablesOf } from './locations.ts';
+import type { NginxContext, NginxPlaces } from './places.ts';
+import { address, backendOf, block, pattern, quoted, shortDigest, word } from './words.ts';
+
+export interface Rendered extends Readonly<Record<NginxContext, string | null>> {
+  /** What an nginx that has taken up both fragments answers. */
+  readonly digest: string;
+}
+
+/** What one host name gets on one address. */
+interface Site {
+  readonly place: RouteAddress;
+  /** `null`: every other name. */
+  readonly name: string | null;
+  readonly contracts: readonly [RouteContract, ...RouteContract[]];
+}
+
+const DOT_SEGMENT = String.raw`^[^?]*(?:/|\x5c|%2f|%5c)(?:\.|%2e){1,2}(?:[/?;#\x5c]|%2f|%5c|%3b|$)`;
+
+/** Both fragments of a fleet. The members of HTTP routes are not in them. */
+export function render(places: NginxPlaces, snapshots: readonly Snapshot[], token: string): Rendered {
+  const contracts = snapshots.map(({ contract }) => contract).filter(({ protocol }) => protocol === 'http');
+  const streams = snapshots.filter(({ contract }) => contract.protocol === 'tcp').flatMap(streamServer);
+  const servers = [...variablesOf(contracts), ...sitesOf(contracts).flatMap((site) => server(places, site, token))];
+  const routes = snapshots.map((snapshot) => {
+    const { name, protocol } = snapshot.contract;
+    const member = protocol === 'tcp' ? backendOf(snapshot) : '$idunn_member';
+    const answer = `return 200 "${shortDigest(snapshot.contract)} ${member}";`;
+    return `location = /${word(name)} { root ${quoted(places.memberLink(name))}; ${answer} }`;
+  });
+  const digest = `${word(places.name)}:${shortDigest([servers, streams, routes])}`;
+  const status = block('server', [
+    `listen 127.0.0.1:${places.settings.status_port}; server_name ${statusName(places)};`,
+    `access_log off; location = / { return 200 ${digest}; } location / { return 200 ""; }`,
+    ...routes,
+  ]);
+  return { digest, http: signed([...servers, ...status]), stream: streams.length === 0 ? null : signed(streams) };
+}
+
+/** Short enough for nginx's default `server_names_hash_bucket_size`. */
+export const statusName = ({ name }: NginxPlaces): string => `idunn-${shortDigest(name).slice(0, 12)}`;
+
+const signed = (lines: readonly string[]): string => withHeading(`${lines.join('\n')}\n`);
+const withHeading = (text: string): string => `# Written by Idunn; do not edit. ${shortDigest(text)}\n${text}`;
+
+/** Tells an edit from a fragment that is merely out of date. */
+export const isAsWritten = (text: string): boolean => text === withHeading(text.slice(text.indexOf('\n') + 1));
+
+function sitesOf(contracts: readonly RouteContract[]): Site[] {
+  const sites = new Map<string, Site>();
+  const shortest = ({ prefixes = [''] }: RouteContract): number => Math.min(...prefixes.map(({ length }) => length));
+  // The first route of a site gives it its certificate.
+  for (const contract of contracts.toSorted((one, other) => shortest(one) - shortest(other))) {
+    for (const place of placesOf(contract)) {
+      for (const name of place.names.length === 0 ? [null] : place.names) {
+        const key = `${place.text} ${name ?? ''}`;
+        const known = sites.get(key)?.contracts;
+        sites.set(key, { place, name, contracts: known === undefined ? [contract] : [...known, contract] });
+      }
+    }
+  }
+  return [...sites.values()];
+}
+
+function server(places: NginxPlaces, { place, name, contracts }: Site, token: string): string[] {
+  const [{ tls, listen }] = contracts;
+  const [pair] = place.kind === 'https' ? (tls?.certificates ?? []) : [];
+  const secure = pair === undefined ? '' : tls?.http2 === false ? ' ssl' : ' ssl http2';
+  const head =
+    name === null
+      ? [`listen ${address(place.address)}${secure} default_server; server_name ${statusName(places)};`]
+      : [
+          `listen ${address(place.address)}${secure};`,
+          `server_name ${name.includes('*') ? `"~^${pattern(name)}$"` : word(name)};`,
+          // The first server of an address gets the names that nobody has.
+          `if ($host !~ "^${pattern(name)}$") { return 421; }`,
+        ];
+  if (place.kind === 'redirect') {
+    const port = listen.port === 443 ? '' : `:${listen.port}`;
+    return block('server', [...head, `return 308 https://$host${port}$request_uri;`]);
+  }
+  const prefixed = contracts.filter(({ prefixes }) => prefixes !== undefined);
+  return block('server', [
+    ...head,
+    ...(pair === undefined
+      ? []
+      : [`ssl_certificate ${quoted(pair.certificate)};`, `ssl_certificate_key ${quoted(pair.key)};`]),
+    'client_max_body_size 0; location @.idunn-go { return 204; }',
+    ...(prefixed.length === 0 ? [] : [`if ($request_uri ~* "${DOT_SEGMENT}") { return 400; }`]),
+    ...(prefixed.length === contracts.length ? ['location / { return 404; }'] : []),
+    ...contracts.flatMap((contract) => locationsOf(places, contract, token)),
+  ]);
+}
+
+function streamServer(snapshot: Snapshot): string[] {
+  const { listen, idleMs } = snapshot.contract;
+  const backend = backendOf(snapshot);
+  const pass = `proxy_pass ${backend}; proxy_timeout ${idleMs}ms; proxy_half_close on;`;
+  return block('server', [`listen ${address(listen)};`, backend === '' ? 'return "";' : pass]);
+}
