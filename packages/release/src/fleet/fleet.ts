@@ -27,6 +27,8 @@ export interface Fleet {
   readonly notify: readonly NotifierFile[];
   /** Who reads repositories for a root daemon, where one is named, and whose local repositories are read. */
   readonly source: { readonly reader: string | null; readonly originOwners: readonly string[] };
+  /** Absent: the engine's socket is at one of its usual places. */
+  readonly containers?: { readonly socket: string };
   readonly acme?: AcmeAuthority;
   /** Absent: the machine is in no region. */
   readonly region?: RegionSettings;
@@ -73,6 +75,7 @@ export function assembleFleet(
       daemon: { queueDepth: daemon.queue_depth },
       notify,
       source: { reader: source.reader ?? null, originOwners: source.origin_owners },
+      ...(fleet.containers === undefined ? {} : { containers: fleet.containers }),
       ...(acme === undefined
         ? {}
         : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),

@@ -65,6 +65,8 @@ export const fleetShape = {
       origin_owners: z.array(account).max(64).default([]),
     })
     .default({ origin_owners: [] }),
+  /** The API socket of Podman or Docker. */
+  containers: z.strictObject({ socket: word.min(1).max(107).startsWith('/', 'an absolute path') }).optional(),
   acme: z
     .strictObject({
       directory: z.url({ protocol: /^https$/, error: 'the https URL of an ACME directory' }).max(2_048),

@@ -1,3 +1,23 @@
 import { entries } from '../entry.ts';
 
-export const containersErrors = entries({});
+export const containersErrors = entries({
+  'container-engine-unreachable': {
+    reason: 'The container engine does not answer at its socket.',
+    remedy:
+      'Start it, as with systemctl enable --now podman.socket, or name its socket as containers.socket in fleet.toml.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'container-engine-refused': {
+    reason: 'The container engine refused a request.',
+    remedy: 'Mend what the engine names, in the binding or in the engine, and try again.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'image-unavailable': {
+    reason: 'The container engine does not have the image and could not get it.',
+    remedy: 'Check the name and the digest. Pull an image of a private registry yourself, by the same digest.',
+    blame: 'user',
+    retry: 'retryable',
+  },
+});

@@ -1,0 +1,52 @@
+import { readFileSync } from 'node:fs';
+import type { ContainerSpec } from './model.ts';
+
+export interface ContainerGrants {
+  /** `none`, `host`, or the name of one of the engine's networks. */
+  readonly network: string;
+  readonly mounts: readonly { readonly source: string; readonly destination: string; readonly writable: boolean }[];
+  readonly devices: readonly string[];
+  readonly limits: {
+    readonly memoryBytes?: number | null;
+    readonly processes?: number | null;
+    readonly openFiles?: number | null;
+    readonly cpuMillis?: number | null;
+  };
+}
+
+const CPU_PERIOD_MICROSECONDS = 100_000;
+
+/** A container that has what is granted and no more, and that the engine never starts again by itself. */
+export function confined({ network, mounts, devices, limits }: ContainerGrants): ContainerSpec['HostConfig'] {
+  const { memoryBytes = null, processes = null, openFiles = null, cpuMillis = null } = limits;
+  return {
+    NetworkMode: network,
+    ReadonlyRootfs: true,
+    CapDrop: ['ALL'],
+    SecurityOpt: ['no-new-privileges'],
+    RestartPolicy: { Name: 'no' },
+    Tmpfs: { '/tmp': 'rw,exec,nosuid,nodev,mode=1777' },
+    Mounts: mounts.map(({ source, destination, writable }) => ({
+      Type: 'bind',
+      Source: source,
+      Target: destination,
+      ReadOnly: !writable,
+    })),
+    Devices: devices.map((path) => ({ PathOnHost: path, PathInContainer: path, CgroupPermissions: 'rw' })),
+    ...(memoryBytes === null ? {} : { Memory: memoryBytes, MemorySwap: memoryBytes }),
+    ...(processes === null ? {} : { PidsLimit: processes }),
+    ...(openFiles === null ? {} : { Ulimits: ulimits(openFiles) }),
+    ...(cpuMillis === null
+      ? {}
+      : { CpuPeriod: CPU_PERIOD_MICROSECONDS, CpuQuota: (cpuMillis * CPU_PERIOD_MICROSECONDS) / 1_000 }),
+  };
+}
+
+/** Given one limit, Podman raises that of processes to its own maximum, which not every machine lets it do. */
+function ulimits(openFiles: number): readonly object[] {
+  const processes = Number(/^Max processes +\S+ +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? -1);
+  return [
+    { Name: 'nofile', Soft: openFiles, Hard: openFiles },
+    { Name: 'nproc', Soft: processes, Hard: processes },
+  ];
+}

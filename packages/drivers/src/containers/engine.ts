@@ -1,0 +1,137 @@
+import { createReadStream, existsSync, statSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { z } from 'zod';
+import { type Call, call, readFrames, textOf } from './http.ts';
+import {
+  type Container,
+  type ContainerImage,
+  type ContainerSpec,
+  containerSchema,
+  imageSchema,
+  listSchema,
+} from './model.ts';
+
+/** `named` in fleet.toml, or the first of the usual places that exists. */
+export function engineSocket(named: string | undefined, runtimeDirectory: string | undefined): string {
+  const own = runtimeDirectory === undefined ? [] : [`${runtimeDirectory}/podman/podman.sock`];
+  const usual = [...own, '/run/podman/podman.sock', '/run/docker.sock'];
+  return named ?? usual.find((socket) => existsSync(socket)) ?? '/run/podman/podman.sock';
+}
+
+/** Podman or Docker behind its Unix socket. It keeps no connection. A container is named by its name or its id. */
+export class ContainerEngine {
+  readonly socket: string;
+
+  constructor(socket: string) {
+    this.socket = socket;
+  }
+
+  /** Its name and version. */
+  describe(): Promise<Outcome<string>> {
+    return call(this.socket, { method: 'GET', path: '/_ping' }, async (answer) => {
+      const { 'libpod-api-version': podman, server = 'unknown' } = answer.resume().headers;
+      return podman === undefined ? String(server).replace('/', ' ') : `Podman ${String(podman)}`;
+    });
+  }
+
+  /** `UID:GID` inside a container for a user of this machine. A rootless engine's own user is root there. */
+  userOf({ uid, gid }: { readonly uid: number; readonly gid: number }): string {
+    return statSync(this.socket, { throwIfNoEntry: false })?.uid === uid && uid !== 0 ? '0:0' : `${uid}:${gid}`;
+  }
+
+  /** By `NAME@sha256:…` or by its id; `null` if the engine does not have it. */
+  image(reference: string): Promise<Outcome<ContainerImage | null>> {
+    return this.#find(`/images/${reference}/json`, imageSchema);
+  }
+
+  /** The same, but an image that is named by `NAME@sha256:…` is pulled if it is missing. */
+  async ensureImage(reference: string, signal: AbortSignal): Promise<Outcome<ContainerImage>> {
+    const had = await this.image(reference);
+    if (!had.ok) return had;
+    if (had.value !== null) return ok(had.value);
+    if (!reference.includes('@')) return unavailable(reference, 'the engine does not have it');
+    const query = { fromImage: reference };
+    return this.#fetch(reference, { method: 'POST', path: '/images/create', query, signal });
+  }
+
+  /** Loads an image archive that holds the image `id`. */
+  load(archive: string, id: string, signal: AbortSignal): Promise<Outcome<ContainerImage>> {
+    return this.#fetch(id, { method: 'POST', path: '/images/load', body: createReadStream(archive), signal });
+  }
+
+  /** An image that a container uses stays. */
+  removeImage(id: string): Promise<Outcome<unknown>> {
+    return call(this.socket, { method: 'DELETE', path: `/images/${id}`, allow: [404, 409] }, textOf);
+  }
+
+  /** Answers its id. It runs nothing yet. */
+  async create(name: string, body: ContainerSpec): Promise<Outcome<string>> {
+    const asked: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
+    const made = await this.#read(asked, z.object({ Id: z.string() }));
+    return made.ok ? ok(made.value.Id) : made;
+  }
+
+  start(container: string): Promise<Outcome<unknown>> {
+    return call(this.socket, { method: 'POST', path: `/containers/${container}/start`, allow: [304] }, textOf);
+  }
+
+  /** `null` if there is none. */
+  inspect(container: string): Promise<Outcome<Container | null>> {
+    return this.#find(`/containers/${container}/json`, containerSchema);
+  }
+
+  /** Running or not, those that carry every one of the labels. */
+  list(labels: Readonly<Record<string, string>>): Promise<Outcome<z.infer<typeof listSchema>>> {
+    const filters = JSON.stringify({ label: Object.entries(labels).map(([name, value]) => `${name}=${value}`) });
+    return this.#read({ method: 'GET', path: '/containers/json', query: { all: 'true', filters } }, listSchema);
+  }
+
+  /** Of a container that was started: its exit code once it has ended. */
+  async wait(container: string, signal: AbortSignal): Promise<Outcome<number>> {
+    const asked: Call = { method: 'POST', path: `/containers/${container}/wait`, signal };
+    const ended = await this.#read(asked, z.object({ StatusCode: z.int() }));
+    return ended.ok ? ok(ended.value.StatusCode) : ended;
+  }
+
+  /** Of a container that was started: stdout and stderr from the beginning. Resolves when it has ended. */
+  output(container: string, take: (bytes: Buffer) => void, signal: AbortSignal): Promise<Outcome<void>> {
+    const query = { follow: 'true', stdout: 'true', stderr: 'true' };
+    const asked: Call = { method: 'GET', path: `/containers/${container}/logs`, query, signal };
+    return call(this.socket, asked, (answer) => readFrames(answer, take));
+  }
+
+  /** Kills it and removes it with its volumes. Safe to repeat. */
+  async remove(container: string): Promise<Outcome<unknown>> {
+    const path = `/containers/${container}`;
+    // Podman's forced removal alone would first wait ten seconds for SIGTERM to work.
+    await call(this.socket, { method: 'POST', path: `${path}/kill` }, textOf);
+    return call(this.socket, { method: 'DELETE', path, query: { force: 'true', v: 'true' }, allow: [404] }, textOf);
+  }
+
+  /** A pull or load tells a failure in the middle of an answer that began well. So only the image counts. */
+  async #fetch(reference: string, asked: Call): Promise<Outcome<ContainerImage>> {
+    const said = await call(this.socket, asked, textOf);
+    const found = await this.image(reference);
+    if (!found.ok) return found;
+    if (found.value !== null) return ok(found.value);
+    if (!said.ok) return unavailable(reference, said.refusal.reason);
+    return unavailable(reference, /"error":"((?:[^"\\]|\\.)*)"/.exec(said.value)?.[1] ?? 'the engine did not get it');
+  }
+
+  #read<T>(asked: Call, schema: z.ZodType<T>): Promise<Outcome<T>> {
+    return call(this.socket, asked, (answer) => parse(answer, schema));
+  }
+
+  #find<T>(path: string, schema: z.ZodType<T>): Promise<Outcome<T | null>> {
+    return call(this.socket, { method: 'GET', path, allow: [404] }, (answer) =>
+      answer.statusCode === 404 ? textOf(answer).then(() => null) : parse(answer, schema),
+    );
+  }
+}
+
+const parse = async <T>(answer: IncomingMessage, schema: z.ZodType<T>): Promise<T> =>
+  schema.parse(JSON.parse(await textOf(answer)));
+
+const unavailable = (reference: string, because: string): Outcome<never> =>
+  refused(refusal('image-unavailable', `The image ${reference} cannot be had: ${because}`));

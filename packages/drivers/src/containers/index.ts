@@ -1,0 +1,4 @@
+export { type ContainerGrants, confined } from './confined.ts';
+export { ContainerEngine, engineSocket } from './engine.ts';
+export type { Container, ContainerImage, ContainerSpec } from './model.ts';
+export { tryContainers } from './try.ts';

@@ -1,0 +1,49 @@
+import { z } from 'zod';
+
+// The parts of the Docker Engine API that Idunn uses, under the API's own names.
+
+export interface ContainerSpec {
+  readonly Image: string;
+  readonly Entrypoint?: readonly string[];
+  readonly Cmd?: readonly string[];
+  readonly Env: readonly string[];
+  readonly WorkingDir?: string;
+  /** `UID:GID` */
+  readonly User: string;
+  readonly Labels: Readonly<Record<string, string>>;
+  readonly Healthcheck: { readonly Test: readonly ['NONE'] };
+  readonly HostConfig: Readonly<Record<string, unknown>>;
+}
+
+const words = z.array(z.string()).nullish();
+
+export const imageSchema = z.object({
+  /** `sha256:` and the digest of its configuration, which names every layer by digest. */
+  Id: z.string(),
+  Config: z.object({
+    Entrypoint: words,
+    Cmd: words,
+    Env: words,
+    User: z.string().nullish(),
+    WorkingDir: z.string().nullish(),
+    Volumes: z.record(z.string(), z.unknown()).nullish(),
+  }),
+});
+export type ContainerImage = z.infer<typeof imageSchema>;
+
+export const containerSchema = z.object({
+  Id: z.string(),
+  Image: z.string(),
+  State: z.object({
+    Status: z.string(),
+    Pid: z.int(),
+    ExitCode: z.int(),
+    OOMKilled: z.boolean(),
+    StartedAt: z.string(),
+  }),
+  Config: z.object({ Labels: z.record(z.string(), z.string()).nullish() }),
+  HostConfig: z.record(z.string(), z.unknown()),
+});
+export type Container = z.infer<typeof containerSchema>;
+
+export const listSchema = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z.string()) }));

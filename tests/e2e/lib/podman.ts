@@ -1,0 +1,139 @@
+import { execFile, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Scope } from './fleet.ts';
+import { until } from './until.ts';
+
+const run = promisify(execFile);
+
+/** Why no engine can be started here; `false` when one can. */
+export const NO_PODMAN: string | false =
+  process.geteuid?.() === 0
+    ? !['/usr/bin/podman', '/usr/sbin/runc'].every((file) => existsSync(file)) && 'podman or runc is not installed'
+    : 'the tests run Podman as root';
+
+export interface ImageOptions {
+  /** Programs of this machine, with their libraries, at the same paths. `/bin/sh` is always there. */
+  readonly programs?: readonly string[];
+  /** Texts by their absolute path; they are executable. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** `Entrypoint`, `Cmd`, `Env`, `User` and so on. */
+  readonly config?: Readonly<Record<string, unknown>>;
+}
+
+/** An engine with its own store, settings and socket. Use only the networks `none` and `host`: it must make no bridge. */
+export interface Podman {
+  readonly socket: string;
+  /** Runs its command line and answers the output. */
+  podman(...words: readonly string[]): Promise<string>;
+  /** Makes and loads an image. `reference` is `NAME@sha256:…`, and no registry has it. */
+  image(options?: ImageOptions): Promise<{ readonly id: string; readonly reference: string }>;
+  /** Ends the API service, and leaves the containers running. */
+  stop(): Promise<void>;
+  start(): Promise<void>;
+}
+
+/** Settings for a Podman that keeps everything under `home`; answers the environment that selects them. */
+export async function configurePodman(home: string): Promise<Readonly<Record<string, string>>> {
+  const files = {
+    CONTAINERS_CONF: `[containers]
+default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+netns = "none"
+log_driver = "k8s-file"
+[network]
+network_config_dir = "${home}/networks"
+[engine]
+cgroup_manager = "cgroupfs"
+runtime = "runc"
+events_logger = "file"
+lock_type = "file"
+tmp_dir = "${home}/tmp"
+image_copy_tmp_dir = "${home}"
+[engine.runtimes]
+runc = ["/usr/sbin/runc"]`,
+    CONTAINERS_STORAGE_CONF: `[storage]\ndriver = "overlay"\ngraphroot = "${home}/root"\nrunroot = "${home}/run"`,
+    CONTAINERS_REGISTRIES_CONF: '[[registry]]\nlocation = "127.0.0.1"\ninsecure = true',
+  };
+  for (const [name, text] of Object.entries(files)) await writeFile(join(home, name), `${text}\n`);
+  return Object.fromEntries(Object.keys(files).map((name) => [name, join(home, name)]));
+}
+
+/** It ends with the scope, and its containers and images with it. */
+export async function startPodman(scope: Pick<Scope, 'after'>): Promise<Podman> {
+  const home = await mkdtemp('/tmp/ipod-');
+  const socket = join(home, 'api.sock');
+  const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: home, ...(await configurePodman(home)) };
+  const podman: Podman['podman'] = async (...words) => (await run('podman', words, { env, cwd: home })).stdout;
+  let stop = (): Promise<void> => Promise.resolve();
+  const start = async (): Promise<void> => {
+    await rm(socket, { force: true });
+    const words = ['system', 'service', '--time=0', `unix://${socket}`];
+    const service = spawn('podman', words, { env, cwd: home, stdio: 'ignore' });
+    const ended = once(service, 'exit');
+    stop = async () => void (service.kill('SIGKILL'), await ended);
+    await until(
+      () => existsSync(socket) || service.exitCode !== null,
+      (isSettled) => isSettled,
+    );
+    if (service.exitCode !== null) throw new Error(`podman ended with ${service.exitCode}`);
+  };
+  scope.after(async () => {
+    await stop();
+    await podman('rm', '--all', '--force', '--time=0');
+    const mounts = (await readFile('/proc/mounts', 'utf8')).split('\n').map((line) => line.split(' ')[1] ?? '');
+    for (const mount of mounts.filter((path) => path.startsWith(`${home}/`)).reverse()) {
+      await run('umount', ['--lazy', mount]).catch(() => null);
+    }
+    await rm(home, { recursive: true, force: true, maxRetries: 5 });
+  });
+  await start();
+  return {
+    socket,
+    podman,
+    start,
+    stop: () => stop(),
+    async image(options) {
+      const archive = join(await mkdtemp(join(home, 'image-')), 'image.tar');
+      const name = `localhost/${basename(dirname(archive)).toLowerCase()}`;
+      const id = await writeImageArchive(archive, options, `${name}:made`);
+      await podman('load', '--quiet', '--input', archive);
+      const digest = (await podman('image', 'inspect', '--format={{.Digest}}', id)).trim();
+      return { id, reference: `${name}@${digest}` };
+    },
+  };
+}
+
+/** Writes an image as `docker save` does, and answers its id. */
+export async function writeImageArchive(archive: string, options: ImageOptions = {}, tag?: string): Promise<string> {
+  const work = await mkdtemp(`${archive}-`);
+  const root = join(work, 'root');
+  await mkdir(root);
+  await chmod(root, 0o755);
+  const programs = ['/bin/sh', ...(options.programs ?? [])];
+  const libraries = (await run('ldd', programs)).stdout.match(/(?<=\s)\/\S+(?= \()/g) ?? [];
+  await run('cp', ['--parents', '--dereference', ...new Set([...programs, ...libraries]), root]);
+  for (const [path, text] of Object.entries(options.files ?? {})) {
+    await mkdir(dirname(join(root, path)), { recursive: true });
+    await writeFile(join(root, path), text, { mode: 0o755 });
+  }
+  await run('tar', ['-C', root, '--mtime=@0', '--sort=name', '-cf', join(work, 'layer.tar'), '.']);
+  const config = JSON.stringify({
+    architecture: process.arch === 'x64' ? 'amd64' : process.arch,
+    os: 'linux',
+    config: { Env: ['PATH=/usr/local/bin:/usr/bin:/bin'], ...options.config },
+    rootfs: { type: 'layers', diff_ids: [`sha256:${sha256(await readFile(join(work, 'layer.tar')))}`] },
+  });
+  const name = `${sha256(config)}.json`;
+  const manifest = [{ Config: name, RepoTags: tag === undefined ? [] : [tag], Layers: ['layer.tar'] }];
+  await writeFile(join(work, name), config);
+  await writeFile(join(work, 'manifest.json'), JSON.stringify(manifest));
+  await run('tar', ['-C', work, '-cf', archive, 'layer.tar', name, 'manifest.json']);
+  await rm(work, { recursive: true });
+  return `sha256:${sha256(config)}`;
+}
+
+const sha256 = (bytes: string | Buffer): string => createHash('sha256').update(bytes).digest('hex');
