@@ -44,7 +44,8 @@ export function confined({ network, mounts, devices, limits }: ContainerGrants):
 
 /** Given one limit, Podman raises that of processes to its own maximum, which not every machine lets it do. */
 function ulimits(openFiles: number): readonly object[] {
-  const processes = Number(/^Max processes +\S+ +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? -1);
+  const own = /^Max processes +\S+ +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
+  const processes = Math.min(Number(own ?? Infinity), Number(readFileSync('/proc/sys/kernel/pid_max', 'utf8')));
   return [
     { Name: 'nofile', Soft: openFiles, Hard: openFiles },
     { Name: 'nproc', Soft: processes, Hard: processes },
