@@ -85,7 +85,7 @@ export async function startPodman(scope: Pick<Scope, 'after'>): Promise<Podman> 
     await stop();
     await podman('rm', '--all', '--force', '--time=0');
     const mounts = (await readFile('/proc/mounts', 'utf8')).split('\n').map((line) => line.split(' ')[1] ?? '');
-    for (const mount of mounts.filter((path) => path.startsWith(`${home}/`)).reverse()) {
+    for (const mount of mounts.filter((path) => path.startsWith(`${home}/`)).toReversed()) {
       await run('umount', ['--lazy', mount]).catch(() => null);
     }
     await rm(home, { recursive: true, force: true, maxRetries: 5 });
@@ -136,4 +136,4 @@ export async function writeImageArchive(archive: string, options: ImageOptions =
   return `sha256:${sha256(config)}`;
 }
 
-const sha256 = (bytes: string | Buffer): string => createHash('sha256').update(bytes).digest('hex');
+const sha256 = (bytes: string | Uint8Array): string => createHash('sha256').update(bytes).digest('hex');

@@ -47,7 +47,7 @@ function send(socketPath: string, { method, path, query, body, signal }: Call): 
     const asking = request({
       socketPath,
       method,
-      path: `${API}${path}?${new URLSearchParams(query)}`,
+      path: `${API}${path}?${new URLSearchParams(query).toString()}`,
       headers: { 'content-type': body instanceof Readable ? 'application/x-tar' : 'application/json' },
       agent: false,
       ...(signal === undefined ? { timeout: SILENCE_MS } : { signal }),
