@@ -25,7 +25,7 @@ export interface ImageOptions {
   readonly config?: Readonly<Record<string, unknown>>;
 }
 
-/** An engine with its own store, settings and socket. Use only the networks `none` and `host`: it must make no bridge. */
+/** An engine with its own store, settings and socket. Use only the networks `none` and `host`: no bridge. */
 export interface Podman {
   readonly socket: string;
   /** Runs its command line and answers the output. */
