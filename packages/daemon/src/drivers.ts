@@ -64,6 +64,7 @@ import { backupDirectory, backupSettings } from './backups/settings.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
+import { managersOn } from './managers.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { admitRoute } from './routes/admit.ts';
 import { composeRoutes } from './routes/compose.ts';
@@ -237,6 +238,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   const workload = createProcessDriver({
     ...secrets,
     lease,
+    managers: managersOn(ground),
     bubblewrap,
     digests,
     fleet: id,

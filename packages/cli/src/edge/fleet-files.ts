@@ -16,6 +16,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
   ['runtime', /^copiers$/],
   ['state', /^region-copies$/],
+  ['state', /^managed$/],
   ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
   ['state', /^(?:acme|packages|pushes|proxies|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];

@@ -162,7 +162,7 @@ export function removeGroup(directory: string): void {
   }
 }
 
-/** How often the group is looked at where the kernel's events cannot be watched. */
+/** How often the group is looked at beside the kernel's events: one that a manager removes at once may send none. */
 const POLL_MS = 20;
 
 /**
@@ -181,14 +181,16 @@ export function whenEmpty(directory: string, withinMs: number, timers: Timers): 
       resolve(populated(directory));
     };
     const look = (): void => {
+      poll();
       if (populated(directory).kind === 'absent') finish();
-      else if (closeEvents === null) poll = timers.after(POLL_MS, look);
+      else poll = timers.after(POLL_MS, look);
     };
     look();
   });
 }
 
-function onEvents(directory: string, listener: () => void): (() => void) | null {
+/** Tells when the group fills or empties. Answers what ends that, or `null` where it cannot be watched. */
+export function onEvents(directory: string, listener: () => void): (() => void) | null {
   try {
     const watcher = watch(join(directory, 'cgroup.events'), listener);
     watcher.on('error', listener);

@@ -20,6 +20,7 @@ import { ownStandpoint } from './identity.ts';
 import { Joins } from './join/joins.ts';
 import { Launches } from './launches.ts';
 import { findPrlimit } from './limits.ts';
+import type { ManagedSupervisor } from './managed/supervisor.ts';
 import { observeProcess } from './observe.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { endAll, insideTree } from './others.ts';
@@ -69,18 +70,29 @@ export function createProcessSupervisor(
   const machine = { from, hierarchies, room, prlimit: findPrlimit() };
   const digests = new FileDigests(digestBook(join(roots.runtime, 'digests'), clock), options.digests?.recall);
   const launches = new Launches(roots.runtime);
-  const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS);
+  const mounted = hierarchies.find(({ name }) => name === 'unified') ?? null;
+  const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const rehearsals = rehearsal === undefined ? null : new Rehearsals({ options, machine, ports }, rehearsal);
   const states = options.lease === undefined ? null : new StateAccess(options.lease);
   /** How children of this daemon ended, until they are retired. */
   const exits = new Map<string, Promise<Exit>>();
   /** Activations that were told to end; nothing joins them any more. */
   const stopping = new Set<string>();
-  const joinedDeaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS);
+  const joinedDeaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const joins = new Joins({ options, machine, digests, isStopping: (id) => stopping.has(id) }, joinedDeaths, killMs);
   const execs = new Execs({ options, machine, joins, isStopping: (id) => stopping.has(id) });
   deaths.subscribe(({ activation }) => execs.endOf(activation, 'service-died'));
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
+
+  let loaded: Promise<ManagedSupervisor> | undefined;
+  /** Most fleets use no manager. */
+  function managed(): Promise<ManagedSupervisor> {
+    const { managers } = options;
+    if (managers === undefined) throw new TypeError('this driver was made without managers');
+    const site = { options, machine, digests, killMs, onHint: (name: string) => deaths.look(name) };
+    loaded ??= import('./managed/supervisor.ts').then((module) => new module.ManagedSupervisor(managers, site));
+    return loaded;
+  }
 
   function ticketOf(activation: string): Ticket | null {
     const ticket = readTicket(filesOf(activation));
@@ -94,10 +106,14 @@ export function createProcessSupervisor(
 
   async function find(target: string, activation: string): Promise<Evidence<ProcessHandle>> {
     const files = filesOf(activation);
-    const launchedFor = ticketOf(activation)?.target ?? target;
+    const ticket = ticketOf(activation);
+    const launchedFor = ticket?.target ?? target;
     // A lease row may name any activation. One target must never find, and then end, the process of another.
     if (launchedFor !== target) return unknown(`it is a launch of ${launchedFor}`);
-    const found = await findProcess({ activation, files, from, unified, expectedGroup: groupOf(machine, activation) });
+    const found =
+      ticket?.manager === undefined
+        ? await findProcess({ activation, files, from, unified, expectedGroup: groupOf(machine, activation) })
+        : await (await managed()).find(ticket, ticket.manager);
     return found.kind === 'seen' ? seen(handleOf(target, activation, found.value.identity, files)) : found;
   }
 
@@ -128,6 +144,7 @@ export function createProcessSupervisor(
       if (!exits.has(activation)) exits.set(activation, exit.promise);
       const settled = await settleState(request);
       if (!settled.ok) return settled;
+      if (request.launch.manager !== undefined) return (await managed()).start(request, request.launch.manager);
       const onExit = (code: number | null, signal: string | null): void => {
         exit.resolve({ code, signal });
         deaths.look(activation);
@@ -152,7 +169,10 @@ export function createProcessSupervisor(
     },
     observe: (handle, release) =>
       observeProcess(handle, release, { files: filesOf(handle.activation), digests, from, timers }),
-    watch: (handle) => deaths.watch(handle, filesOf(handle.activation).alive),
+    watch(handle) {
+      deaths.watch(handle, filesOf(handle.activation).alive);
+      if (handle.identity.manager !== undefined) void managed().then((part) => part.listen(handle.activation));
+    },
     subscribe: (listener) => deaths.subscribe(listener),
     async stop(handle, graceMs) {
       // A retired activation has no ticket any more. Its mark says that nobody was left of it (I9).
@@ -161,12 +181,17 @@ export function createProcessSupervisor(
       stopping.add(handle.activation);
       execs.endOf(handle.activation, 'service-stopped');
       joins.cutOff(handle.activation);
-      const answer = await stopTree(handle, graceMs, { from, timers, unified, fifo, singleProcess, killMs });
+      const isManaged = handle.identity.manager !== undefined;
+      const answer = isManaged
+        ? await (await managed()).stop(handle, graceMs)
+        : await stopTree(handle, graceMs, { from, timers, unified, fifo, singleProcess, killMs });
       if (answer.kind !== 'unknown') stopping.delete(handle.activation);
-      if (answer.kind === 'gone') await cleanUp(handle.activation, handle.identity.controlGroup);
+      if (answer.kind === 'gone') await cleanUp(handle.activation, isManaged ? null : handle.identity.controlGroup);
       return answer;
     },
     async lastExit(activation) {
+      const ticket = ticketOf(activation);
+      if (ticket?.manager !== undefined) return (await managed()).lastExit(ticket, ticket.manager);
       const exit = exits.get(activation);
       if (exit === undefined) return null;
       const patience = Promise.withResolvers<null>();
@@ -180,6 +205,7 @@ export function createProcessSupervisor(
       deaths.forget(activation);
       exits.delete(activation);
       stopping.delete(activation);
+      if (ticket?.manager !== undefined) await (await managed()).forget(activation);
       await joins.forget(activation);
       if (ticket !== null) await cleanUp(activation, ticket.controlGroup);
       if (found === 'absent') await markGone(files);
@@ -191,6 +217,7 @@ export function createProcessSupervisor(
       deaths.close();
       joinedDeaths.close();
       rehearsals?.logs.close();
+      void loaded?.then((part) => part.close());
     },
 
     startJoined: (request) => joins.startJoined(request),

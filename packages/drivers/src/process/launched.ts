@@ -15,6 +15,18 @@ export interface Image {
 /** How what runs is known again: as a script, and as what a start script has turned into. */
 type Marks = Pick<Ticket, 'script' | 'becomes'>;
 
+/** The words that execute for a command, and their marks. Without `digests` nobody will observe it. */
+export async function executed(
+  command: LaunchWords,
+  digests?: FileDigests,
+): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: Marks }>> {
+  const argv = executedWords(command.argv, command.environment['PATH']);
+  if (!argv.ok) return argv;
+  const words = { ...command, argv: argv.value };
+  const marks = digests === undefined ? ok({}) : await marksOf(command.argv[0], words, digests);
+  return marks.ok ? ok({ words, marks: marks.value }) : marks;
+}
+
 /** What a ticket keeps of the program that will be observed: `named` is its first word, `argv` what executes. */
 export async function marksOf(
   named: string,

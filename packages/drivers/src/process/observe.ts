@@ -60,7 +60,8 @@ async function look(
     const entryPath = standing === 'waiting' && ticket.gate !== undefined ? ticket.gate.launcher.entry : ticket.entry;
     const [executable, entry] = await Promise.all([
       digests.of(executablePath),
-      entryPath === null ? null : digests.of(entryPath),
+      // A manager may give it other mounts than the daemon has.
+      entryPath === null ? null : digests.of(`${ticket.manager ? `/proc/${identity.pid}/root` : ''}${entryPath}`),
     ]);
     const still = await stat(executablePath, { bigint: true });
     if (String(still.dev) !== executable.device || String(still.ino) !== executable.inode) {

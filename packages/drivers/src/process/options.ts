@@ -2,6 +2,7 @@ import type { LeasePort } from '@idunn/authority';
 import type { DigestMemo } from '@idunn/release';
 import type { WorkloadDriverOptions } from '../activations/options.ts';
 import type { Bubblewrap } from '../bubblewrap/find.ts';
+import type { Managers } from '../supervisor/manager.ts';
 import type { FindSandbox } from './rehearsal/sandbox.ts';
 
 /** What the process driver is made of. Paths are absolute and belong to this machine. */
@@ -17,6 +18,8 @@ export interface ProcessDriverOptions extends WorkloadDriverOptions {
     /** What keeps a program to its copy; by default bubblewrap, where it is in one of the usual places. */
     readonly sandbox?: FindSandbox;
   };
+  /** Needed for plans that name a process manager. */
+  readonly managers?: Managers;
   /** What makes the state read-only for `idunn exec`; by default `bwrap` in one of the usual places. */
   readonly bubblewrap?: Bubblewrap;
   /** Who holds a state, where programs have users of their own; without it their states are never opened to them. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { ProcessHandle } from '@idunn/authority';
-import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { digestJson, type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
 import { isSegment } from '../activations/activation-directory.ts';
 import type { LaunchWords } from '../activations/launch-words.ts';
@@ -9,16 +9,16 @@ import { ownerOf } from '../user/give.ts';
 import { type RunsAs, userWords } from '../user/words.ts';
 import { type Hierarchy, makeGroup, removeGroup } from './control-group.ts';
 import type { FileDigests } from './file-digests.ts';
-import { findProcess } from './find.ts';
+import { type FoundProcess, findProcess } from './find.ts';
 import { type LauncherBirth, orderLauncher } from './gate/launcher-birth.ts';
 import { whenGateStateKnown } from './gate/open-gate.ts';
 import { identify, type Standpoint } from './identity.ts';
 import { ALIVE_DESCRIPTOR, ALIVE_PAST_LAUNCHER, type Birth, giveBirth, whenExeced } from './launch.ts';
-import { marksOf } from './launched.ts';
+import { executed } from './launched.ts';
 import { dropLimits, holdLimits, type LimitPlan } from './limits.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { type ProcessFiles } from './process-files.ts';
-import { executedWords, notStartable } from './program-file.ts';
+import { notStartable } from './program-file.ts';
 import { readTicket, recordProcess, type Ticket, takeTicket } from './ticket.ts';
 
 /** What this machine offers, found once. */
@@ -49,14 +49,23 @@ export async function startProgram(request: StartRequest, site: StartSite): Prom
   const expectedGroup = groupOf(machine, activation);
   const unified = machine.room?.hierarchy ?? null;
   const earlier = await findProcess({ activation, files, from: machine.from, unified, expectedGroup });
+  return earlierStart(request, earlier, files) ?? startFirst(request, site, expectedGroup);
+}
+
+/** What a repeated start answers; `null` if it is the first. */
+export function earlierStart(
+  request: StartRequest,
+  earlier: Evidence<FoundProcess>,
+  files: ProcessFiles,
+): Outcome<ProcessHandle> | null {
+  const { activation } = request.activation;
   if (earlier.kind === 'seen' && earlier.value.main === 'alive') {
     return ok(handleOf(request.target, activation, earlier.value.identity, files));
   }
   if (earlier.kind === 'unknown') {
     return refused(refusal('activation-start-unknown', `Activation ${activation}: ${earlier.because}.`));
   }
-  if (earlier.kind === 'seen' || readTicket(files) !== null) return spent(activation);
-  return startFirst(request, site, expectedGroup);
+  return earlier.kind === 'seen' || readTicket(files) !== null ? spent(activation) : null;
 }
 
 async function startFirst(
@@ -67,11 +76,9 @@ async function startFirst(
   const { files, machine, options } = site;
   const { activation } = request.activation;
   const [program] = request.command.argv;
-  const argv = executedWords(request.command.argv, request.command.environment['PATH']);
-  if (!argv.ok) return argv;
-  const words: LaunchWords = { ...request.command, argv: argv.value };
-  const marks = site.digests === undefined ? ok({}) : await marksOf(program, words, site.digests);
-  if (!marks.ok) return marks;
+  const running = await executed(request.command, site.digests);
+  if (!running.ok) return running;
+  const { words, marks } = running.value;
   const prepared = prepareGroups(request.launch, activation, machine, group, options.fleet);
   if (!prepared.ok) return prepared;
   const { groups, wrapper } = prepared.value;
@@ -83,7 +90,7 @@ async function startFirst(
     return ordered;
   }
   const launcher = ordered.value;
-  const ticket = { ...ticketFor(request, words, machine.from, group, launcher, runs), ...marks.value };
+  const ticket = { ...ticketFor(request, words, machine.from, group, launcher, runs), ...marks };
   if (!(await takeTicket(files, ticket))) return spent(activation);
   const birth: Birth = {
     files,
@@ -208,5 +215,5 @@ export function handleOf(
   return { version: 1, driver: 'process', target, activation, identity, ...argv };
 }
 
-const spent = (activation: string): Outcome<never> =>
+export const spent = (activation: string): Outcome<never> =>
   refused(refusal('activation-spent', `The program of activation ${activation} was started before and has ended.`));

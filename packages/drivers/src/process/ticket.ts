@@ -1,6 +1,6 @@
 import { DIGEST_PATTERN, type Digest } from '@idunn/kernel';
-import type { ProcessIdentity } from '@idunn/readiness';
-import type { StateContract } from '@idunn/release';
+import { type ProcessIdentity, processIdentitySchema } from '@idunn/readiness';
+import type { ManagerContract, StateContract } from '@idunn/release';
 import { z } from 'zod';
 import { createPrivate, placePrivate, readOwnIfThere } from '../files.ts';
 import type { ProcessFiles } from './process-files.ts';
@@ -25,6 +25,10 @@ const ticketSchema = z.strictObject({
   pidNamespace: z.string(),
   /** Path in the unified hierarchy. */
   controlGroup: z.string().nullable(),
+  /** Who starts it in the daemon's place. Its group is then known only from the recorded process. */
+  manager: z.exactOptional(
+    z.custom<ManagerContract>((value) => typeof value === 'object' && value !== null && 'driver' in value),
+  ),
   singleProcess: z.boolean(),
   /** It serves on a Unix socket. */
   socket: z.exactOptional(z.literal(true)),
@@ -54,15 +58,6 @@ const ticketSchema = z.strictObject({
 });
 export type Ticket = Readonly<z.infer<typeof ticketSchema>>;
 
-const processSchema = z.strictObject({
-  kind: z.literal('linux-process'),
-  pid: z.int().positive(),
-  startTime: z.string(),
-  bootId: z.string(),
-  controlGroup: z.string().nullable(),
-  pidNamespace: z.string(),
-});
-
 /** `false` when the ticket was taken before. */
 export const takeTicket = (files: ProcessFiles, ticket: Ticket): Promise<boolean> =>
   createPrivate(files.ticket, `${JSON.stringify(ticket)}\n`);
@@ -76,7 +71,7 @@ export const recordProcess = (files: ProcessFiles, identity: ProcessIdentity): P
 
 /** The identity that the start recorded; `null` when it died before it could. */
 export const readProcess = (files: ProcessFiles): ProcessIdentity | null | 'damaged' =>
-  readRecord(files.process, processSchema);
+  readRecord(files.process, processIdentitySchema);
 
 function readRecord<T>(file: string, schema: z.ZodType<T>): T | null | 'damaged' {
   const text = readOwnIfThere(file);

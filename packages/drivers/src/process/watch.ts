@@ -1,6 +1,7 @@
 import type { ProcessHandle, WorkloadEvent } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
 import { isErrno } from '../errors.ts';
+import { type Hierarchy, onEvents } from './control-group.ts';
 import { watchPipe } from './death-pipe.ts';
 import { type Standpoint, vital } from './identity.ts';
 
@@ -14,9 +15,12 @@ const AFTER_END_MS = [1, 2, 4, 8, 16, 32, 64] as const;
  */
 const LOOKED_AT = 12;
 
+const NOTHING = (): void => {};
+
 interface Watched {
   readonly handle: ProcessHandle;
   close: () => void;
+  cancelLook: () => void;
   /** Its pipe has ended, and it was seen to live on. */
   isUntold: boolean;
 }
@@ -28,6 +32,7 @@ interface Watched {
  */
 export class DeathWatch {
   readonly #from: Standpoint;
+  readonly #unified: Hierarchy | null;
   readonly #timers: Timers;
   readonly #repairMs: number;
   readonly #watched = new Map<string, Watched>();
@@ -35,7 +40,8 @@ export class DeathWatch {
   #withdrawSweep: (() => void) | null = null;
   #sweeps = 0;
 
-  constructor(from: Standpoint, timers: Timers, repairMs: number) {
+  constructor(from: Standpoint, timers: Timers, repairMs: number, unified: Hierarchy | null = null) {
+    this.#unified = unified;
     this.#from = from;
     this.#timers = timers;
     this.#repairMs = repairMs;
@@ -45,11 +51,18 @@ export class DeathWatch {
     this.#listeners.push(listener);
   }
 
+  /** A managed process inherits no fifo, so its group and its manager give the hints. */
   watch(handle: ProcessHandle, fifo: string): void {
     if (this.#watched.has(handle.activation)) return;
-    const watched: Watched = { handle, close: () => {}, isUntold: false };
+    const watched: Watched = { handle, close: NOTHING, cancelLook: NOTHING, isUntold: false };
     this.#watched.set(handle.activation, watched);
-    watched.close = watchPipe(fifo, () => this.#afterEnd(watched, 0));
+    const { manager, controlGroup } = handle.identity;
+    const hint = (): void => this.#afterEnd(watched, 0);
+    if (manager === undefined) watched.close = watchPipe(fifo, hint);
+    else {
+      if (this.#unified !== null) watched.close = onEvents(`${this.#unified.mount}${controlGroup}`, hint) ?? NOTHING;
+      watched.cancelLook = this.#timers.after(0, hint);
+    }
     this.#sweepLater();
   }
 
@@ -61,6 +74,7 @@ export class DeathWatch {
 
   forget(activation: string): void {
     this.#watched.get(activation)?.close();
+    this.#watched.get(activation)?.cancelLook();
     this.#watched.delete(activation);
   }
 
@@ -70,10 +84,11 @@ export class DeathWatch {
   }
 
   #afterEnd(watched: Watched, look: number): void {
+    watched.cancelLook();
     if (this.#tellIfGone(watched)) return;
     watched.isUntold = true;
     const waitMs = AFTER_END_MS[look];
-    if (waitMs !== undefined) watched.close = this.#timers.after(waitMs, () => this.#afterEnd(watched, look + 1));
+    if (waitMs !== undefined) watched.cancelLook = this.#timers.after(waitMs, () => this.#afterEnd(watched, look + 1));
   }
 
   /** True when there is nothing more to watch. Unknown is not gone (I10): the sweep asks again. */

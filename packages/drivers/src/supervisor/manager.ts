@@ -13,17 +13,26 @@ import type { StartRequest } from './start-request.ts';
 export interface ProcessManager<Contract extends ManagerContract = ManagerContract> {
   /**
    * Starts it under a name that follows from the fleet and `name`, with the manager's own restarts off. The supervisor
-   * calls it once for a name, after the ticket is taken.
+   * calls it after the ticket is taken, and for one name again only after `remove`. It holds `request.launch.limits`
+   * and appends the output to `request.log`. It answers once the process runs `words`, or a wrapper whose argv ends
+   * with them. By then, or after that wrapper, the process has a group of its own in the unified hierarchy.
    */
   start(request: ManagedStart<Contract>): Promise<Outcome<ManagedProcess>>;
   /** `absent` only if the manager answers that it holds nothing under the name, and will start nothing. */
   find(name: string, contract: Contract): Promise<Evidence<ManagedState>>;
-  /** Ends whatever is left under the name, and makes the manager forget it. Safe to repeat. */
+  /** Ends whatever is left under the name, a pending start too, and makes the manager forget it. Safe to repeat. */
   remove(name: string, contract: Contract): Promise<Outcome<'removed'>>;
   /** Tells a name whose main process may have ended. It is a hint: the supervisor looks for itself. */
   subscribe(listener: (name: string) => void): void;
   /** Closes the connection. The programs run on. */
   close(): void;
+}
+
+/** The managers of a machine. */
+export interface Managers {
+  /** Keeps the names that they were given, over a reboot too. */
+  readonly directory: string;
+  open(driver: ManagerContract['driver']): Promise<Outcome<ProcessManager>>;
 }
 
 export interface ManagedStart<Contract extends ManagerContract> {

@@ -13,3 +13,4 @@ export {
 } from '../s3/testing/minio.ts';
 export { type HeldRequest, ignoring, startProxy } from '../s3/testing/proxy.ts';
 export { supervisorContract } from '../supervisor/testing/contract.ts';
+export { managerContract } from '../supervisor/testing/manager-contract.ts';

@@ -7,7 +7,12 @@ export interface ProcessIdentity {
   readonly startTime: string;
   readonly bootId: string;
   readonly controlGroup: string | null;
+  /** The one that `pid` counts in: the daemon's. */
   readonly pidNamespace: string;
+  /** Its pid in a namespace of its own. */
+  readonly inner?: number;
+  /** Who started it in the daemon's place, with that manager's name for it and id of this run. */
+  readonly manager?: { readonly driver: string; readonly unit: string; readonly run: string };
 }
 
 export const processIdentitySchema = z.strictObject({
@@ -17,6 +22,10 @@ export const processIdentitySchema = z.strictObject({
   bootId: z.string().min(1).max(64),
   controlGroup: z.string().max(4096).nullable(),
   pidNamespace: z.string().min(1).max(64),
+  inner: z.exactOptional(z.int().positive()),
+  manager: z.exactOptional(
+    z.strictObject({ driver: z.string().max(64), unit: z.string().max(256), run: z.string().max(256) }),
+  ),
 });
 
 /** Tells one run of a program from every other. A union tagged by `kind`, with one member for each workload driver. */
@@ -37,7 +46,7 @@ export const startedInBoot = (identity: RuntimeIdentity, bootId: string): boolea
 export const provesAllProcessesGone = (identity: RuntimeIdentity): boolean => identity.controlGroup !== null;
 
 /** The pid that the program names in its presence and in its proof on the channel. */
-export const reportedPid = (identity: RuntimeIdentity): number => identity.pid;
+export const reportedPid = (identity: RuntimeIdentity): number => identity.inner ?? identity.pid;
 
 /** The program's main process as its machine sees it. It owns the program's sockets and locks; `status` shows it. */
 export const mainProcess = (identity: RuntimeIdentity): ProcessIdentity => identity;

@@ -167,7 +167,7 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'state.transition': ['root = "/srv/ghostlight"', 'root = "/s"\ntransition = "migrate"'],
   'state.irreversible_cut': ['root = "/srv/ghostlight"', 'root = "/s"\nirreversible_cut = "permit"'],
   'state.group': ['root = "/srv/ghostlight"', 'root = "/s"\ngroup = "g"'],
-  'workload.driver': ['[endpoint]', '[workload]\ndriver = "systemd"\n[endpoint]'],
+  'workload.driver': ['[endpoint]', '[workload]\ndriver = "static-release"\n[endpoint]'],
   'workload.unit_namespace': ['[endpoint]', '[workload]\nunit_namespace = "idunn-"\n[endpoint]'],
   'workload.release_root': ['[endpoint]', '[workload]\nrelease_root = "/r"\n[endpoint]'],
   'workload.current_link': ['[endpoint]', '[workload]\ncurrent_link = "/r/current"\n[endpoint]'],

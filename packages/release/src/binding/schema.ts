@@ -138,7 +138,7 @@ const state = z.strictObject({
 });
 
 const workload = z.strictObject({
-  driver: z.enum(['process', 'systemd', 'container', 'static-release']).default('process'),
+  driver: z.enum(['process', 'systemd', 'container', 'nomad', 'static-release']).default('process'),
   single_process: z.boolean().default(false),
   unit_namespace: word.optional(),
   release_root: absolutePath.optional(),

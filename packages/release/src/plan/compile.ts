@@ -27,6 +27,7 @@ import { checkCompanions } from './companions.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
+import { checkManager, compileManager, isManaged } from './managers/managers.ts';
 import { compileRegion } from './region.ts';
 import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
@@ -43,7 +44,9 @@ export interface PlanInputs {
 
 /** Recipe, binding and facts, compiled and frozen; refused with every fault of both files at once. */
 export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
-  const { fleet, machine, binding: bound, facts, hostFacts } = inputs;
+  const { fleet, machine, binding: bound, facts } = inputs;
+  // A manager makes the control groups, whether or not the daemon could.
+  const hostFacts = isManaged(bound.binding) ? { ...inputs.hostFacts, endsProvable: true } : inputs.hostFacts;
   const { prebuilt } = bound.binding;
   const asked = prebuilt === undefined ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
   if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
@@ -52,13 +55,15 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     ...checkAdmission(asked, bound),
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
+    ...checkManager({ fleet, bound, asked, host: hostFacts }),
   ];
   if (faults.length > 0) return refusedFaults(faults);
   const { recipe } = asked;
   const { binding } = bound;
   // Parsing refuses a recipe without health (F23); admission, a binding without a signer.
   if (recipe.health === undefined || hostFacts.signer.kind !== 'seen') throw new TypeError('an unchecked recipe');
-  const launch = compileLaunch(fleet, recipe, binding, hostFacts);
+  const managed = compileManager({ fleet, bound, asked, host: hostFacts });
+  const launch = { ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed };
   const health = compileHealth(recipe.health, launch, binding);
   const state = compileState(recipe, binding);
   const rollout = compileRollout(binding);

@@ -10,6 +10,7 @@ import { type Plan, programsOf } from '../model/plan.ts';
 import type { SecretGrant } from '../model/secret.ts';
 import type { HostFacts } from './host-facts.ts';
 import { checkIdentity, compileIdentity } from './identity.ts';
+import { stillGrantsManager } from './managers/managers.ts';
 import { compileRoute } from './route.ts';
 import { stillGrantsSecret } from './secrets.ts';
 
@@ -66,6 +67,11 @@ function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: Ho
       ],
     ),
     ...capabilities.map(({ name }): Grant => [['capabilities'], binding.capabilities.includes(name), `offers ${name}`]),
+    [
+      ['workload', 'driver'],
+      stillGrantsManager(launch.manager, binding),
+      `runs under the driver "${launch.manager?.driver ?? 'process'}", with the settings of its time`,
+    ],
     [['workload', 'user'], isEqual(launch.identity ?? null, compileIdentity(binding, host)), `runs as ${users}`],
     [['workload', 'single_process'], binding.workload.single_process || !launch.singleProcess, 'counts as one process'],
     limit('memory_bytes', launch.limits.memoryBytes),

@@ -54,6 +54,10 @@ export async function startCommand(
   const main = readTicket(files);
   const notServing = refused(refusal('exec-not-serving', `The admitted process of ${target} does not run.`));
   if (main === null || main === 'damaged' || statusOf(main, files, machine.from) !== 'running') return notServing;
+  if (main.manager !== undefined) {
+    const reason = `${target} runs under the driver "${main.manager.driver}", and a command would run outside it.`;
+    return refused(refusal('join-unsupported', reason, { remedy: 'Run the command as a [[job]], or by hand.' }));
+  }
   const runs = main.runs ?? null;
   const log = logPathIn(options.roots.logs, target, activation);
   const prepared = await prepareStart(options, { ...request, requestId: run, start: 'overlapping' }, log);

@@ -16,6 +16,7 @@ import { describe, type TestContext, test } from 'node:test';
 import type { DriverHandle, MintRequest } from '@idunn/authority';
 import { eventsOf, LIMIT, minted, must, mustSee, workloadPortContract } from '@idunn/authority/testing';
 import { absent, digestBytes, digestJson, randomIds, type Timers } from '@idunn/kernel';
+import type { LaunchContract } from '@idunn/release';
 import { createWorkloadDriver, type WorkloadDriverOptions } from '../../activations/index.ts';
 import { isErrno } from '../../errors.ts';
 import { readStat } from '../../process/proc.ts';
@@ -67,7 +68,11 @@ function tracked(timers: Timers): Timers & { readonly pending: ReadonlySet<unkno
   return { pending, after };
 }
 
-function harnessOf<Handle extends DriverHandle>(t: TestContext, make: MakeSupervisor<Handle>) {
+export function harnessOf<Handle extends DriverHandle>(
+  t: TestContext,
+  make: MakeSupervisor<Handle>,
+  more: Partial<LaunchContract>,
+) {
   const activations: string[] = [];
   let close = (): void => {};
   let cleanUp = async (): Promise<void> => {};
@@ -103,6 +108,7 @@ function harnessOf<Handle extends DriverHandle>(t: TestContext, make: MakeSuperv
         args: [{ literal: bench.file(activation) }, { literal: kind }],
         environment: { GREETING: { literal: 'hello' } },
         singleProcess: kind !== 'forking',
+        ...more,
       });
       const { expected, ...request } = bench.mintRequest(launch, { activation });
       return { ...request, expected: { ...expected, runtime: { ...expected.runtime, ...runtime } } };
@@ -120,17 +126,19 @@ function harnessOf<Handle extends DriverHandle>(t: TestContext, make: MakeSuperv
 
 /**
  * Runs real programs under a supervisor. Each further call of `make` in a test stands for a restarted daemon.
- * `stale` turns a running program's identity into that of an earlier process with the same pid.
+ * `stale` turns a running program's identity into that of an earlier process with the same pid. `more` goes into
+ * every launch contract.
  */
 export function supervisorContract<Handle extends DriverHandle>(
   name: string,
   make: MakeSupervisor<Handle>,
   stale: (identity: Handle['identity']) => Handle['identity'],
+  more: Partial<LaunchContract> = {},
 ): void {
-  workloadPortContract<Handle>(name, (t) => harnessOf(t, make));
+  workloadPortContract<Handle>(name, (t) => harnessOf(t, make, more));
 
   async function started(t: TestContext, kind: ProgramKind) {
-    const harness = harnessOf(t, make);
+    const harness = harnessOf(t, make, more);
     const driver = harness.daemon();
     const launch = await minted(driver, harness.request(kind));
     assert.equal(driver.supervisor.recall(launch.activation.activation), null);
@@ -168,15 +176,15 @@ export function supervisorContract<Handle extends DriverHandle>(
     });
 
     test('a launch that fails is refused', LIMIT, async (t) => {
-      const harness = harnessOf(t, make);
+      const harness = harnessOf(t, make, more);
       const driver = harness.daemon();
-      const launch = await minted(driver, { ...harness.request(), launch: harness.bench.sleep() });
+      const launch = await minted(driver, { ...harness.request(), launch: harness.bench.sleep(more) });
       rmSync(harness.bench.file('sleep'));
       assert.equal(codeOf(await driver.start(launch)), 'program-not-startable');
     });
 
     test('output is appended to the log, also after rotation has emptied it', LIMIT, async (t) => {
-      const harness = harnessOf(t, make);
+      const harness = harnessOf(t, make, more);
       const driver = harness.daemon();
       const launch = await minted(driver, harness.request());
       const log = driver.logPath(launch.target, launch.activation.activation);
@@ -258,7 +266,7 @@ export function supervisorContract<Handle extends DriverHandle>(
     test('a program that forks is called gone only with provesAllProcessesGone', LIMIT, async (t) => {
       const { harness, driver, handle } = await started(t, 'forking');
       const answer = await driver.stop(handle, 20);
-      if (driver.capabilities.provesAllProcessesGone) {
+      if (driver.capabilities.provesAllProcessesGone || more.manager !== undefined) {
         assert.deepEqual(answer, { kind: 'gone', proof: 'tree-empty', forced: true });
         assert.equal(harness.lives(handle), false);
       } else {
@@ -272,7 +280,7 @@ export function supervisorContract<Handle extends DriverHandle>(
     });
 
     test('canGate is declared exactly where its methods are written', (t) => {
-      const { supervisor } = harnessOf(t, make).daemon();
+      const { supervisor } = harnessOf(t, make, more).daemon();
       for (const method of ['openGate', 'rehearse', 'endRehearsals']) {
         assert.equal(method in supervisor, supervisor.capabilities.canGate, method);
       }

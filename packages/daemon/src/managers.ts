@@ -1,0 +1,28 @@
+import { join } from 'node:path';
+import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
+import type { ManagerContract } from '@idunn/release';
+import type { Ground } from './ground.ts';
+
+/** Both load the driver by `await import`: a fleet that does not use it never has it in memory. */
+interface ManagerEntry {
+  /** Called once. It succeeds also while the outside system is away. */
+  open(ground: Ground): Promise<ProcessManager>;
+  trial(ground: Ground): Promise<DriverTrial>;
+}
+
+export const MANAGERS: Partial<Record<ManagerContract['driver'], ManagerEntry>> = {
+  // systemd
+  // Containers
+  // Nomad
+};
+
+export const managersOn = (ground: Ground): Managers => ({
+  // A manager may remember a name over a reboot, which the runtime directory does not outlive.
+  directory: join(ground.directories.state, 'managed'),
+  async open(driver) {
+    const entry = MANAGERS[driver];
+    if (entry !== undefined) return ok(await entry.open(ground));
+    return refused(refusal('feature-not-yet-supported', `This version has no workload driver "${driver}".`));
+  },
+});

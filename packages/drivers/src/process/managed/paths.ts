@@ -1,0 +1,39 @@
+import { existsSync } from 'node:fs';
+import { findPackageJSON } from 'node:module';
+import { dirname } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { ManagerContract } from '@idunn/release';
+import type { LaunchWords } from '../../activations/launch-words.ts';
+import type { WorkloadDriverOptions } from '../../activations/options.ts';
+import type { ManagedStart } from '../../supervisor/manager.ts';
+import type { StartRequest } from '../../supervisor/start-request.ts';
+import type { ProcessFiles } from '../process-files.ts';
+
+const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
+
+/**
+ * What one process needs beyond the system's own directories. It is never the authority's part of the activation, nor
+ * a directory that holds other activations or releases.
+ */
+export function pathsOf(
+  request: StartRequest,
+  { argv, becomes }: LaunchWords,
+  launcher: LaunchWords | null,
+  files: ProcessFiles,
+  options: Pick<WorkloadDriverOptions, 'artifactFile' | 'observerEndpoint'>,
+): ManagedStart<ManagerContract>['paths'] {
+  const release = options.artifactFile(request.release, '', '');
+  // Only a program that speaks for itself has the document. The directory, because each observer makes a new socket.
+  const observer = existsSync(files.document) ? options.observerEndpoint(request.target) : null;
+  const outside = [
+    argv[0],
+    request.command.argv[0],
+    ...(becomes === undefined ? [] : [becomes.program]),
+    ...(observer === null ? [] : [dirname(observer.socket)]),
+    ...(launcher?.entry ? [launcher.argv[0], packageOf(launcher.entry)] : []),
+  ].filter((path) => !path.startsWith(`${release}/`));
+  return {
+    read: [...new Set([release, ...outside])],
+    write: [files.directory, ...(request.state === null ? [] : [request.state.root])],
+  };
+}

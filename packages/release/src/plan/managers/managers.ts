@@ -1,0 +1,44 @@
+import type { Binding } from '../../binding/schema.ts';
+import { faultAt } from '../../configuration/document.ts';
+import type { ConfigFault } from '../../configuration/fault.ts';
+import type { ManagerContract } from '../../model/drivers.ts';
+import type { LaunchContract } from '../../model/plan.ts';
+import { programsAsked } from '../../recipe/schema.ts';
+import { containerPlanning } from './container.ts';
+import { nomadPlanning } from './nomad.ts';
+import type { ManagerInputs, ManagerPlanning } from './planning.ts';
+import { systemdPlanning } from './systemd.ts';
+
+const PLANNINGS: Partial<Record<Binding['workload']['driver'], ManagerPlanning>> = {
+  systemd: systemdPlanning,
+  container: containerPlanning,
+  nomad: nomadPlanning,
+};
+
+export const isManaged = ({ workload }: Binding): boolean => PLANNINGS[workload.driver] !== undefined;
+
+/** What the binding's process manager cannot do. A further process never runs outside its manager. */
+export function checkManager(inputs: ManagerInputs): readonly ConfigFault[] {
+  const { asked, bound } = inputs;
+  const { driver } = bound.binding.workload;
+  const planning = PLANNINGS[driver];
+  if (planning === undefined) return [];
+  const own = planning.check?.(inputs) ?? [];
+  const at = programsAsked(asked.recipe)[1]?.at;
+  if (planning.runsFurther || at === undefined) return own;
+  const message = `[[${at[0]}]] needs a further process, and the driver "${driver}" runs one for each target`;
+  const grant = bound.document.place(['workload', 'driver']);
+  return [...own, faultAt(asked.document, at, 'join-unsupported', message, grant)];
+}
+
+export function compileManager(inputs: ManagerInputs): Pick<LaunchContract, 'manager'> {
+  const planning = PLANNINGS[inputs.bound.binding.workload.driver];
+  return planning === undefined ? {} : { manager: planning.compile(inputs) };
+}
+
+/** I11: an old plan neither leaves the confinement that the binding has gained, nor uses a manager that it has lost. */
+export function stillGrantsManager(contract: ManagerContract | undefined, binding: Binding): boolean {
+  const { driver } = binding.workload;
+  if (contract === undefined) return !isManaged(binding);
+  return contract.driver === driver && (PLANNINGS[driver]?.isGranted?.(contract, binding) ?? true);
+}
