@@ -263,6 +263,8 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     timers,
   });
   void endRehearsals(workload, (text) => ground.log.warn({ part: 'rehearsals' }, text));
+  // A manager may have kept a name over a reboot. What fails here is tried again at the next retirement.
+  void workload.clearManagers(null).catch((error: unknown) => ground.log.warn({ part: 'managers' }, String(error)));
   const backup = createBackupDriver({
     scratch: machine.user.uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,

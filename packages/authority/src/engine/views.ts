@@ -50,7 +50,7 @@ async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
 
 /** What could not be read when the status was asked for: told there, and not kept as an incident. */
 interface Unread {
-  readonly code: IncidentCode | 'incumbent-unseen' | 'route-unreadable';
+  readonly code: IncidentCode | 'incumbent-unseen' | 'route-unreadable' | 'manager-unreachable';
   readonly detail: string;
 }
 
@@ -98,17 +98,19 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const run = shown === undefined ? undefined : actor.runs.get(shown);
   const steward = await stewardOf(core, run?.tx, plan);
   const { lease, workload } = machineFor(ports, target);
-  const [rows, route, stops, process, companions] = await Promise.all([
+  const [rows, route, stops, process, companions, managed] = await Promise.all([
     state === null ? null : lease.read(state),
     contract === null ? null : ports.route.read(contract.name),
     stopsOn(core, target, steward),
     admitted === null ? null : workload.observe(admitted.handle, admitted.release),
     companionsView(ports, admitted, plan),
+    admitted === null ? null : workload.disagreement?.(admitted.handle),
   ]);
   const unread = [...stops.unread];
   if (rows?.kind === 'unknown') unread.push({ code: 'lease-row-unreadable', detail: rows.because });
   if (route?.kind === 'unknown') unread.push({ code: 'route-unreadable', detail: route.because });
   if (process?.kind === 'unknown') unread.push({ code: 'incumbent-unseen', detail: process.because });
+  if (managed?.kind === 'unknown') unread.push({ code: 'manager-unreachable', detail: managed.because });
   const causes = new Map<Code, string>([...core.incidents.causes(target), ...actor.causes()]);
   const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
   const { waiting } = actor.restarts;
@@ -130,7 +132,9 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
           },
     ...downOf(record),
     ...awayOf(core, target, admitted === null ? null : plan),
-    incarnations: incarnations(core, actor, admitted, process?.kind === 'absent', now),
+    incarnations: incarnations(core, actor, admitted, process?.kind === 'absent', now).map((one) =>
+      one.role === 'admitted' && managed?.kind === 'seen' ? disagreeing(one, managed.value) : one,
+    ),
     lease: rows === null ? null : leaseOf(rows),
     route:
       route?.kind === 'seen' && contract !== null
@@ -239,6 +243,14 @@ function incarnations(
   }
   return shown;
 }
+
+const disagreeing = (view: IncarnationView, how: string): IncarnationView => ({
+  ...view,
+  disagreements: [
+    ...view.disagreements,
+    { code: 'runtime-identity-mismatch', detail: `${how}; idunn restart replaces it` },
+  ],
+});
 
 const withoutProcess = (view: IncarnationView): IncarnationView => ({
   ...view,

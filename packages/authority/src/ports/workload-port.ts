@@ -103,6 +103,8 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> exte
   running(target: string): Promise<Evidence<readonly RunningLaunch[]>>;
   /** Identity checked, then what runs; `absent` when this exact process is gone. */
   observe(handle: Handle, release: Digest): Promise<Evidence<ObservedRuntime<Handle['identity']>>>;
+  /** How the manager of a program differs from what Idunn started; `unknown` while that manager is away. */
+  disagreement?(handle: Handle): Promise<Evidence<string>>;
   /** Asks the tree to end, waits `graceMs`, kills it, and answers what was then seen. */
   stop(handle: Handle, graceMs: number): Promise<StopAnswer>;
   /** Removes the activation directory; the activation can never be used again. */

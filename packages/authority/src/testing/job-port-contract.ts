@@ -36,12 +36,13 @@ export function jobPortContract(name: string, make: (t: TestContext) => Promise<
       assert.equal(await jobs.runs(process), true);
     });
 
-    test('I1: the next daemon finds the job and its fence cuts it off, but it learns no exit', LIMIT, async (t) => {
+    test('I1: the next daemon finds the job and its fence cuts it off', LIMIT, async (t) => {
       const { harness, request, process } = await started(t);
       const { jobs, lease } = harness.daemon();
       assert.equal(await jobs.runs(process), true);
       const [end] = await Promise.all([jobs.ended(process), jobs.runs(process).then(() => fence(harness, lease))]);
-      assert.deepEqual(end, { exit: null, isCutOff: true });
+      const exit = harness.keepsExits === true ? { code: null, signal: 'SIGTERM' } : null;
+      assert.deepEqual(end, { exit, isCutOff: true });
       assert.equal(codeOf(await jobs.start(request)), 'join-closed');
       assert.deepEqual(await harness.daemon().jobs.ended(process), { exit: null, isCutOff: false });
     });

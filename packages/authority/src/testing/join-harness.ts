@@ -18,6 +18,8 @@ export interface JoinHarness {
   readonly handle: WorkloadHandle;
   /** Run 1 of a companion that runs until it is ended. Its program also serves as a job. */
   readonly request: CompanionRequest;
+  /** A process manager tells an exit to a later daemon too. */
+  readonly keepsExits?: boolean;
   /** Kills a companion or job behind the port's back. */
   kill(name: string): Promise<void>;
 }

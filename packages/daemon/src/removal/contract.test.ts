@@ -7,7 +7,7 @@ import { after } from 'node:test';
 import { keyOf } from '@idunn/authority';
 import { must, removalPortContract, SAMPLE_BUILD, SAMPLE_TARGET } from '@idunn/authority/testing';
 import { createSqliteLease } from '@idunn/drivers';
-import { digestJson, type RecordValue, randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { digestJson, ok, type RecordValue, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
 import { pino } from 'pino';
 import { openGround } from '../ground.ts';
@@ -48,7 +48,10 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
   const logs = join(ground.directories.logs, plan.target);
   for (const directory of [state.root, logs]) await mkdir(directory);
   await writeFile(join(logs, 'act-old.log'), 'its last words');
-  const workload = { retire: () => assert.fail('no activation waits to be retired') };
+  const workload = {
+    clearManagers: async () => ok('removed' as const),
+    retire: () => assert.fail('no activation waits to be retired'),
+  };
   const runner = { endAll: () => assert.fail('no build was left') };
   const acme = { names: async () => [], remove: async () => undefined };
   return {

@@ -29,6 +29,8 @@ export function endingParts({ ground, drivers, engine, keeper, region, exit }: E
   async function end(remove: boolean, by: Requester): Promise<Outcome<FleetEnding>> {
     const down = await checkAllDown(ground, remove);
     if (!down.ok) return down;
+    const cleared = await drivers.workload.clearManagers(null);
+    if (remove && !cleared.ok) return cleared;
     keeper.stop();
     const observer = await stopObserver(ground, engine, by);
     if (!observer.ok) return observer;

@@ -13,7 +13,7 @@ import { recordedState } from './records.ts';
 import { whyNotDeletable } from './state.ts';
 
 interface RemovalDrivers extends Pick<Drivers, 'lease'> {
-  readonly workload: Pick<Drivers['workload'], 'retire'>;
+  readonly workload: Pick<Drivers['workload'], 'retire' | 'clearManagers'>;
   readonly acme: Pick<Drivers['acme'], 'names' | 'remove'>;
   readonly runner: Pick<Drivers['runner'], 'endAll'>;
 }
@@ -36,6 +36,8 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
     async removeFiles(target, by) {
       const launched = (await listRecords(store, 'activation', target)).map(({ activation }) => activation);
       await removeActivations(drivers.workload, directories.runtime, target, launched);
+      const cleared = await drivers.workload.clearManagers(target);
+      if (!cleared.ok) throw new Error(cleared.refusal.reason);
       await removeBuildsOf(ground, drivers, target);
       const stops = [stopFile(directories.state, 'freeze', target), stopFile(directories.state, 'hold', target)];
       const caches = await gitCaches(join(directories.cache, 'git'), target);

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { namesIn } from '../files.ts';
@@ -64,6 +65,9 @@ export function filesNamed(runtime: string, name: string): ActivationFiles {
     endpoint: endpointSocketIn(directory),
   };
 }
+
+/** Whether the program has the activation's key, and not an attendant. */
+export const speaksForItself = ({ keys }: ActivationFiles): boolean => !existsSync(keys.attendant.activation);
 
 /** The names of the activations that are kept, of daemons before this one too. */
 export const keptNames = (runtime: string): Promise<readonly string[]> => namesIn(join(runtime, 'own'));

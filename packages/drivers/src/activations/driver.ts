@@ -7,7 +7,7 @@ import type {
   WorkloadEvent,
   WorkloadPort,
 } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
 import { isDirectory, makeDirectory, readOwnIfThere } from '../files.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
@@ -168,6 +168,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     find: (target, activation) => supervisor.find(target, activation),
     running: (target) => supervisor.running(target),
     observe: (handle, release) => supervisor.observe(handle, release),
+    disagreement: async (handle) => (await supervisor.disagreement?.(handle)) ?? absent,
     lastExit: (activation) => supervisor.lastExit(activation),
     subscribe(listener) {
       listeners.push(listener);

@@ -1,15 +1,21 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CompanionPort, Exit, ProcessHandle, RunningLaunch } from '@idunn/authority';
-import { type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import { createWorkloadDriver, type WorkloadDriver } from '../activations/driver.ts';
 import type { Ports } from '../activations/ports.ts';
 import { makeFifo, unlinkIfThere } from '../files.ts';
 import type { Executing } from '../supervisor/executing.ts';
 import type { Joining } from '../supervisor/joining.ts';
-import type { GatedStarts, LocalProcesses, SeparateUsers, StartRequest, Supervisor } from '../supervisor/port.ts';
+import type {
+  GatedStarts,
+  LocalProcesses,
+  ManagedStarts,
+  SeparateUsers,
+  StartRequest,
+  Supervisor,
+} from '../supervisor/port.ts';
 import { StateAccess, type StateUser } from '../user/keeper.ts';
-import { carriersOf } from './carriers.ts';
 import { findGroupRoom, parseHierarchies } from './control-group.ts';
 import { digestBook } from './digest-book.ts';
 import { Execs } from './exec/execs.ts';
@@ -20,15 +26,15 @@ import { ownStandpoint } from './identity.ts';
 import { Joins } from './join/joins.ts';
 import { Launches } from './launches.ts';
 import { findPrlimit } from './limits.ts';
+import { localProcesses } from './local-processes.ts';
 import type { ManagedSupervisor } from './managed/supervisor.ts';
 import { observeProcess } from './observe.ts';
 import type { ProcessDriverOptions } from './options.ts';
-import { endAll, insideTree } from './others.ts';
 import { markGone, processFiles } from './process-files.ts';
 import { Rehearsals } from './rehearsal/rehearsals.ts';
 import { clearGroups, groupOf, handleOf, runsAs, startProgram } from './start.ts';
 import { stopTree } from './stop.ts';
-import { readProcess, readTicket, type Ticket } from './ticket.ts';
+import { readTicket, type Ticket } from './ticket.ts';
 import { DeathWatch } from './watch.ts';
 
 const REPAIR_MS = 5_000;
@@ -42,6 +48,7 @@ export interface ProcessDriver
     CompanionPort,
     GatedStarts<ProcessHandle>,
     SeparateUsers,
+    ManagedStarts,
     LocalProcesses<ProcessHandle>,
     Executing,
     Pick<Joining, 'joined' | 'withoutJoined'> {
@@ -79,7 +86,11 @@ export function createProcessSupervisor(
   /** Activations that were told to end; nothing joins them any more. */
   const stopping = new Set<string>();
   const joinedDeaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
-  const joins = new Joins({ options, machine, digests, isStopping: (id) => stopping.has(id) }, joinedDeaths, killMs);
+  const joins = new Joins(
+    { options, machine, digests, managed, isStopping: (id) => stopping.has(id) },
+    joinedDeaths,
+    killMs,
+  );
   const execs = new Execs({ options, machine, joins, isStopping: (id) => stopping.has(id) });
   deaths.subscribe(({ activation }) => execs.endOf(activation, 'service-died'));
   const filesOf = (activation: string) => processFiles(roots.runtime, activation);
@@ -89,10 +100,16 @@ export function createProcessSupervisor(
   function managed(): Promise<ManagedSupervisor> {
     const { managers } = options;
     if (managers === undefined) throw new TypeError('this driver was made without managers');
-    const site = { options, machine, digests, killMs, onHint: (name: string) => deaths.look(name) };
+    const onHint = (name: string): void => {
+      deaths.look(name);
+      joinedDeaths.look(name.replace('.', '/'));
+    };
+    const site = { options, machine, digests, killMs, onHint };
     loaded ??= import('./managed/supervisor.ts').then((module) => new module.ManagedSupervisor(managers, site));
     return loaded;
   }
+
+  const usesManagers = (): boolean => options.managers !== undefined && existsSync(options.managers.directory);
 
   function ticketOf(activation: string): Ticket | null {
     const ticket = readTicket(filesOf(activation));
@@ -167,8 +184,18 @@ export function createProcessSupervisor(
       const ticket = ticketOf(activation);
       return ticket === null ? null : { status: statusOf(ticket, filesOf(activation), from), logLimits: ticket.log };
     },
-    observe: (handle, release) =>
-      observeProcess(handle, release, { files: filesOf(handle.activation), digests, from, timers }),
+    async observe(handle, release) {
+      const observed = await observeProcess(handle, release, {
+        files: filesOf(handle.activation),
+        digests,
+        from,
+        timers,
+      });
+      return handle.identity.manager === undefined ? observed : (await managed()).withChange(handle, observed);
+    },
+    disagreement: async ({ activation, identity }) =>
+      identity.manager === undefined ? absent : (await managed()).disagreements.now(activation, identity),
+    clearManagers: async (target) => (usesManagers() ? (await managed()).clear(target) : ok('removed')),
     watch(handle) {
       deaths.watch(handle, filesOf(handle.activation).alive);
       if (handle.identity.manager !== undefined) void managed().then((part) => part.listen(handle.activation));
@@ -183,7 +210,7 @@ export function createProcessSupervisor(
       joins.cutOff(handle.activation);
       const isManaged = handle.identity.manager !== undefined;
       const answer = isManaged
-        ? await (await managed()).stop(handle, graceMs)
+        ? await (await managed()).stop(handle, graceMs, joins)
         : await stopTree(handle, graceMs, { from, timers, unified, fifo, singleProcess, killMs });
       if (answer.kind !== 'unknown') stopping.delete(handle.activation);
       if (answer.kind === 'gone') await cleanUp(handle.activation, isManaged ? null : handle.identity.controlGroup);
@@ -205,7 +232,7 @@ export function createProcessSupervisor(
       deaths.forget(activation);
       exits.delete(activation);
       stopping.delete(activation);
-      if (ticket?.manager !== undefined) await (await managed()).forget(activation);
+      if (usesManagers()) await (await managed()).forget(activation);
       await joins.forget(activation);
       if (ticket !== null) await cleanUp(activation, ticket.controlGroup);
       if (found === 'absent') await markGone(files);
@@ -246,23 +273,6 @@ export function createProcessSupervisor(
       return { uid: ticket.runs.uid, separation: ticket.alone === true ? 'user-per-workload' : 'user-per-target' };
     },
 
-    async processOf(activation) {
-      const files = filesOf(activation);
-      const ticket = ticketOf(activation);
-      let identity = readProcess(files);
-      if (identity === null || identity === 'damaged') {
-        const found = await find(ticket?.target ?? '', activation);
-        if (found.kind !== 'seen') return 'gone';
-        identity = found.value.identity;
-      }
-      const { pid, startTime, bootId } = identity;
-      return { pid, startTime, bootId, ...(ticket?.socket === true ? { socket: files.endpoint } : {}) };
-    },
-    async endOthers(handle) {
-      const carriers = await carriersOf(handle.activation, from);
-      const inside = insideTree(handle.identity, room);
-      const others = carriers.filter(({ pid }) => !inside(pid));
-      return endAll(others, { from, timers, killMs });
-    },
+    ...localProcesses(options, machine, find, killMs),
   };
 }

@@ -1,10 +1,9 @@
 import { join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import { members } from './control-group.ts';
+import { type Hierarchy, members } from './control-group.ts';
 import { identify, type Standpoint, signal, vital } from './identity.ts';
 import { processIds, readStat } from './proc.ts';
-import type { ProcessHost } from './start.ts';
 
 /** What came of processes that should not be. */
 export interface OthersEnded {
@@ -35,9 +34,9 @@ export async function endAll(
 }
 
 /** Whether a process belongs to the tree of another: by its control group, or where it has none by its parents. */
-export function insideTree(identity: ProcessIdentity, room: ProcessHost['room']): (pid: number) => boolean {
-  if (identity.controlGroup === null || room === null) return (pid) => descendsFrom(pid, identity.pid);
-  const inside = new Set(members(join(room.hierarchy.mount, identity.controlGroup)));
+export function insideTree(identity: ProcessIdentity, unified: Hierarchy | null): (pid: number) => boolean {
+  if (identity.controlGroup === null || unified === null) return (pid) => descendsFrom(pid, identity.pid);
+  const inside = new Set(members(join(unified.mount, identity.controlGroup)));
   return (pid) => inside.has(pid);
 }
 

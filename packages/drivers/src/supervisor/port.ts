@@ -18,7 +18,8 @@ export interface RecalledStart {
 /** What each workload driver writes: see docs/drivers.md. The picked methods reach the engine as they are. */
 export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   extends Pick<WorkloadPort<Handle>, 'find' | 'running' | 'observe' | 'stop' | 'watch' | 'subscribe' | 'lastExit'>,
-    Partial<GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle> & Joining & Executing> {
+    Pick<WorkloadPort<Handle>, 'disagreement'>,
+    Partial<ManagedStarts & GatedStarts<Handle> & SeparateUsers & LocalProcesses<Handle> & Joining & Executing> {
   readonly capabilities: WorkloadCapabilities;
   /** Runs while the activation is created, to do what would otherwise delay the start. */
   prepare?(activation: string): Promise<void>;
@@ -44,6 +45,12 @@ export interface GatedStarts<Handle> extends Pick<WorkloadPort, 'rehearse'> {
   openGate(handle: Handle, grant: { readonly epoch: number }): Promise<Outcome<'open'>>;
   /** Ends the rehearsals that a crashed daemon left. Answers, in words, what cannot be ended. */
   endRehearsals(): Promise<readonly string[]>;
+}
+
+/** Needed for plans that name a process manager. */
+export interface ManagedStarts {
+  /** Makes the managers forget what no activation owns any more, of one target or of all. */
+  clearManagers(target: string | null): Promise<Outcome<'removed'>>;
 }
 
 /** Needed for bindings that give a program a user of its own. */

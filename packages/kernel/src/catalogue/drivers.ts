@@ -45,7 +45,7 @@ export const driversErrors = entries({
     retry: 'final',
   },
   'join-unsupported': {
-    reason: 'The recipe has companions or jobs, and its workload driver runs one process for each target.',
+    reason: 'The workload driver cannot run this companion, job or command.',
     remedy: 'Use a workload driver that can run further processes, or take them out of the recipe.',
     blame: 'user',
     retry: 'final',

@@ -58,4 +58,6 @@ export interface ObservedRuntime<Identity = RuntimeIdentity> {
    * entry are the launcher's own. Absent once the program itself runs, and for every start without a gate.
    */
   readonly gate?: 'waiting';
+  /** How its manager's definition of it differs from what Idunn gave. Such a process is never admitted. */
+  readonly changed?: string;
 }

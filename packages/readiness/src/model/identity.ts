@@ -9,7 +9,7 @@ export interface ProcessIdentity {
   readonly controlGroup: string | null;
   /** The one that `pid` counts in: the daemon's. */
   readonly pidNamespace: string;
-  /** Its pid in a namespace of its own. */
+  /** Its pid in a namespace of its own, where it speaks for itself. An attendant names `pid`. */
   readonly inner?: number;
   /** Who started it in the daemon's place, with that manager's name for it and id of this run. */
   readonly manager?: { readonly driver: string; readonly unit: string; readonly run: string };

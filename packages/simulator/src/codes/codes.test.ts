@@ -49,6 +49,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'job-unknown': 'the answer to a run of a job; jobs.test.ts reaches it',
   'join-closed': 'these courses have no jobs, and nothing else joins a program',
   'join-unsupported': 'the simulated driver runs companions and jobs; capabilities.test.ts takes that away',
+  'manager-unreachable': 'the simulated machine has no process manager; managed.test.ts gives it one',
   'nothing-to-take-over': 'the answer to a takeover',
   'takeover-not-confirmed': 'the answer to a takeover',
   'removal-frozen': 'the answer to a removal; down.test.ts reaches it',

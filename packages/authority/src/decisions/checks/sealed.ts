@@ -38,6 +38,9 @@ export function otherBinary(taking: Taking, handle: WorkloadHandle, seen: Observ
 
 /** What was observed is the process that was started, whatever program and presence agree on (I2, I4). */
 function otherProcess(handle: WorkloadHandle, seen: ObservedRuntime): Refusal | null {
+  if (seen.changed !== undefined) {
+    return refusal('runtime-identity-mismatch', `${seen.changed}.`, { remedy: 'Deploy again, and leave it to Idunn.' });
+  }
   const reason = identityMismatch(handle, seen);
   return reason === null ? null : refusal('runtime-identity-mismatch', reason);
 }

@@ -7,6 +7,7 @@ import { createJobs } from '../../activations/jobs.ts';
 import { createSqliteLease } from '../../sqlite-lease/driver.ts';
 import { createProcessDriver, type ProcessDriver } from '../driver.ts';
 import { GatedBench } from '../gate/testing/gated-bench.ts';
+import { PlainManager } from '../managed/testing/plain-manager.ts';
 import { GROUPS, must, RELEASE } from '../testing/bench.ts';
 import { fencingJoined } from './fence.ts';
 
@@ -14,7 +15,7 @@ import { fencingJoined } from './fence.ts';
 const lease = createSqliteLease();
 after(() => lease.close());
 
-async function serving(t: TestContext): Promise<JoinHarness> {
+async function serving(t: TestContext, manager?: PlainManager): Promise<JoinHarness> {
   const daemons: ProcessDriver[] = [];
   // Before the bench removes its directory, every daemon has written its last record.
   t.after(async () => {
@@ -24,10 +25,10 @@ async function serving(t: TestContext): Promise<JoinHarness> {
       daemon.close();
     }
   });
-  const bench = new GatedBench(t, { lease });
+  const bench = new GatedBench(t, { lease, ...manager?.options(t) });
   t.after(() => lease.release(state));
   const { state } = bench;
-  const launch = bench.sleep();
+  const launch = bench.sleep(manager && { manager: { driver: 'nomad' } });
   const handle = await bench.start(launch, state);
   must(await lease.prepare(state));
   const to = { epoch: 1, activation: handle.activation, release: null, stateSchema: 'v1' };
@@ -36,6 +37,7 @@ async function serving(t: TestContext): Promise<JoinHarness> {
   const sealed = { executable: digestBytes(readFileSync(bench.file('sleep'))), entry: null };
   return {
     handle,
+    keepsExits: manager !== undefined,
     request: { target: 'game', activation, release: RELEASE, launch, state, name: 'worker', run: 1, sealed },
     daemon() {
       daemons.at(-1)?.close();
@@ -53,4 +55,6 @@ async function serving(t: TestContext): Promise<JoinHarness> {
 describe('with control groups', GROUPS, () => {
   companionPortContract('Linux processes', serving);
   jobPortContract('Linux processes', serving);
+  companionPortContract('under a manager', (t) => serving(t, new PlainManager()));
+  jobPortContract('under a manager', (t) => serving(t, new PlainManager()));
 });

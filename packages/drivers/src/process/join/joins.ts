@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
-import { type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { JoinedProcess, Joining, JoinStart } from '../../supervisor/joining.ts';
 import { Turns } from '../../turns.ts';
@@ -44,9 +44,12 @@ export class Joins implements Joining {
       const earlier = await this.#find(activation, request.name);
       if (earlier !== null) return ok({ ...earlier, pipes: null });
       const spawned = await spawnJoined(request, this.#files(activation), this.#site);
-      if (spawned.ok) return ok(this.#follow(activation, request.name, spawned.value.identity, spawned.value));
+      if (spawned.ok && 'identity' in spawned.value) {
+        return ok(this.#follow(activation, request.name, spawned.value.identity, spawned.value.child));
+      }
       await this.#clear(activation, request.name);
-      return spawned;
+      if (!spawned.ok) return spawned;
+      return ok(alreadyEnded(request.name, 'exit' in spawned.value ? spawned.value.exit : null));
     });
   }
 
@@ -85,7 +88,9 @@ export class Joins implements Joining {
     const { from, room } = this.#site.machine;
     const search = { activation, files, from, unified: room?.hierarchy ?? null, expectedGroup: null };
     // A damaged ticket would lead to a search by environment, which finds the main process.
-    const found = ticketIn(files) === null ? null : await findProcess(search);
+    const found = this.#isManaged(activation)
+      ? await (await this.#site.managed()).joins.find(activation, name)
+      : ticketIn(files) && (await findProcess(search));
     if (found?.kind === 'unknown') throw new Error(`${name} of ${activation} cannot be judged: ${found.because}`);
     if (found?.kind === 'seen' && found.value.main === 'alive') {
       return this.#follow(activation, name, found.value.identity, null);
@@ -94,7 +99,7 @@ export class Joins implements Joining {
     return null;
   }
 
-  #follow(activation: string, name: string, identity: ProcessIdentity, spawned: Spawned | null): JoinedProcess {
+  #follow(activation: string, name: string, identity: ProcessIdentity, spawned: Spawned['child']): JoinedProcess {
     const { options, machine, digests } = this.#site;
     const key = `${activation}/${name}`;
     const files = joinedFiles(this.#files(activation), name);
@@ -104,7 +109,9 @@ export class Joins implements Joining {
     const death = Promise.withResolvers<null>();
     if (spawned === null) this.#deaths.watch(handle, files.alive);
     let isCutOff = false;
-    const ended = (spawned?.exit ?? death.promise).then(async (exit) => {
+    const told = async (): Promise<Exit | null> =>
+      identity.manager === undefined ? null : (await this.#site.managed()).joins.exit(activation, name);
+    const ended = (spawned?.exit ?? death.promise.then(told)).then(async (exit) => {
       isCutOff = this.#running.get(key)?.isCutOff === true || this.#failedWithMain(activation, exit);
       // What cannot be cleared now keeps its ticket, and is cleared before the name is used again.
       await this.#turns.take(activation, () => this.#clear(activation, name)).catch(() => {});
@@ -160,6 +167,7 @@ export class Joins implements Joining {
 
   /** An empty name means all of them. */
   async #stop(activation: string, name: string, graceMs: number): Promise<StopAnswer> {
+    if (this.#isManaged(activation)) return (await this.#site.managed()).joins.stop(activation, name, graceMs);
     const { machine, options } = this.#site;
     const directory = this.#directory(activation, name);
     if (directory === null) return GONE;
@@ -175,6 +183,10 @@ export class Joins implements Joining {
     return group === null || unified === undefined ? null : join(unified.mount, group, JOINED, name);
   }
 
+  #isManaged(activation: string): boolean {
+    return ticketIn(this.#files(activation))?.manager !== undefined;
+  }
+
   #files(activation: string): ProcessFiles {
     return processFiles(this.#site.options.roots.runtime, activation);
   }
@@ -182,6 +194,18 @@ export class Joins implements Joining {
 
 const TICK_MS = 10;
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
+
+const alreadyEnded = (name: string, exit: Exit | null): JoinedProcess => ({
+  name,
+  pid: 0,
+  pipes: null,
+  ended: Promise.resolve(exit),
+  runningMs: () => 0,
+  wasCutOff: () => false,
+  observe: async () => absent,
+  stop: async () => GONE,
+  cutOff: async () => GONE,
+});
 
 function ticketIn(files: ProcessFiles): Ticket | null {
   const ticket = readTicket(files);

@@ -3,6 +3,7 @@ import { PassThrough, pipeline, type Readable } from 'node:stream';
 import type { Exit } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
+import type { ManagerContract } from '@idunn/release';
 import { makeDirectory, makeFifo, placePrivate } from '../../files.ts';
 import type { JoinStart, Pipes } from '../../supervisor/joining.ts';
 import { userWords } from '../../user/words.ts';
@@ -11,43 +12,47 @@ import type { FileDigests } from '../file-digests.ts';
 import { statusOf } from '../find.ts';
 import { identify } from '../identity.ts';
 import { ALIVE_DESCRIPTOR, giveBirth, whenExeced } from '../launch.ts';
-import { marksOf } from '../launched.ts';
+import { executed } from '../launched.ts';
 import { legacyGroups, openFilesWords } from '../limits.ts';
+import type { ManagedSupervisor } from '../managed/supervisor.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import type { ProcessFiles } from '../process-files.ts';
-import { executedWords, notStartable } from '../program-file.ts';
+import { notStartable } from '../program-file.ts';
 import { legacyName, type ProcessHost, ticketFor } from '../start.ts';
-import { readTicket, recordProcess } from '../ticket.ts';
+import { readTicket, recordProcess, type Ticket } from '../ticket.ts';
 import { JOINED, joinedDirectory, joinedFiles } from './joined-files.ts';
 
 export interface JoinSite {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;
   readonly digests: FileDigests;
+  readonly managed: () => Promise<ManagedSupervisor>;
   readonly isStopping: (activation: string) => boolean;
 }
 
 export interface Spawned {
   readonly identity: ProcessIdentity;
-  readonly pipes: Pipes;
-  readonly exit: Promise<Exit>;
+  /** `null` under a manager: it is no child of this daemon. */
+  readonly child: { readonly pipes: Pipes; readonly exit: Promise<Exit> } | null;
 }
 
+/** `exit`: it was over before it could be identified. */
+type Joined = Outcome<Spawned | { readonly exit: Exit }>;
+
 /** Spawns a process in a group below the activation's. `files` are the activation's own. */
-export async function spawnJoined(request: JoinStart, files: ProcessFiles, site: JoinSite): Promise<Outcome<Spawned>> {
+export async function spawnJoined(request: JoinStart, files: ProcessFiles, site: JoinSite): Promise<Joined> {
   const { options, machine } = site;
   const { activation } = request.activation;
   const main = readTicket(files);
   if (main === null || main === 'damaged' || main.target !== request.target) return closed(request, NOT_RUNNING);
+  if (main.manager !== undefined) return joinManaged(request, files, { ...main, manager: main.manager }, site);
   if (main.controlGroup === null || machine.room === null) {
     return refused(refusal('join-needs-control-group', `${request.target} runs without a control group.`));
   }
   const [program] = request.command.argv;
-  const argv = executedWords(request.command.argv, request.command.environment['PATH']);
-  if (!argv.ok) return argv;
-  const words = { ...request.command, argv: argv.value };
-  const marks = await marksOf(program, words, site.digests);
-  if (!marks.ok) return marks;
+  const running = await executed(request.command, site.digests);
+  if (!running.ok) return running;
+  const { words, marks } = running.value;
   const limit = openFilesWords(request.launch.limits, machine.prlimit);
   if (!limit.ok) return limit;
   const unleased = await withoutLease(request, options);
@@ -55,7 +60,7 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
 
   const own = joinedFiles(files, request.name);
   const group = { hierarchy: machine.room.hierarchy, path: join(main.controlGroup, JOINED, request.name) };
-  const ticket = { ...ticketFor(request, words, machine.from, group.path, null, null), ...marks.value };
+  const ticket = { ...ticketFor(request, words, machine.from, group.path, null, null), ...marks };
   await makeDirectory(joinedDirectory(files));
   await placePrivate(own.ticket, `${JSON.stringify(ticket)}\n`);
   await makeFifo(own.alive);
@@ -82,7 +87,32 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
   const identity = identify(child.pid, group.path, machine.from);
   if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
   await Promise.all([recordProcess(own, identity.value), whenExeced(child.pid, [limit.value, become], options.timers)]);
-  return ok({ identity: identity.value, pipes, exit });
+  return ok({ identity: identity.value, child: { pipes, exit } });
+}
+
+/** Through the manager of the main process: a child of the daemon would stand outside its confinement. */
+async function joinManaged(
+  request: JoinStart,
+  files: ProcessFiles,
+  main: Ticket & { readonly manager: ManagerContract },
+  site: JoinSite,
+): Promise<Joined> {
+  const { from } = site.machine;
+  const running = await executed(request.command, site.digests);
+  if (!running.ok) return running;
+  const unleased = await withoutLease(request, site.options);
+  if (unleased !== null) return closed(request, unleased);
+  const { words, marks } = running.value;
+  const ticket = { ...ticketFor(request, words, from, null, null, null), ...marks, manager: main.manager };
+  const started = await (await site.managed()).joins.start(request, words, ticket, main.runs, async () => {
+    await makeDirectory(joinedDirectory(files));
+    await placePrivate(joinedFiles(files, request.name).ticket, `${JSON.stringify(ticket)}\n`);
+    // I1: whoever sees the main process gone after this look also sees the ticket.
+    if (statusOf(main, files, from) !== 'running') return closed(request, NOT_RUNNING);
+    return site.isStopping(main.activation) ? closed(request, 'it is being stopped') : ok('open');
+  });
+  if (!started.ok) return started;
+  return ok('exit' in started.value ? started.value : { ...started.value, child: null });
 }
 
 /** Node discards the unread output of a child that exits. */

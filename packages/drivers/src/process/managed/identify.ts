@@ -3,11 +3,13 @@ import { join } from 'node:path';
 import { absent, digestJson, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
+import { speaksForItself } from '../../activations/activation-directory.ts';
 import { isErrno, messageOf } from '../../errors.ts';
 import type { ManagedProcess } from '../../supervisor/manager.ts';
 import { type Hierarchy, members, ownGroup } from '../control-group.ts';
 import { identify, type Standpoint, vital } from '../identity.ts';
 import { readArgv, readStat } from '../proc.ts';
+import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 
 /** Looks at a process that passes through a wrapper: so often, in milliseconds, and so many times. */
@@ -23,8 +25,7 @@ export interface IdentitySite {
 /** The identity of what a manager started, from /proc. Its `controlGroup` is `null` where it has none of its own. */
 export async function identifyManaged(
   { pid, run, unit }: ManagedProcess,
-  ticket: Ticket,
-  driver: ManagerContract['driver'],
+  { ticket, files, contract: { driver } }: { ticket: Ticket; files: ProcessFiles; contract: ManagerContract },
   { from, unified, timers }: IdentitySite,
 ): Promise<Evidence<ProcessIdentity>> {
   const found = identify(pid, null, from);
@@ -38,7 +39,8 @@ export async function identifyManaged(
     const inner = Number(/^NSpid:.*\s(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? pid);
     const alive = vital(found.value, from);
     if (alive.kind !== 'seen') return alive;
-    return seen({ ...found.value, controlGroup, manager: { driver, unit, run }, ...(inner !== pid && { inner }) });
+    const reported = inner !== pid && speaksForItself(files) ? { inner } : {};
+    return seen({ ...found.value, controlGroup, manager: { driver, unit, run }, ...reported });
   } catch (error) {
     return isErrno(error, 'ENOENT', 'ESRCH') ? absent : unknown(messageOf(error));
   }

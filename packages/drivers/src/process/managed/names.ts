@@ -14,6 +14,7 @@ export interface NameRecord {
   readonly name: string;
   readonly target: string;
   readonly activation: string;
+  readonly bootId: string;
   readonly contract: ManagerContract;
 }
 
@@ -80,8 +81,9 @@ export class ManagedNames {
     return this.#exits.get(name) ?? null;
   }
 
+  /** Of an activation, those of its further processes too. */
   forgetExit(name: string): void {
-    this.#exits.delete(name);
+    for (const key of this.#exits.keys()) if (key === name || key.startsWith(`${name}.`)) this.#exits.delete(key);
   }
 
   /** Makes the manager end and forget the name. Its record stays for a later try where that fails. */

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
 import { findPackageJSON } from 'node:module';
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ManagerContract } from '@idunn/release';
+import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import type { ManagedStart } from '../../supervisor/manager.ts';
@@ -23,8 +23,8 @@ export function pathsOf(
   options: Pick<WorkloadDriverOptions, 'artifactFile' | 'observerEndpoint'>,
 ): ManagedStart<ManagerContract>['paths'] {
   const release = options.artifactFile(request.release, '', '');
-  // Only a program that speaks for itself has the document. The directory, because each observer makes a new socket.
-  const observer = existsSync(files.document) ? options.observerEndpoint(request.target) : null;
+  // The whole directory, because each observer makes a new socket.
+  const observer = speaksForItself(files) ? options.observerEndpoint(request.target) : null;
   const outside = [
     argv[0],
     request.command.argv[0],

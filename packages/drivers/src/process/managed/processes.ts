@@ -3,12 +3,11 @@ import type { Exit, StopAnswer } from '@idunn/authority';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
-import { messageOf } from '../../errors.ts';
 import type { ManagedProcess, ManagedStart } from '../../supervisor/manager.ts';
 import { Turns } from '../../turns.ts';
 import { populated, whenEmpty } from '../control-group.ts';
 import type { FoundProcess } from '../find.ts';
-import { vital } from '../identity.ts';
+import { identify, vital } from '../identity.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import { notStartable } from '../program-file.ts';
 import { stopGroup } from '../stop.ts';
@@ -44,6 +43,7 @@ export class ManagedProcesses {
   /** `begin` takes the ticket. Before it nothing is written, so a manager that is away leaves no doubt behind. */
   async start(one: Managed, start: ManagedStart<ManagerContract>, begin: () => Promise<Outcome<unknown>>) {
     const { name, contract, ticket } = one;
+    this.names.forgetExit(name);
     const manager = await this.names.manager(contract.driver);
     if (!manager.ok) return manager;
     const before = await this.names.ask(name, contract);
@@ -51,13 +51,16 @@ export class ManagedProcesses {
     if (before.kind === 'seen') return refused(refusal('manager-name-taken', `${contract.driver} knows ${name}.`));
     this.#starting.add(name);
     try {
-      this.names.forgetExit(name);
       const begun = await begin();
       if (!begun.ok) return begun;
-      await this.names.add({ name, contract, target: ticket.target, activation: ticket.activation });
+      const { target, activation, bootId } = ticket;
+      await this.names.add({ name, contract, target, activation, bootId });
       const started = await manager.value.start(start);
       const taken = started.ok ? await this.#take(one, started.value, start.request.command.argv[0]) : started;
-      if (!taken.ok) await this.names.remove(name, contract);
+      if (taken.ok) return taken;
+      // Its exit is noted first.
+      await this.names.ask(name, contract);
+      await this.names.remove(name, contract);
       return taken;
     } finally {
       this.#starting.delete(name);
@@ -69,7 +72,8 @@ export class ManagedProcesses {
     if (identity.kind === 'unknown') return notStartable(program, identity.because);
     if (identity.kind === 'absent') {
       const exit = await this.exit(one.name, one.contract);
-      return notStartable(program, `it ended at once${exit === null ? '' : ` with ${exit.signal ?? exit.code}`}`);
+      const how = exit === null ? '' : `, with ${exit.signal ?? `code ${exit.code}`}`;
+      return notStartable(program, `it ended at once${how}`);
     }
     if (identity.value.controlGroup === null) {
       return refused(refusal('manager-shares-group', `${started.unit} has no control group of its own.`));
@@ -79,8 +83,9 @@ export class ManagedProcesses {
   }
 
   /** The manager names the pid before and after it is read, so it was not recycled in between. */
-  async #identify({ name, contract, ticket }: Managed, named: ManagedProcess): Promise<Evidence<ProcessIdentity>> {
-    const identity = await identifyManaged(named, ticket, contract.driver, this.#site);
+  async #identify(one: Managed, named: ManagedProcess): Promise<Evidence<ProcessIdentity>> {
+    const { name, contract } = one;
+    const identity = await identifyManaged(named, one, this.#site);
     if (identity.kind !== 'seen') return identity;
     const state = await this.names.ask(name, contract);
     if (state.kind !== 'seen') return state;
@@ -127,28 +132,43 @@ export class ManagedProcesses {
     return removed.ok ? absent : unknown(removed.refusal.reason);
   }
 
-  /** Ends the group, and makes the manager forget the name: from then on nobody can start it again by hand. */
-  async stop(name: string, identity: ProcessIdentity, graceMs: number): Promise<StopAnswer> {
+  /**
+   * Ends the group, and makes the manager forget the name: from then on nobody can start it again by hand. Without an
+   * identity, `find` has called it absent.
+   */
+  async stop(
+    name: string,
+    identity: ProcessIdentity | null,
+    graceMs: number,
+    beforeRemoval?: () => Promise<unknown>,
+  ): Promise<StopAnswer> {
     const { from, timers, killMs } = this.#site;
-    const contract = this.names.read(name)?.contract;
-    if (identity.bootId !== from.bootId) {
-      if (contract !== undefined) await this.names.remove(name, contract);
-      return { kind: 'gone', proof: 'tree-empty', forced: false };
-    }
+    if (identity === null) return this.#remove(name);
+    // Nothing outlives a boot, whatever the manager answers.
+    if (identity.bootId !== from.bootId) return this.#remove(name).then(() => GONE);
     const directory = this.#directory(identity);
     if (directory === null) return NO_HIERARCHY;
     // Where the daemon may not signal the processes, the manager ends them.
-    const stopped = await stopGroup(directory, graceMs, this.#site).catch(
-      (error: unknown): StopAnswer => ({ kind: 'unknown', because: messageOf(error) }),
-    );
-    if (contract === undefined) return stopped;
-    await this.names.ask(name, contract);
+    const stopped = await stopGroup(directory, graceMs, this.#site).catch(() => null);
+    await beforeRemoval?.();
+    const removed = await this.#remove(name);
+    if (removed.kind !== 'gone') return removed;
+    const left = await whenEmpty(directory, killMs, timers);
+    if (left.kind === 'absent') return stopped?.kind === 'gone' ? stopped : { ...GONE, forced: true };
+    return left.kind === 'unknown' ? left : outlives(name);
+  }
+
+  async #remove(name: string): Promise<StopAnswer> {
+    const contract = this.names.read(name)?.contract;
+    if (contract === undefined) return GONE;
+    const { from } = this.#site;
+    const state = await this.names.ask(name, contract);
+    // A run that somebody started by hand may stand in another group.
+    const run =
+      state.kind === 'seen' && state.value.kind === 'running' ? identify(state.value.pid, null, from) : absent;
     const removed = await this.names.remove(name, contract);
     if (!removed.ok) return { kind: 'unknown', because: removed.refusal.reason };
-    const left = await whenEmpty(directory, killMs, timers);
-    if (left.kind === 'seen') return { kind: 'unknown', because: `processes of ${name} outlive their removal` };
-    if (left.kind === 'unknown') return left;
-    return stopped.kind === 'gone' ? stopped : { kind: 'gone', proof: 'tree-empty', forced: true };
+    return run.kind === 'seen' && vital(run.value, from).kind !== 'absent' ? outlives(name) : GONE;
   }
 
   /** How a process that has ended did so, as far as its manager knows. */
@@ -168,3 +188,5 @@ export class ManagedProcesses {
 }
 
 const NO_HIERARCHY = { kind: 'unknown', because: 'the control group hierarchy is not mounted any more' } as const;
+const GONE = { kind: 'gone', proof: 'tree-empty', forced: false } as const;
+const outlives = (name: string): StopAnswer => ({ kind: 'unknown', because: `${name} outlives its removal` });

@@ -1,15 +1,21 @@
+import { existsSync } from 'node:fs';
 import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
-import { type Evidence, type Outcome, ok } from '@idunn/kernel';
+import { type Evidence, type Outcome, ok, seen } from '@idunn/kernel';
+import type { ObservedRuntime } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
+import type { Joining } from '../../supervisor/joining.ts';
 import type { Managers } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
+import { carriersOf } from '../carriers.ts';
 import type { FileDigests } from '../file-digests.ts';
 import { type FoundProcess, statusOf } from '../find.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { processFiles } from '../process-files.ts';
 import type { ProcessHost } from '../start.ts';
-import type { Ticket } from '../ticket.ts';
-import { ManagedNames } from './names.ts';
+import { readProcess, type Ticket } from '../ticket.ts';
+import { Disagreements } from './disagreements.ts';
+import { ManagedJoins } from './joined.ts';
+import { ManagedNames, type NameRecord } from './names.ts';
 import { ManagedProcesses } from './processes.ts';
 import { startManaged } from './start.ts';
 
@@ -25,6 +31,8 @@ export interface ManagedSite {
 /** The process supervisor's part for activations whose plan names a manager. */
 export class ManagedSupervisor {
   readonly processes: ManagedProcesses;
+  readonly joins: ManagedJoins;
+  readonly disagreements: Disagreements;
   readonly #names: ManagedNames;
   readonly #site: ManagedSite;
 
@@ -34,6 +42,8 @@ export class ManagedSupervisor {
     this.#site = site;
     this.#names = new ManagedNames(managers, onHint);
     this.processes = new ManagedProcesses(this.#names, { from: machine.from, unified, timers: options.timers, killMs });
+    this.joins = new ManagedJoins(this.processes, options);
+    this.disagreements = new Disagreements(this.#names, options);
   }
 
   start(request: StartRequest, contract: ManagerContract): Promise<Outcome<ProcessHandle>> {
@@ -41,13 +51,29 @@ export class ManagedSupervisor {
     return startManaged(request, contract, this.processes, { ...this.#site, files });
   }
 
-  find(ticket: Ticket, contract: ManagerContract): Promise<Evidence<FoundProcess>> {
+  async find(ticket: Ticket, contract: ManagerContract): Promise<Evidence<FoundProcess>> {
     const name = ticket.activation;
-    return this.processes.find({ name, files: this.#files(name), ticket, contract });
+    const files = this.#files(name);
+    const main = await this.processes.find({ name, files, ticket, contract });
+    const identity = main.kind === 'absent' ? readProcess(files) : null;
+    if (identity === null || identity === 'damaged') return main;
+    const joined = await this.joins.findAny(name);
+    return joined.kind === 'seen' ? seen({ identity, main: 'ended' }) : joined;
   }
 
-  stop({ activation, identity }: ProcessHandle, graceMs: number): Promise<StopAnswer> {
-    return this.processes.stop(activation, identity, graceMs);
+  async withChange({ activation, identity }: ProcessHandle, observed: Evidence<ObservedRuntime>) {
+    if (observed.kind !== 'seen') return observed;
+    const changed = await this.disagreements.lately(activation, identity);
+    return changed.kind === 'seen' ? seen({ ...observed.value, changed: changed.value }) : observed;
+  }
+
+  /** I1: the end of an activation is that of its further processes too, one that is just starting included. */
+  async stop(handle: ProcessHandle, graceMs: number, joins: Pick<Joining, 'withoutJoined'>): Promise<StopAnswer> {
+    const [main, further] = await Promise.all([
+      this.processes.stop(handle.activation, handle.identity, graceMs),
+      joins.withoutJoined(handle.activation, graceMs, async () => null),
+    ]);
+    return further.kind === 'unknown' ? further : main;
   }
 
   async lastExit(ticket: Ticket, contract: ManagerContract): Promise<Exit | null> {
@@ -63,21 +89,32 @@ export class ManagedSupervisor {
 
   async forget(activation: string): Promise<void> {
     this.#names.forgetExit(activation);
-    await this.sweep((record) => record.activation === activation);
+    this.disagreements.forget(activation);
+    await this.clear(null, activation);
   }
 
   close(): void {
     this.#names.close();
   }
 
-  /** Answers the first refusal, and goes on with the other names. */
-  async sweep(isOver: (record: { target: string; activation: string }) => boolean): Promise<Outcome<'removed'>> {
+  /** Removes the names whose activation was retired, or ran in an earlier boot. Answers the first refusal. */
+  async clear(target: string | null, retired?: string): Promise<Outcome<'removed'>> {
     let outcome: Outcome<'removed'> = ok('removed');
-    for (const { name, contract } of (await this.#names.all()).filter(isOver)) {
-      const removed = await this.#names.remove(name, contract);
+    for (const record of await this.#names.all()) {
+      if (target !== null && record.target !== target) continue;
+      if (record.activation !== retired && !(await this.#isOver(record))) continue;
+      const removed = await this.#names.remove(record.name, record.contract);
       if (outcome.ok) outcome = removed;
     }
     return outcome;
+  }
+
+  /** A program may outlive its runtime directory, and then it still serves. */
+  async #isOver({ activation, bootId }: NameRecord): Promise<boolean> {
+    const { from } = this.#site.machine;
+    if (bootId !== from.bootId) return true;
+    const { ticket, gone } = this.#files(activation);
+    return !existsSync(ticket) && (existsSync(gone) || (await carriersOf(activation, from)).length === 0);
   }
 
   #files(activation: string) {

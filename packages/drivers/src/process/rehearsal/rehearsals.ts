@@ -81,6 +81,8 @@ export class Rehearsals {
   async #onCopy(request: RehearsalRequest, place: RehearsalPaths, signal: AbortSignal): Promise<Outcome<'passed'>> {
     const { target, rehearsal } = request;
     const sandbox = await this.#findSandbox();
+    // No manager confines a rehearsal, so it is never without the sandbox.
+    if (!sandbox.ok && request.launch.manager !== undefined) return sandbox;
     const secrets = await gatherSecrets(request.launch.secrets, this.#site.options);
     if (!secrets.ok) return secrets;
     const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);

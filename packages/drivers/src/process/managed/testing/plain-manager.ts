@@ -1,10 +1,12 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { TestContext } from 'node:test';
 import { absent, ok, systemTimers, unknown } from '@idunn/kernel';
 import type { ManagerContract } from '@idunn/release';
-import type { ManagedStart, ManagedState, ProcessManager } from '../../../supervisor/manager.ts';
+import type { ManagedStart, ManagedState, Managers, ProcessManager } from '../../../supervisor/manager.ts';
 import { userWords } from '../../../user/words.ts';
 import {
   bornInside,
@@ -34,6 +36,19 @@ export class PlainManager {
   hasGroups = true;
   /** A start waits for it before it spawns, and again before it answers. */
   pause: (at: 'pending' | 'spawned') => Promise<void> = async () => {};
+
+  /** For a process driver. */
+  options(t: TestContext): { readonly managers: Managers } {
+    const directory = mkdtempSync(join(tmpdir(), 'idunn-m-'));
+    // A hook that is added by a hook runs last, after the bench has stopped its programs.
+    t.after(() =>
+      t.after(async () => {
+        for (const name of this.units.keys()) await this.remove(name);
+        rmSync(directory, { recursive: true });
+      }),
+    );
+    return { managers: { directory, open: async () => ok(this.connect()) } };
+  }
 
   /** What one daemon holds of it. */
   connect(): ProcessManager {

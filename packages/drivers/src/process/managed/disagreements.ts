@@ -1,0 +1,55 @@
+import { absent, type Clock, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
+import type { ProcessIdentity } from '@idunn/readiness';
+import type { ManagedState } from '../../supervisor/manager.ts';
+import type { ManagedNames } from './names.ts';
+
+/** A handover observes at each of its decisions, so an observation takes an answer of this age, in milliseconds. */
+const FRESH_MS = 1_000;
+/** Neither a status nor a handover waits longer for a manager, in milliseconds. */
+const PATIENCE_MS = 1_000;
+
+/** Holds what a manager has under an activation's name against what Idunn started there (I4). */
+export class Disagreements {
+  readonly #names: ManagedNames;
+  readonly #time: { readonly clock: Clock; readonly timers: Timers };
+  readonly #last = new Map<string, { readonly untilMs: number; readonly answer: Evidence<string> }>();
+
+  constructor(names: ManagedNames, time: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#names = names;
+    this.#time = time;
+  }
+
+  async now(name: string, identity: ProcessIdentity): Promise<Evidence<string>> {
+    const record = this.#names.read(name);
+    if (record === null) return absent;
+    const { clock, timers } = this.#time;
+    const late = Promise.withResolvers<Evidence<ManagedState>>();
+    const withdraw = timers.after(PATIENCE_MS, () => late.resolve(unknown('it does not answer in time')));
+    const state = await Promise.race([this.#names.ask(name, record.contract), late.promise]).finally(withdraw);
+    const answer = judge(state, identity);
+    // A manager that is away costs the wait only now and then.
+    const untilMs = clock.monotonicMs() + FRESH_MS * (state.kind === 'unknown' ? 10 : 1);
+    this.#last.set(name, { untilMs, answer });
+    return answer;
+  }
+
+  async lately(name: string, identity: ProcessIdentity): Promise<Evidence<string>> {
+    const last = this.#last.get(name);
+    return last !== undefined && this.#time.clock.monotonicMs() < last.untilMs ? last.answer : this.now(name, identity);
+  }
+
+  forget(name: string): void {
+    this.#last.delete(name);
+  }
+}
+
+function judge(state: Evidence<ManagedState>, { manager, pid }: ProcessIdentity): Evidence<string> {
+  if (state.kind === 'unknown') return unknown(`${manager?.driver}: ${state.because}`);
+  if (state.kind === 'absent' || state.value.kind === 'ended') return absent;
+  const { value } = state;
+  if (value.kind === 'starting') return seen(`${manager?.unit} is being started again outside Idunn`);
+  if (value.run !== manager?.run || value.pid !== pid) {
+    return seen(`${value.unit} was started again outside Idunn, as process ${value.pid}`);
+  }
+  return value.changed === null ? absent : seen(`${value.unit} was changed outside Idunn: ${value.changed}`);
+}
