@@ -14,6 +14,7 @@ import {
   createBootstrapCorrelator,
   createBubblewrapRunner,
   createChannelDriver,
+  createContainerRunner,
   createGitSource,
   createHostRunner,
   createObserverLink,
@@ -156,6 +157,19 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     key: authority.signingKey,
     ids,
   });
+  const containerRunner = createContainerRunner({
+    ...secrets,
+    stages,
+    socket: async () => {
+      const { engineSocket } = await import('@idunn/drivers/containers');
+      return engineSocket(fleet.last.fleet.containers?.socket, machine.account.environment['XDG_RUNTIME_DIR']);
+    },
+    uid: machine.user.uid,
+    hidden: () => hiddenFromSteps(fleet.last.fleet),
+    clock,
+  });
+  const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
+  if (runners.some(({ kind }) => kind === 'container')) void containerRunner.endLeftovers();
   const runner = createRunner(
     createHostRunner({ ...secrets, stages, bubblewrap, clock }),
     createBubblewrapRunner({
@@ -169,6 +183,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       clock,
       timers,
     }),
+    containerRunner,
   );
   const digests = createDigestMemo(clock);
   const releaseOptions: LocalReleaseOptions = {

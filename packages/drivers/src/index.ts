@@ -7,6 +7,7 @@ export * from './attendant/index.ts';
 export * from './backup/index.ts';
 export * from './bubblewrap/index.ts';
 export * from './channel/index.ts';
+export { createContainerRunner } from './container-runner/runner.ts';
 export * from './git/index.ts';
 export * from './observer-link/index.ts';
 export * from './process/index.ts';

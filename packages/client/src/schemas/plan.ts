@@ -130,27 +130,29 @@ const anyRunner = {
   lockfile: z.string().nullable(),
 };
 
+const confinedRunner = {
+  ...anyRunner,
+  mounts: z.array(z.object({ source: z.string(), destination: z.string() })),
+  devices: z.exactOptional(z.array(z.string())),
+  limits: z.object({
+    memoryBytes: z.number().nullable(),
+    processes: z.number().nullable(),
+    cpuMillis: z.number().nullable(),
+  }),
+  network: z
+    .object({
+      name: z.string(),
+      hosts: z.array(z.object({ host: z.string(), port: z.int() })),
+      connections: z.int(),
+      maxBytes: z.number(),
+    })
+    .nullable(),
+};
+
 const runner = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('host-native'), ...anyRunner }),
-  z.object({
-    kind: z.literal('bubblewrap'),
-    ...anyRunner,
-    mounts: z.array(z.object({ source: z.string(), destination: z.string() })),
-    devices: z.exactOptional(z.array(z.string())),
-    limits: z.object({
-      memoryBytes: z.number().nullable(),
-      processes: z.number().nullable(),
-      cpuMillis: z.number().nullable(),
-    }),
-    network: z
-      .object({
-        name: z.string(),
-        hosts: z.array(z.object({ host: z.string(), port: z.int() })),
-        connections: z.int(),
-        maxBytes: z.number(),
-      })
-      .nullable(),
-  }),
+  z.object({ kind: z.literal('bubblewrap'), ...confinedRunner }),
+  z.object({ kind: z.literal('container'), image: z.string(), ...confinedRunner }),
 ]);
 
 const anyHealth = { path: z.string().nullable(), freshnessMs: z.number() };

@@ -2,18 +2,17 @@ import type { ChildProcess } from 'node:child_process';
 import { relative } from 'node:path';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { BubblewrapGrant, StepLimits } from '@idunn/release';
-import type { Aftermath, Confinement, StartedStep, StepSite } from '../runner/confinement.ts';
+import { environmentInside, giveStage, limitsBeside } from '../runner/confined.ts';
+import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepSite } from '../runner/confinement.ts';
 import { groupsOf } from '../runner/devices.ts';
 import { stepMark, stepRun } from '../runner/environment.ts';
 import type { Ended } from '../runner/judge.ts';
 import { endLeftovers } from '../runner/leftovers.ts';
-import { EGRESS_ENVIRONMENT, egressShown, throughEgress } from './egress/inside.ts';
+import { egressShown, throughEgress } from './egress/inside.ts';
 import { type Egress, openEgress } from './egress/proxy.ts';
 import { type GroupMeans, StepGroup } from './group.ts';
 import { InitProcess } from './init-process.ts';
 import { type Launcher, launchSandbox } from './launch.ts';
-import { giveToSteps, showToSteps } from './ownership.ts';
-import { PLACES } from './places.ts';
 import type { SandboxStatus } from './status.ts';
 import { covers, placeProgram, type Shown, systemView } from './view.ts';
 import { countProcesses, type Privilege, type SandboxSite } from './words.ts';
@@ -28,22 +27,18 @@ export interface SandboxMeans extends Launcher {
 
 type Site = StepSite<BubblewrapGrant>;
 
-/** Bubblewrap's launcher and inner init, and with a network the forwarder and its threads, are no part of a limit. */
+/** Bubblewrap's launcher and inner init. */
 const OWN_PROCESSES = 2;
-const OWN_WITH_NETWORK = 24;
 
 export const sandboxed = (means: SandboxMeans): Confinement<BubblewrapGrant> => ({
   async start(site) {
     const group = new StepGroup(means.groups, site.request.stage);
-    const held = hold(group, allowed(site.grant), means.privilege);
+    const held = hold(group, limitsBeside(OWN_PROCESSES, site.grant), means.privilege);
     if (!held.ok) return held;
     const { grant, paths } = site;
     const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, site.line);
     try {
-      if (means.privilege === 'root') {
-        for (const part of [site.tree, paths.home, paths.temporary]) await giveToSteps(part);
-        await showToSteps(paths.inputs);
-      }
+      if (means.privilege === 'root') await giveStage(site);
       const view = await whatIsShown(site, egress, means.hidden());
       return ok(begin(means, site, { group, egress, ...view, counted: held.value }));
     } catch (error) {
@@ -62,11 +57,6 @@ function hold(group: StepGroup, limits: StepLimits, privilege: Privilege): Outco
   if (privilege === 'root' || limits.processes === null) return held;
   const others = group.make({ ...limits, processes: null });
   return others.ok ? ok(limits.processes) : others;
-}
-
-function allowed({ limits, network }: BubblewrapGrant): StepLimits {
-  const own = network === null ? OWN_PROCESSES : OWN_WITH_NETWORK;
-  return { ...limits, processes: limits.processes === null ? null : limits.processes + own };
 }
 
 /** What a step sees, and where its program is in it. */
@@ -118,14 +108,7 @@ function begin(means: SandboxMeans, site: Site, prepared: Prepared): StartedStep
     devices,
     stage: { ...paths, tree: site.tree },
     directory: relative(site.tree, site.directory),
-    environment: {
-      ...site.grant.environment,
-      HOME: PLACES.home,
-      TMPDIR: PLACES.temporary,
-      IDUNN_INPUTS: PLACES.inputs,
-      IDUNN_STEP: run,
-      ...(egress === null ? {} : EGRESS_ENVIRONMENT),
-    },
+    environment: environmentInside(site),
   };
   const command = [
     ...countProcesses(counted),
@@ -137,6 +120,7 @@ function begin(means: SandboxMeans, site: Site, prepared: Prepared): StartedStep
   const init = status.init.then((pid) => (pid === null ? null : InitProcess.of(pid, paths.root, means.clock)));
   return {
     child,
+    exit: exitOf(child),
     kill() {
       killLauncher(child);
       group.kill();
@@ -176,12 +160,12 @@ async function clear(
     contacted: egress?.contacted() ?? [],
     note,
     stuck: seen.includes(false),
-    ended: (exit) => exitOf(exit, began),
+    ended: (exit) => meaningOf(exit, began),
   };
 }
 
 /** The launcher carries the program's exit on; when the program never began, the exit is the launcher's own. */
-function exitOf(exit: Ended, began: boolean): Ended {
+function meaningOf(exit: Ended, began: boolean): Ended {
   if (began || exit.error !== null || exit.by !== null) return exit;
   return { ...exit, error: 'bubblewrap could not make its sandbox; the last lines show its error' };
 }

@@ -84,7 +84,13 @@ export async function covers(shown: readonly Shown[], hidden: readonly string[])
       found.push({ kind: 'cover', what, destination: join(mount.destination, real.slice(source.length)) });
     }
   }
-  return found;
+  // A cover is read-only, so none can be made inside another.
+  return found.filter(
+    (one, index) =>
+      !found.some(({ destination }, at) =>
+        destination === one.destination ? at < index : isBelow(one.destination, destination),
+      ),
+  );
 }
 
 /** Whether `path` is `directory` or lies in it; both without links and dots. */

@@ -94,11 +94,18 @@ export class ContainerEngine {
     return ended.ok ? ok(ended.value.StatusCode) : ended;
   }
 
-  /** Of a container that was started: stdout and stderr from the beginning. Resolves when it has ended. */
-  output(container: string, take: (bytes: Buffer) => void, signal: AbortSignal): Promise<Outcome<void>> {
-    const query = { follow: 'true', stdout: 'true', stderr: 'true' };
-    const asked: Call = { method: 'GET', path: `/containers/${container}/logs`, query, signal };
-    return call(this.socket, asked, (answer) => readFrames(answer, take));
+  /**
+   * Before its start: all that it will write, without the engine's log, of which Podman loses lines under load. `read`
+   * resolves when the output has ended or was cut.
+   */
+  attach(
+    container: string,
+    take: (bytes: Buffer) => void,
+    signal: AbortSignal,
+  ): Promise<Outcome<{ readonly read: Promise<void> }>> {
+    const query = { stream: 'true', stdout: 'true', stderr: 'true' };
+    const asked: Call = { method: 'POST', path: `/containers/${container}/attach`, query, signal };
+    return call(this.socket, asked, async (answer) => ({ read: readFrames(answer, take).catch(() => undefined) }));
   }
 
   /** Kills it and removes it with its volumes. Safe to repeat. */

@@ -8,18 +8,21 @@ export interface StepSite<Grant extends RunnerGrant> {
   readonly request: RunRequest;
   readonly grant: Grant;
   readonly paths: StagePaths;
-  /** The host's file behind the step's program name. */
+  /** The file behind the step's program name. */
   readonly program: string;
   /** The real path of the working directory, inside the real `tree`. */
   readonly directory: string;
   readonly tree: string;
+  /** Withdraws the step. */
+  readonly signal: AbortSignal;
   /** A line for people, beside the step's own output. */
   readonly line: (text: string) => void;
 }
 
 export interface StartedStep {
-  /** Its exit is the step's; its stdout and stderr are read to their end. */
-  readonly child: ChildProcess;
+  /** Both are read to their end. */
+  readonly child: Pick<ChildProcess, 'stdout' | 'stderr'>;
+  readonly exit: Promise<Ended>;
   /** Ends everything of the step. Safe to repeat. */
   kill(): void;
   /** After the child's exit: resolves when nobody of the step is left, with what is known beside the exit. */
@@ -39,4 +42,11 @@ export interface Aftermath {
 export interface Confinement<Grant extends RunnerGrant> {
   /** Starts it, or leaves nothing behind. */
   start(site: StepSite<Grant>): Promise<Outcome<StartedStep>>;
+}
+
+export function exitOf(child: ChildProcess): Promise<Ended> {
+  return new Promise((resolve) => {
+    child.once('exit', (code, by) => resolve({ code, by, error: null }));
+    child.once('error', ({ message }) => resolve({ code: null, by: null, error: message }));
+  });
 }

@@ -12,7 +12,7 @@ export const stepRun = (stage: StageId, requestId: string): string => `${stage}/
 /** The whole environment of a step: what the binding grants and Idunn's own directories; nothing is inherited. */
 export function stepEnvironment(
   grant: RunnerGrant,
-  paths: StagePaths,
+  paths: Pick<StagePaths, 'home' | 'temporary' | 'inputs'>,
   { stage, requestId }: Pick<RunRequest, 'stage' | 'requestId'>,
 ): Record<string, string> {
   return {

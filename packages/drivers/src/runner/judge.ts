@@ -38,9 +38,8 @@ export function judge({
   const detail = { step: step.id, exit: code, signal: by, lastLines, log };
   const also = note === null ? '' : ` ${note}`;
   if (stuck) {
-    return refused(
-      refusal('step-not-ended', `Processes of step ${step.id} were killed, but their exit is unconfirmed.`, { detail }),
-    );
+    const reason = `Processes of step ${step.id} were killed, but their exit is unconfirmed.${also}`;
+    return refused(refusal('step-not-ended', reason, { detail }));
   }
   switch (verdict) {
     case 'withdrawn':

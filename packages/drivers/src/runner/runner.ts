@@ -3,7 +3,7 @@ import { ok } from '@idunn/kernel';
 import type { HostNativeGrant, RunnerPort } from '@idunn/release';
 import { type Bubblewrap, findBubblewrap, pathOf } from '../bubblewrap/find.ts';
 import { readStat } from '../process/proc.ts';
-import type { Aftermath, Confinement } from './confinement.ts';
+import { type Aftermath, type Confinement, exitOf } from './confinement.ts';
 import { onlyThese, withNothing } from './descriptors.ts';
 import { stepEnvironment, stepMark } from './environment.ts';
 import { endLeftovers } from './leftovers.ts';
@@ -65,6 +65,7 @@ const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<Ho
     const sinceTicks = stat.kind === 'seen' ? BigInt(stat.value.startTime) : 0n;
     return ok({
       child,
+      exit: exitOf(child),
       kill: () => killGroup(child),
       async cleared() {
         await endLeftovers(stepMark(request.stage, request.requestId), sinceTicks);

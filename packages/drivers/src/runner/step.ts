@@ -1,4 +1,3 @@
-import type { ChildProcess } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -6,8 +5,8 @@ import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/
 import { type RunnerGrant, type RunReport, type RunRequest, stagePaths } from '@idunn/release';
 import { type Redactor, redactorOf } from '../activations/log-file.ts';
 import { gatherSecrets, type SecretSources, variablesOf } from '../secrets/gather.ts';
-import type { Confinement } from './confinement.ts';
-import { type Ended, judge, type KillReason } from './judge.ts';
+import type { Confinement, StartedStep } from './confinement.ts';
+import { judge, type KillReason } from './judge.ts';
 import { StepOutput } from './output.ts';
 import { redacted } from './redacted.ts';
 
@@ -50,12 +49,12 @@ export async function runStep<Grant extends RunnerGrant>(
   const log = join(paths.logs, `${step.id}.log`);
   const output = await StepOutput.open(log, step.outputLimitBytes, line);
   const startedMs = clock.monotonicMs();
-  const started = await confinement.start({ request, grant: granted, paths, program, ...inside, line });
+  const started = await confinement.start({ request, grant: granted, paths, program, ...inside, signal, line });
   if (!started.ok) {
     await output.close();
     return started;
   }
-  const { child } = started.value;
+  const { child, exit } = started.value;
   let verdict: KillReason | null = null;
   const end = (why: KillReason): void => {
     verdict ??= why;
@@ -66,7 +65,6 @@ export async function runStep<Grant extends RunnerGrant>(
   signal.addEventListener('abort', withdraw, { once: true });
   if (signal.aborted) withdraw();
   try {
-    const exit = exitOf(child);
     const over = (): void => end('too-much-output');
     const drained = Promise.all([
       drain(child.stdout, redactor, (chunk) => output.add('stdout', chunk), over),
@@ -86,13 +84,6 @@ export async function runStep<Grant extends RunnerGrant>(
   }
 }
 
-function exitOf(child: ChildProcess): Promise<Ended> {
-  return new Promise((resolve) => {
-    child.once('exit', (code, by) => resolve({ code, by, error: null }));
-    child.once('error', ({ message }) => resolve({ code: null, by: null, error: message }));
-  });
-}
-
 type StepChunk = (chunk: Buffer) => Promise<'within' | 'over'>;
 
 async function drain(from: Readable | null, redactor: Redactor, add: StepChunk, over: () => void): Promise<void> {
@@ -110,7 +101,7 @@ const QUIET_MS = 2_000;
 /**
  * A process that hid from the step's mark may hold the pipes for ever; its output is not waited for longer than this.
  */
-async function untilQuiet(drained: Promise<unknown>, child: ChildProcess, timers: Timers): Promise<void> {
+async function untilQuiet(drained: Promise<unknown>, child: StartedStep['child'], timers: Timers): Promise<void> {
   const cancel = timers.after(QUIET_MS, () => {
     child.stdout?.destroy();
     child.stderr?.destroy();

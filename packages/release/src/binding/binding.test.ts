@@ -161,8 +161,6 @@ test('an interpreter is named by its path or by its input, as its origin says', 
 
 const swaps: Readonly<Record<string, readonly [string, string]>> = {
   replicas: ['node = "local"', 'replicas = 2'],
-  'runner.*.kind': ['kind = "host-native"', 'kind = "container"'],
-  'runner.*.image': ['kind = "host-native"', `kind = "container"\nimage = "sha256:0"`],
   'roots.*': ['[endpoint]', '[roots]\ncache = "/c"\n[endpoint]'],
   'state.transition': ['root = "/srv/ghostlight"', 'root = "/s"\ntransition = "migrate"'],
   'state.irreversible_cut': ['root = "/srv/ghostlight"', 'root = "/s"\nirreversible_cut = "permit"'],

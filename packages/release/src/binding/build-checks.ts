@@ -16,11 +16,25 @@ export function checkRunners(document: Document, { runner = {}, network }: Secti
       const related = document.place(['runner', name, 'kind']);
       return [faultAt(document, ['runner', name, field], 'invalid-value', message, related)];
     });
-    held.push(...reservedPlaces(document, name, grant.mount));
+    held.push(...reservedPlaces(document, name, grant.mount), ...checkImage(document, name, grant));
     if (grant.network === undefined || network === undefined || Object.hasOwn(network, grant.network)) return held;
     const message = `runner.${name}.network: there is no [network.${grant.network}]`;
     return [...held, faultAt(document, ['runner', name, 'network'], 'undefined-reference', message)];
   });
+}
+
+const BY_DIGEST = /^(?:[a-z0-9][\w.:/-]*@)?sha256:[0-9a-f]{64}$/;
+
+/** A tag could name other programs tomorrow, under the same plan. */
+function checkImage(document: Document, name: string, { kind, image }: Binding['runner'][string]): ConfigFault[] {
+  const fault = (code: ConfigFault['code'], text: string): ConfigFault[] => [
+    faultAt(document, ['runner', name, 'image'], code, `runner.${name}.image${text}`),
+  ];
+  if (image === undefined)
+    return kind === 'container' ? fault('missing-field', ' is missing: kind is "container"') : [];
+  if (kind !== 'container') return fault('invalid-value', ': only kind "container" has an image');
+  if (BY_DIGEST.test(image) && !image.includes('..')) return [];
+  return fault('invalid-value', ': name it by digest, as NAME@sha256:…; podman images --digests lists them');
 }
 
 export function checkInterpreters(document: Document, { interpreter = {} }: Sections<BindingShape>): ConfigFault[] {

@@ -5,8 +5,6 @@ const isTrue = (value: unknown): boolean => value === true;
 /** What a binding can say and this version does not act on yet. */
 export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['replicas'], when: isNot(1), feature: 'more than one replica' },
-  { at: ['runner', '*', 'kind'], when: isNot('host-native', 'bubblewrap'), feature: 'runners in containers' },
-  { at: ['runner', '*', 'image'], feature: 'runner images' },
   { at: ['roots', '*'], feature: 'roots of one target (the directories of fleet.toml hold for all)' },
   { at: ['state', 'transition'], when: isNot('none'), feature: 'state transitions' },
   { at: ['state', 'irreversible_cut'], when: isNot('refuse'), feature: 'irreversible cuts' },

@@ -11,6 +11,8 @@ const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 
 /** The machine as far as a step's result depends on it, by name. A tool that is not there has no entry. */
 export async function toolsOf(grant: RunnerGrant, digests: DigestMemo): Promise<Readonly<Record<string, string>>> {
+  // Its tools are those of its image, whose digest is in the grant.
+  if (grant.kind === 'container') return { machine: machine() };
   const searched = (grant.environment['PATH'] ?? DEFAULT_PATH).split(':').filter((path) => path.startsWith('/'));
   const named = searched.flatMap((directory) =>
     TOOLCHAIN.split(' ').map((name) => join(onHost(grant, directory), name)),

@@ -64,10 +64,11 @@ export interface PinnedInput {
 }
 
 /** What the binding grants to one runner profile. */
-export type RunnerGrant = HostNativeGrant | BubblewrapGrant;
+export type RunnerGrant = HostNativeGrant | ConfinedGrant;
+export type ConfinedGrant = BubblewrapGrant | ContainerGrant;
 
 interface AnyRunnerGrant {
-  /** Program name as the recipe's argv[0] writes it, to an absolute host path. */
+  /** Program name as the recipe's argv[0] writes it, to an absolute path of the host, or in the image. */
   readonly allowedPrograms: Readonly<Record<string, string>>;
   /** Environment for every step of the profile; nothing else is inherited. */
   readonly environment: Readonly<Record<string, string>>;
@@ -83,8 +84,18 @@ export interface HostNativeGrant extends AnyRunnerGrant {
 }
 
 /** Steps run confined: they see the system's programs, these mounts and their stage, and reach only this network. */
-export interface BubblewrapGrant extends AnyRunnerGrant {
+export interface BubblewrapGrant extends AnyConfinedGrant {
   readonly kind: 'bubblewrap';
+}
+
+/** The same in a container, where an image takes the place of the system's programs. */
+export interface ContainerGrant extends AnyConfinedGrant {
+  readonly kind: 'container';
+  /** `NAME@sha256:…`, or the id `sha256:…` of an image that the engine has. */
+  readonly image: string;
+}
+
+interface AnyConfinedGrant extends AnyRunnerGrant {
   /** Host directories and files that are shown, read-only. */
   readonly mounts: readonly { readonly source: string; readonly destination: string }[];
   /** Character devices of the host that are passed on. Absent: none. */

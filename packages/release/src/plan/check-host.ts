@@ -6,7 +6,7 @@ import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { checkPorts } from './check-holding.ts';
 import { checkSteward } from './check-steward.ts';
-import type { HostFacts } from './host-facts.ts';
+import { type HostFacts, hostProgramsOf } from './host-facts.ts';
 import { checkIdentity } from './identity.ts';
 import { overlap, problem } from './lineages.ts';
 import { checkRegion } from './region.ts';
@@ -62,8 +62,8 @@ function checkPrograms({ binding, document }: BindingDocument, host: HostFacts):
         ? []
         : missing(['secret', name, 'command', 0], command[0], host.programs[command[0]]),
     ),
-    ...Object.entries(binding.runner).flatMap(([profile, { allowed_programs }]) =>
-      Object.entries(allowed_programs).flatMap(([name, path]) =>
+    ...Object.entries(binding.runner).flatMap(([profile, runner]) =>
+      Object.entries(hostProgramsOf(runner)).flatMap(([name, path]) =>
         missing(['runner', profile, 'allowed_programs', name], path, host.programs[path]),
       ),
     ),

@@ -90,7 +90,7 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
     target: binding.target,
     interpreters: Object.values(binding.interpreter).flatMap(({ path }) => path ?? []),
     programs: [
-      ...Object.values(binding.runner).flatMap(({ allowed_programs }) => Object.values(allowed_programs)),
+      ...Object.values(binding.runner).flatMap((runner) => Object.values(hostProgramsOf(runner))),
       ...Object.values(binding.secret).flatMap(({ command }) => command?.[0] ?? []),
     ],
     secrets: Object.values(binding.secret).flatMap(({ file }) => file ?? []),
@@ -113,6 +113,10 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
         }),
   };
 }
+
+/** A container's programs are in its image. */
+export const hostProgramsOf = ({ kind, allowed_programs }: Binding['runner'][string]): Record<string, string> =>
+  kind === 'container' ? {} : allowed_programs;
 
 /** The users of a binding's workload, first the one that is always there. */
 export const usersOf = ({ workload: { user, alternate_user: other } }: Binding): readonly string[] =>

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, digestBytes, type Outcome, seen, unknown } from '@idunn/kernel';
+import { parseBinding } from '../binding/parse.ts';
 import { type ConfigLocation, faultsOf } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import {
@@ -339,4 +340,17 @@ test('I11: a runner gets character devices in /dev, and no others', () => {
     'device-refused /dev/gone does not exist',
     'device-refused /srv/node is not in /dev',
   ]);
+});
+
+test('a container has its image by digest, and its programs are not looked for on the machine', () => {
+  const image = `registry.example.org:5000/tools/node@sha256:${'a'.repeat(64)}`;
+  const text = (lines: string): string => change(bindingText, 'kind = "host-native"', lines);
+  const { runners } = valueOf(
+    compile({ binding: text(`kind = "container"\nimage = "${image}"`), host: { programs: {} } }),
+  );
+  assert.partialDeepStrictEqual(runners['build'], { kind: 'container', image, network: null });
+  const refused = (lines: string): string => refusalOf(parseBinding(text(lines), 'binding.toml')).reason;
+  assert.match(refused('kind = "container"'), /image is missing/);
+  assert.match(refused('kind = "container"\nimage = "node:26"'), /name it by digest/);
+  assert.match(refused(`kind = "bubblewrap"\nimage = "${image}"`), /only kind "container" has an image/);
 });

@@ -30,7 +30,8 @@ function compileRunner(name: string, asked: AskedRunner, binding: Binding): Runn
   };
   if (grant.kind === 'host-native') return { kind: 'host-native', ...common };
   return {
-    kind: 'bubblewrap',
+    // Parsing admits an image with a container, and only there.
+    ...(grant.image === undefined ? { kind: 'bubblewrap' } : { kind: 'container', image: grant.image }),
     ...common,
     mounts: grant.mount.map(({ source, destination = source }) => ({ source, destination })),
     ...(grant.devices.length === 0 ? {} : { devices: grant.devices }),

@@ -82,6 +82,11 @@ export function provenanceStatement(
           { name: source.recipePath, digest: { sha256: hex(source.recipeDigest) } },
           ...Object.entries(lockfiles).map(([name, digest]) => ({ name, digest: { sha256: hex(digest) } })),
           ...plan.inputs.map(({ id, url, sha256 }) => ({ name: id, uri: url, digest: { sha256: hex(sha256) } })),
+          ...Object.entries(plan.runners).flatMap(([profile, grant]) =>
+            grant.kind === 'container'
+              ? { name: `image of runner ${profile}`, uri: grant.image, digest: { sha256: grant.image.slice(-64) } }
+              : [],
+          ),
           ...(prebuilt?.artifacts ?? []).map(({ id, url, sha256 }) => ({
             name: `prebuilt artifact ${id}`,
             ...(url === null ? {} : { uri: url }),

@@ -1,0 +1,26 @@
+import { type ContainerGrant, stagePaths } from '@idunn/release';
+import type { RunnerOf } from '../runner/runner.ts';
+import { runStep } from '../runner/step.ts';
+import type { ContainerRunnerOptions } from './options.ts';
+import { hasRecord } from './record.ts';
+
+export interface ContainerRunner extends RunnerOf<ContainerGrant> {
+  /** Removes the containers that an earlier daemon left; they do not end with their daemon. */
+  endLeftovers(): Promise<void>;
+}
+
+/**
+ * Runs each step in a container of its own, from an image by digest, with the places, user and network of a sandbox.
+ * The engine's client is loaded with the first container.
+ */
+export function createContainerRunner(options: ContainerRunnerOptions): ContainerRunner {
+  const open = async () => new (await import('./steps.ts')).StepContainers(options);
+  let opened: ReturnType<typeof open> | null = null;
+  const containers = () => (opened ??= open());
+  const endLeftovers = async (): Promise<void> => (await containers()).removeLeftovers();
+  return {
+    endLeftovers,
+    endAll: async (stage) => (hasRecord(stagePaths(options.stages, stage).root) ? endLeftovers() : undefined),
+    run: async (request, signal, line) => runStep(options, await containers(), request, signal, line),
+  };
+}

@@ -1,0 +1,93 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ContainerGrant } from '@idunn/release';
+import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';
+import { STEP_USER } from '../bubblewrap/places.ts';
+import { ContainerEngine, type ContainerSpec } from '../containers/index.ts';
+import { giveStage } from '../runner/confined.ts';
+import type { Confinement, StartedStep, StepSite } from '../runner/confinement.ts';
+import type { ContainerRunnerOptions } from './options.ts';
+import { removeRecord } from './record.ts';
+import { specOf } from './spec.ts';
+import { startStep } from './start.ts';
+
+type Site = StepSite<ContainerGrant>;
+
+/** By the directory of the stages, which no two fleets share, and by the run. */
+const LABELS = { stages: 'idunn.stages', run: 'idunn.step' } as const;
+const LIMITS = { Memory: 'memoryBytes', PidsLimit: 'processes', CpuQuota: 'cpuMillis' } as const;
+
+/** The containers of this daemon's steps. */
+export class StepContainers implements Confinement<ContainerGrant> {
+  readonly #options: ContainerRunnerOptions;
+  readonly #running = new Set<string>();
+
+  constructor(options: ContainerRunnerOptions) {
+    this.#options = options;
+  }
+
+  /** What an engine that is away cannot remove now goes before the next step. */
+  async removeLeftovers(): Promise<void> {
+    const engine = new ContainerEngine(await this.#options.socket());
+    const listed = await engine.list({ [LABELS.stages]: this.#options.stages });
+    for (const { Id, Labels } of listed.ok ? listed.value : []) {
+      if (!this.#running.has(Labels[LABELS.run] ?? '')) await engine.remove(Id);
+    }
+  }
+
+  async start(site: Site): Promise<Outcome<StartedStep>> {
+    const { grant, paths, request } = site;
+    const engine = new ContainerEngine(await this.#options.socket());
+    await this.removeLeftovers();
+    const image = await engine.ensureImage(grant.image, site.signal);
+    if (!image.ok) return site.signal.aborted ? refused(refusal('work-aborted', 'The step was withdrawn.')) : image;
+    const name = `idunn-${request.requestId}`;
+    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, site.line);
+    this.#running.add(request.requestId);
+    const remove = async (): Promise<Outcome<unknown>> => {
+      const removed = await engine.remove(name);
+      this.#running.delete(request.requestId);
+      await egress?.close();
+      if (removed.ok) await removeRecord(paths.root);
+      return removed;
+    };
+    const spec = await this.#prepare(site, engine, image.value.Id, egress);
+    const made = spec.ok ? await create(engine, name, spec.value) : spec;
+    const started = made.ok ? await startStep(grant, { engine, name, egress, remove }, this.#options.timers) : made;
+    if (started.ok) return started;
+    await remove();
+    if (started.refusal.code !== 'container-engine-refused') return started;
+    return refused(
+      refusal('step-not-started', `Step ${request.step.id} could not be started. ${started.refusal.reason}`),
+    );
+  }
+
+  async #prepare(
+    site: Site,
+    engine: ContainerEngine,
+    Image: string,
+    egress: Egress | null,
+  ): Promise<Outcome<ContainerSpec>> {
+    const { uid, stages, hidden } = this.#options;
+    try {
+      if (uid === 0) await giveStage(site);
+      const User = engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
+      const Labels = { [LABELS.stages]: stages, [LABELS.run]: site.request.requestId };
+      return ok(await specOf(site, { Image, User, Labels, egress, hidden: hidden() }));
+    } catch (error) {
+      if (!(error instanceof Error) || !('syscall' in error)) throw error;
+      return refused(refusal('step-not-started', `Step ${site.request.step.id}: ${error.message}.`));
+    }
+  }
+}
+
+/** An engine that cannot hold a limit drops it, with no more than a warning. */
+async function create(engine: ContainerEngine, name: string, spec: ContainerSpec): Promise<Outcome<unknown>> {
+  const created = await engine.create(name, spec);
+  const made = created.ok ? await engine.inspect(name) : created;
+  if (!made.ok) return made;
+  const isDropped = (field: string): boolean =>
+    field in spec.HostConfig && spec.HostConfig[field] !== made.value?.HostConfig[field];
+  const [, limit] = Object.entries(LIMITS).find(([field]) => isDropped(field)) ?? [];
+  if (limit === undefined) return made;
+  return refused(refusal('limit-not-enforceable', `The container engine cannot enforce the limit ${limit}.`));
+}

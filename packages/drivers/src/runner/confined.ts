@@ -1,0 +1,28 @@
+import type { ConfinedGrant, StepLimits } from '@idunn/release';
+import { EGRESS_ENVIRONMENT } from '../bubblewrap/egress/inside.ts';
+import { giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
+import { PLACES } from '../bubblewrap/places.ts';
+import type { StepSite } from './confinement.ts';
+import { stepEnvironment } from './environment.ts';
+
+// What a step in a sandbox and a step in a container have in common.
+
+/** The forwarder and its threads. */
+const FORWARDER_PROCESSES = 22;
+
+/** The runner's `own` processes, and with a network the forwarder's, are no part of a step's limit. */
+export function limitsBeside(own: number, { limits, network }: ConfinedGrant): StepLimits {
+  const added = own + (network === null ? 0 : FORWARDER_PROCESSES);
+  return { ...limits, processes: limits.processes === null ? null : limits.processes + added };
+}
+
+export const environmentInside = ({ grant, request }: StepSite<ConfinedGrant>): Record<string, string> => ({
+  ...stepEnvironment(grant, PLACES, request),
+  ...(grant.network === null ? {} : EGRESS_ENVIRONMENT),
+});
+
+/** Under root: gives the user of the steps its places, and lets it read the inputs. */
+export async function giveStage({ tree, paths }: StepSite<ConfinedGrant>): Promise<void> {
+  for (const part of [tree, paths.home, paths.temporary]) await giveToSteps(part);
+  await showToSteps(paths.inputs);
+}
