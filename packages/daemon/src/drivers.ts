@@ -5,7 +5,6 @@ import {
   type AttendantDriver,
   type BackupDriver,
   type BootstrapCorrelator,
-  barTo,
   type ChannelDriver,
   checkReadable,
   createAcmeDriver,
@@ -32,7 +31,6 @@ import {
   type ObserverDriver,
   type ProcessDriver,
   type Reading,
-  type RouteDispatch,
   type RouterDriver,
   readSecret,
   routerBuild,
@@ -61,14 +59,16 @@ import {
   type SecretGrant,
   stagesDirectory,
 } from '@idunn/release';
+import { admitDrivers } from './admit-drivers.ts';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { managersOn } from './managers.ts';
 import { assembleObserver } from './observer/installed-program.ts';
-import { admitRoute } from './routes/admit.ts';
+import { barFor } from './routes/bar.ts';
 import { composeRoutes } from './routes/compose.ts';
+import type { FleetRoutes } from './routes/firewall.ts';
 import { servedLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
@@ -91,7 +91,7 @@ export interface Drivers {
   readonly backup: BackupDriver;
   /** The built-in router alone; what is about one route goes through `routes`. */
   readonly router: RouterDriver;
-  readonly routes: RouteDispatch;
+  readonly routes: FleetRoutes;
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
@@ -205,11 +205,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     uid: machine.user.uid,
     machineFacts: {
       endsProvable: () => workload.capabilities.provesAllProcessesGone,
-      // While the router does not answer, nobody can say whether it is the one that listens there.
-      barTo: async (address) => {
-        const running = await router.look();
-        return running.ok ? barTo(address, running.value.pid) : null;
-      },
+      barTo: (address, target) => barFor({ router, routes }, fleet.last.fleet, target, address),
       sandbox: rehearsalSandbox,
       carried: async (target) => (await (await packaged())?.secretNames(target)) ?? [],
     },
@@ -234,8 +230,8 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       const planned = admitted.ok ? await local.plan(request, signal) : admitted;
       if (!planned.ok) return planned;
       const { plan } = planned.value;
-      const routable = await admitRoute(ground, plan);
-      if (!routable.ok) return routable;
+      const usable = await admitDrivers(ground, plan);
+      if (!usable.ok) return usable;
       // A retained release is not built again.
       const needed = request.retained === undefined ? plannedSecrets(plan) : plan.launch.secrets;
       const readable = await checkReadable(plan.target, needed, secrets);
@@ -372,7 +368,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       ...routes,
       stage: async (target, route, members) =>
         routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
-    } satisfies RouteDispatch,
+    } satisfies FleetRoutes,
     acme: createAcmeDriver(directories.state, timers),
     link,
     bootstrap,

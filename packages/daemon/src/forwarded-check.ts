@@ -5,7 +5,7 @@ import type { Fleet } from '@idunn/release';
 export function forwardedCheck({ bindings }: Fleet): DoctorCheck {
   const check = 'forwarded headers';
   const open = [...bindings.values()].flatMap(({ binding: { target, route } }) =>
-    route?.protocol === 'http' && route.trusted_proxies === undefined ? [target] : [],
+    route?.driver === 'router' && route.protocol === 'http' && route.trusted_proxies === undefined ? [target] : [],
   );
   if (open.length === 0)
     return { check, verdict: 'good', detail: 'trusted only from the proxies that the bindings name', remedy: null };

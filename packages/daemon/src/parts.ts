@@ -26,6 +26,7 @@ import { readerCheck } from './reader-check.ts';
 import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
+import { driverChecks } from './trials.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
@@ -149,7 +150,12 @@ export function apiParts(
     pushes: pushParts(ground, drivers.source),
     attended: () => attendedByTarget(drivers.attendant, machine.clock),
     certificates,
-    doctor: async () => [...(await doctorChecks(ground, drivers)), ...(await certificates.doctor())],
+    doctor: async () => [
+      ...(await doctorChecks(ground, drivers)),
+      ...(await driverChecks(ground)),
+      ...(await drivers.routes.allowChecks()),
+      ...(await certificates.doctor()),
+    ],
     async keys() {
       const { keys, unreadable } = await keyring.list();
       return { keys: [...keys, ...authorizerKeys(ground)], unreadable };

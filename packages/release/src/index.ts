@@ -52,7 +52,15 @@ export type * from './model/source-facts.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
-export { type Bar, type HostFacts, type HostQuestions, hostQuestions, type Lineage } from './plan/host-facts.ts';
+export {
+  addressName,
+  type Bar,
+  type HostFacts,
+  type HostQuestions,
+  hostQuestions,
+  type Lineage,
+} from './plan/host-facts.ts';
+export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
 export { namesPath, wayToState } from './plan/way-to-state.ts';
 export type * from './ports/host-port.ts';

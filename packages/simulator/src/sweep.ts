@@ -1,5 +1,6 @@
 import { type Report, run } from './run.ts';
 import type { Misfortune, Scenario } from './scenario.ts';
+import type { Broken } from './simulation.ts';
 import type { FaultName } from './strikes.ts';
 
 export interface Sweep {
@@ -10,12 +11,12 @@ export interface Sweep {
 }
 
 /** Runs a scenario once for each crash point that it has: the engine dies there, and a new one goes on. */
-export async function sweep(scenario: Scenario): Promise<Sweep> {
-  const calm = await run({ ...scenario, crashAt: null });
+export async function sweep(scenario: Scenario, broken?: Broken): Promise<Sweep> {
+  const calm = await run({ ...scenario, crashAt: null }, broken);
   const outcomes = new Set<string>();
   const failing: { crashAt: number; report: Report }[] = [];
   for (let crashAt = 1; crashAt <= calm.points; crashAt += 1) {
-    const report = await run({ ...scenario, crashAt });
+    const report = await run({ ...scenario, crashAt }, broken);
     outcomes.add(report.results.at(-1)?.outcome ?? 'open');
     if (report.violations.length > 0 || report.crashes !== 1) failing.push({ crashAt, report });
   }

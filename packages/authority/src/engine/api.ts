@@ -3,6 +3,7 @@ import type { Disagreement, IncarnationKey, PresenceState } from '@idunn/readine
 import type { RolloutContract } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase } from '../model/phase.ts';
+import type { RouteCapabilities } from '../ports/route-port.ts';
 import type { EndedRun } from '../records/jobs.ts';
 import type { Requester } from '../records/requester.ts';
 import type { UpRequest } from '../records/up.ts';
@@ -207,6 +208,12 @@ export interface TargetView {
     readonly activation: string | null;
     readonly state: 'held' | 'revoked' | 'none';
   } | null;
+  /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
+  readonly drivers?: {
+    readonly workload: { readonly driver: string; readonly provesAllProcessesGone: boolean };
+    readonly route: ({ readonly driver: string } & RouteCapabilities) | null;
+    readonly firewall: boolean;
+  };
   readonly route: {
     readonly endpoint: string;
     /** The path prefixes that the proxy serves it under; left out when there are none. */

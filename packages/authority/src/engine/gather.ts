@@ -30,7 +30,7 @@ export async function gather(
     ...readings,
     ...stop,
     now: moment(core.ports.clock),
-    capabilities: capabilitiesFor(core.ports, target.target),
+    capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
     home: core.ports.home?.standing(target.target),
     fresh: core.fresh(),
     target,
@@ -42,6 +42,10 @@ export async function gather(
     slots,
   };
 }
+
+/** Whoever leaves was served by the same driver as whoever comes, because planning refuses a change. */
+const routeAtHand = (plan: Plan | null, plans: DeployEvidence['plans']): Plan['route'] =>
+  plan?.route ?? Object.values(plans).find(({ route }) => route !== null)?.route ?? null;
 
 /** The readings that the run still keeps. Before the handover they also expire after `FRESH_MS`. */
 function freshReadings(core: EngineCore, run: TransactionRun, plan: Plan | null): RunReadings | null {

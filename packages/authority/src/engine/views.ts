@@ -1,7 +1,9 @@
 import { type Code, catalogue, type Evidence, type Moment, moment } from '@idunn/kernel';
 import type { Plan, Steward } from '@idunn/release';
+import { routeTroubles } from '../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome } from '../decisions/region/home.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
+import { capabilitiesFor } from '../ports/capabilities.ts';
 import { type FleetPorts, machineFor } from '../ports/engine-ports.ts';
 import type { Freeze } from '../ports/freeze-port.ts';
 import { processesOf } from '../ports/handle.ts';
@@ -108,7 +110,11 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   ]);
   const unread = [...stops.unread];
   if (rows?.kind === 'unknown') unread.push({ code: 'lease-row-unreadable', detail: rows.because });
-  if (route?.kind === 'unknown') unread.push({ code: 'route-unreadable', detail: route.because });
+  if (route?.kind === 'unknown' && contract?.proxy === undefined) {
+    unread.push({ code: 'route-unreadable', detail: route.because });
+  }
+  // A proxy that is away is no trouble of a target that is down.
+  if (admitted !== null && contract !== null && route !== null) unread.push(...routeTroubles(contract, route));
   if (process?.kind === 'unknown') unread.push({ code: 'incumbent-unseen', detail: process.because });
   if (managed?.kind === 'unknown') unread.push({ code: 'manager-unreachable', detail: managed.because });
   const causes = new Map<Code, string>([...core.incidents.causes(target), ...actor.causes()]);
@@ -149,6 +155,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
             })),
           }
         : null,
+    ...(plan === null ? {} : driversOf(ports, plan)),
     static: null,
     rollout: admitted === null ? null : (plan?.rollout ?? null),
     asked: desired === null ? null : await askedOf(core, desired.value),
@@ -180,6 +187,22 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
       })),
       ...unread.filter(({ code }) => !causes.has(code)).map((one) => ({ ...one, since: isoAt(now) })),
     ].map(({ code, detail, since }) => ({ code, subject: target, since, detail, remedy: catalogue[code].remedy })),
+  };
+}
+
+function driversOf(ports: FleetPorts, { target, launch, route }: Plan): Pick<TargetView, 'drivers'> {
+  if (launch.manager === undefined && route?.proxy === undefined && route?.firewall === undefined) return {};
+  const can = capabilitiesFor(ports, target, route);
+  const { holdsRequests, countsOpenRequests, identifiesMember } = can;
+  const carried = { driver: route?.proxy?.driver ?? 'router', holdsRequests, countsOpenRequests, identifiesMember };
+  // A manager's start is refused unless it has a control group of its own.
+  const provesAllProcessesGone = launch.manager !== undefined || can.provesAllProcessesGone;
+  return {
+    drivers: {
+      workload: { driver: launch.manager?.driver ?? 'process', provesAllProcessesGone },
+      route: route === null ? null : carried,
+      firewall: route?.firewall === true,
+    },
   };
 }
 

@@ -1,3 +1,4 @@
+import type { RouteContract } from '@idunn/release';
 import { type FleetPorts, machineFor } from './engine-ports.ts';
 import { ROUTE_DEFAULTS, type RouteCapabilities } from './route-port.ts';
 import type { WorkloadCapabilities } from './workload-port.ts';
@@ -20,12 +21,17 @@ export const DEFAULT_CAPABILITIES: DriverCapabilities = {
   runsJobs: true,
 };
 
-export function capabilitiesFor(ports: FleetPorts, target: string): DriverCapabilities {
+export function capabilitiesFor(
+  ports: FleetPorts,
+  target: string,
+  route: RouteContract | null = null,
+): DriverCapabilities {
   const { workload, jobs } = machineFor(ports, target);
   return {
     ...DEFAULT_CAPABILITIES,
     ...workload.capabilities,
     ...ports.route.capabilities,
+    ...(route === null ? {} : ports.route.capabilitiesOf?.(route)),
     runsCompanions: workload.startCompanion !== undefined,
     runsJobs: jobs !== undefined,
   };

@@ -29,6 +29,8 @@ export interface RouteState {
   readonly faults?: number;
   /** The proxy has not taken up what was published, or somebody changed Idunn's file there. */
   readonly amiss?: { readonly kind: 'lagging' | 'edited'; readonly because: string };
+  /** Where an allow is on record: `true` while it stands in the firewall, else why it does not. */
+  readonly firewall?: true | string;
 }
 
 export interface CertificateState {

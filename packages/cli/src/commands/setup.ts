@@ -7,11 +7,12 @@ import { systemdRuns } from '../edge/unit.ts';
 import { EXIT } from '../exit.ts';
 import { OBSERVER } from '../observer-target.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { renderChanges, renderKept, withoutPasswords } from '../render/setup.ts';
+import { renderChanges, renderKept, renderOffers, withoutPasswords } from '../render/setup.ts';
 import { signsOf, styleOf } from '../render/style.ts';
 import { applyChanges } from '../setup/apply.ts';
 import { lookAtSetup } from '../setup/look.ts';
 import type { SetupFacts, SetupPlan } from '../setup/model.ts';
+import { driverOffers } from '../setup/offers.ts';
 import { placeSetup, type SetupPlace } from '../setup/place.ts';
 import { planSetup } from '../setup/plan.ts';
 import { planRemoval } from '../setup/removal.ts';
@@ -37,20 +38,23 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
   const { fleet, directories, facts, plan } = prepared.value;
   const { unit } = facts;
   const shown = withoutPasswords(plan);
+  const offers = remove ? [] : await driverOffers(environment.root);
   const style = styleOf(environment, environment.out);
   const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
   const finish = (applied: boolean): number => {
     const answer = { schema: 'idunn.setup/v1', fleet: fleet.id, directory: fleet.directory, unit, applied, ...shown };
-    if (json) printJson(environment, answer);
+    if (json) printJson(environment, { ...answer, offers });
     return EXIT.done;
   };
   const subject = `the fleet ${fleet.id} in ${fleet.directory}`;
   if (plan.changes.length === 0) {
     say(remove ? 'Nothing to undo.' : `Nothing to do: ${unit.name} runs ${subject}.`, ...renderKept(plan));
+    say(...renderOffers(offers));
     return finish(false);
   }
   const head = remove ? `To undo the setup of ${subject}:` : `To set up ${subject}, run by ${facts.user.name}:`;
   say(style.bold(head), ...renderChanges(shown, unit, print, style), ...renderKept(plan), '');
+  if (offers.length > 0) say(...renderOffers(offers), '');
   if (print) return finish(false);
   if (options.yes !== true) {
     const said = json ? null : await environment.ask('Go on? [y/N] ');

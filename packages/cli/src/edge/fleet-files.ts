@@ -17,6 +17,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['runtime', /^copiers$/],
   ['state', /^region-copies$/],
   ['state', /^managed$/],
+  ['state', /^firewall\.json(?:\.new)?$/],
   ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
   ['state', /^(?:acme|packages|pushes|proxies|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];

@@ -1,8 +1,10 @@
 import { systemctl, type Unit } from '../edge/unit.ts';
 import type { SetupAction, SetupPlan } from '../setup/model.ts';
+import type { DriverOffer } from '../setup/offers.ts';
 import { shellLine } from '../shell.ts';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
+import { table } from './table.ts';
 
 /** The plan as it may be shown: the address of a proxy can hold a password. */
 export const withoutPasswords = ({ changes, kept }: SetupPlan): SetupPlan => ({
@@ -27,6 +29,12 @@ export function renderChanges({ changes }: SetupPlan, unit: Unit, texts: boolean
 
 export const renderKept = ({ kept }: SetupPlan): string[] =>
   kept.length === 0 ? [] : ['It leaves:', ...kept.map(({ what, because }) => printable(`  ${what}: ${because}`))];
+
+export function renderOffers(offers: readonly DriverOffer[]): string[] {
+  if (offers.length === 0) return [];
+  const rows = table(offers.map(({ program, binding, page }) => [`  ${program}`, binding, page]));
+  return ['A binding can also use what this machine has; idunn doctor then tries it:', ...rows];
+}
 
 function linesOf(action: SetupAction, unit: Unit, texts: boolean): string[] {
   switch (action.kind) {

@@ -102,6 +102,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...target.freezes.map((freeze) => `${style.note('frozen')}  ${stopText(freeze, nowMs)}`),
     ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
     ...authorityLines(target, signs),
+    ...driverLines(target),
     ...(target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : []),
     ...attendedLines(target, nowMs, style),
     ...companionLines(target, style),
@@ -180,6 +181,20 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
     }
   }
   return lines;
+}
+
+function driverLines({ drivers }: TargetStatus): string[] {
+  if (drivers === undefined) return [];
+  const { workload, route, firewall } = drivers;
+  const end = workload.provesAllProcessesGone ? 'proves the end of every process' : 'sees only the main process end';
+  const lines = [`driver  ${workload.driver} runs it: ${end}`];
+  if (route === null) return lines;
+  const can = [
+    route.holdsRequests ? 'holds requests' : 'holds no requests',
+    route.countsOpenRequests ? 'counts open ones' : 'waits the whole drain',
+    route.identifiesMember ? 'sees who answers' : 'cannot see who answers',
+  ];
+  return [...lines, `driver  ${route.driver} carries it${firewall ? ', nftables allows it' : ''}: ${can.join(', ')}`];
 }
 
 /** What the attendant read last of each activation that it speaks for (F5). */

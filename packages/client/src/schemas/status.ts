@@ -113,6 +113,21 @@ export const targetStatus = z.object({
       certificates: z.array(z.object({ file: z.string(), names: z.array(z.string()), expiresAt: instant.nullable() })),
     })
     .nullable(),
+  /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
+  drivers: z.exactOptional(
+    z.object({
+      workload: z.object({ driver: z.string(), provesAllProcessesGone: z.boolean() }),
+      route: z
+        .object({
+          driver: z.string(),
+          holdsRequests: z.boolean(),
+          countsOpenRequests: z.boolean(),
+          identifiesMember: z.boolean(),
+        })
+        .nullable(),
+      firewall: z.boolean(),
+    }),
+  ),
   /** Its activations that the attendant speaks for, each with what was read last. */
   attended: z.array(
     z.object({

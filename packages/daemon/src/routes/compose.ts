@@ -1,23 +1,18 @@
 import type { RoutePort } from '@idunn/authority';
-import {
-  createRouteDispatch,
-  makeProxyDirectory,
-  type ProxyOptions,
-  type RouteDispatch,
-  usedProxies,
-} from '@idunn/drivers';
+import { createRouteDispatch, makeProxyDirectory, type ProxyOptions, usedProxies } from '@idunn/drivers';
 import type { Ground } from '../ground.ts';
+import { type FleetRoutes, withFirewall } from './firewall.ts';
 import { PROXIES } from './proxies.ts';
 
 /** The fleet's routes over the router and the proxies that it uses. */
-export function composeRoutes(
+export async function composeRoutes(
   ground: Ground,
   router: RoutePort,
   redact: ProxyOptions['redact'],
-): Promise<RouteDispatch> {
+): Promise<FleetRoutes> {
   const { machine, directories, fleet, log } = ground;
   const { clock, timers, ids } = machine;
-  return createRouteDispatch({
+  const routes = await createRouteDispatch({
     router,
     used: usedProxies(directories.state),
     async open(name) {
@@ -28,4 +23,5 @@ export function composeRoutes(
       return entry.open({ ...means, fleet: fleet.last.fleet.id, directory, runtime: directories.runtime }, ground);
     },
   });
+  return withFirewall(ground, routes);
 }

@@ -1,6 +1,6 @@
 import type { RouteEvent, RoutePort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
+import type { ProxyContract } from '@idunn/release';
 import type { ProxyDriver, ProxyName } from './port.ts';
 
 export type Carrier = 'router' | ProxyName;
@@ -15,12 +15,10 @@ export interface DispatchOptions {
 /** One port for all routes of a fleet, whoever carries them. */
 export interface RouteDispatch extends Required<Omit<RoutePort, 'capabilities'>> {
   carrierOf(route: string): Carrier;
-  /** The routes that proxies have on record. */
-  proxied(): readonly string[];
   close(): void;
 }
 
-export const carrierFor = ({ proxy }: Pick<RouteContract, 'proxy'>): Carrier =>
+export const carrierFor = ({ proxy }: { readonly proxy?: Pick<ProxyContract, 'driver'> }): Carrier =>
   proxy === undefined ? 'router' : proxy.driver === 'haproxy' ? 'haproxy' : 'nginx';
 
 /** It keeps no record of its own: a route is a proxy's while that proxy has it on record, and else the router's. */
@@ -68,7 +66,6 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
   await Promise.all(used.map(proxy));
   return {
     carrierOf,
-    proxied: () => [...carriers.keys()],
     capabilitiesOf(contract) {
       const port = contract.proxy === undefined ? router : opened.get(carrierFor(contract));
       // Until its first stage a driver is not loaded, and nothing is held, drained or observed.

@@ -10,37 +10,46 @@ const ofRouter = new Map<number, HeldSocket>();
 
 /**
  * Why the router could not listen on an address; `null`: it can, or does. The address is tried only where /proc gives a
- * reason to: a port that nobody listens on is left alone.
+ * reason to: a port that nobody listens on is left alone. `proxies`: programs that may hold it, with rights of their
+ * own. `routerPid` is `null` where the router may not.
  */
-export async function barTo(address: ListenAddress, routerPid: number): Promise<Bar | null> {
+export async function barTo(
+  address: ListenAddress,
+  routerPid: number | null,
+  proxies: readonly string[] = [],
+): Promise<Bar | null> {
   const { host, port } = address;
   const known = ofRouter.get(port);
-  if (known !== undefined && isStillHeld(known)) return null;
+  if (routerPid !== null && known !== undefined && isStillHeld(known)) return null;
   const sockets = await listeningOn(port);
-  if (port >= PRIVILEGED_BELOW && sockets.length === 0) return null;
-  const held = await socketAmong(routerPid, sockets);
+  if ((port >= PRIVILEGED_BELOW || proxies.length > 0) && sockets.length === 0) return null;
+  const held = routerPid === null ? null : await socketAmong(routerPid, sockets);
   if (held !== null) {
     ofRouter.set(port, held);
     return null;
   }
   const fault = await tryOn(address);
-  if (fault === 'EACCES') {
+  if (fault === 'EACCES' && proxies.length === 0) {
     // Beside faults of other codes, the remedy of this one is not shown.
     return { kind: 'forbidden', because: `this user may not listen on port ${port} until idunn setup allows it` };
   }
   if (fault !== 'EADDRINUSE') return null;
-  const who = await holderOf(sockets);
-  return { kind: 'taken', because: `${who ?? 'another program'} listens on ${host}:${port}` };
+  const holders = await holdersOf(sockets);
+  // One that cannot be seen may be the proxy, which runs as another user. If it is not, the proxy's driver refuses.
+  if (proxies.length > 0 && (holders.length === 0 || holders.some(({ name }) => proxies.includes(name)))) return null;
+  const who = holders[0] === undefined ? 'another program' : `${holders[0].name} (process ${holders[0].pid})`;
+  return { kind: 'taken', because: `${who} listens on ${host}:${port}` };
 }
 
-/** The program behind a socket, where it is ours to see. */
-async function holderOf(sockets: readonly { readonly socket: string }[]): Promise<string | null> {
+/** The programs behind sockets, where they are ours to see. */
+async function holdersOf(sockets: readonly { readonly socket: string }[]): Promise<{ name: string; pid: number }[]> {
+  const holders: { name: string; pid: number }[] = [];
   for (const name of await readdir('/proc')) {
     const pid = Number(name);
     if (!Number.isInteger(pid) || (await socketAmong(pid, sockets)) === null) continue;
-    return `${(await text(`/proc/${pid}/comm`)).trim()} (process ${pid})`;
+    holders.push({ name: (await text(`/proc/${pid}/comm`)).trim(), pid });
   }
-  return null;
+  return holders;
 }
 
 const tryOn = ({ host, port }: ListenAddress): Promise<string | null> =>

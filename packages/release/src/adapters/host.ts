@@ -17,8 +17,8 @@ export interface HostOptions {
   readonly uid: number;
   /** The enrolled signer's public half. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
-  /** What keeps the router from an address; without it nobody can say. */
-  readonly barTo?: (address: ListenAddress) => Promise<Bar | null>;
+  /** What keeps a target's route from an address; without it nobody can say. */
+  readonly barTo?: (address: ListenAddress, target: string) => Promise<Bar | null>;
   readonly endsProvable?: () => boolean;
   /** Makes a sandbox as a rehearsal would; without it nobody can say whether one can be made. */
   readonly sandbox?: () => Promise<Outcome<unknown>>;
@@ -51,7 +51,9 @@ export function createHost({ digests, uid, signer, barTo, endsProvable, sandbox,
         uid,
         signer: await signer(questions.target),
         ...(carried === undefined ? {} : { carried: await carried(questions.target) }),
-        ...(barTo === undefined ? {} : { barred: await barsTo(questions.listen ?? [], barTo) }),
+        ...(barTo === undefined
+          ? {}
+          : { barred: await barsTo(questions.listen ?? [], (one) => barTo(one, questions.target)) }),
         ...(endsProvable === undefined ? {} : { endsProvable: endsProvable() }),
         ...(questions.sandbox === true && sandbox !== undefined ? { unconfined: refusalOf(await sandbox()) } : {}),
       };

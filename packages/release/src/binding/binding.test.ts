@@ -178,7 +178,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   ],
   'route.driver': ['[route]', '[route]\ndriver = "haproxy"'],
   'route.protocol': ['[route]', '[route]\nprotocol = "tcp"'],
-  'route.firewall': ['[route]', '[route]\nfirewall = true'],
   trust: ['[endpoint]', '[trust]\nanchors = "/a"\n[endpoint]'],
 };
 

@@ -1,7 +1,5 @@
 import { isNot, type Unsupported } from '../configuration/features.ts';
 
-const isTrue = (value: unknown): boolean => value === true;
-
 /** What a binding can say and this version does not act on yet. */
 export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['replicas'], when: isNot(1), feature: 'more than one replica' },
@@ -15,6 +13,5 @@ export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['workload', 'carry'], feature: 'static releases' },
   { at: ['external_capability', '*'], feature: 'external capability bindings' },
   { at: ['route', 'driver'], when: isNot('router', 'nginx', 'nginx-stream'), feature: 'the route driver "haproxy"' },
-  { at: ['route', 'firewall'], when: isTrue, feature: 'firewall allowances' },
   { at: ['trust'], feature: 'trust-anchor stores (each target has its one signer)' },
 ];

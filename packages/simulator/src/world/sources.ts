@@ -22,6 +22,8 @@ const plannedJob = ({ cron, overlap, timeoutMs }: SimulatedJob): PlannedJob => (
 export interface TargetShape {
   readonly stores: number;
   readonly routed: boolean;
+  /** A proxy of the operator's carries the route. */
+  readonly proxied?: true;
   /** It knows nothing of Idunn: gated with state, overlapping without. */
   readonly attended?: boolean;
   /** Incumbent and candidate cannot stand side by side. */
@@ -170,6 +172,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
           holdMs: 400,
           holdRequests: 1_000,
           holdBytes: 1_000_000,
+          ...(shape.proxied === undefined ? {} : { proxy: { driver: 'nginx' } as const }),
         }
       : null,
     capabilities: [],

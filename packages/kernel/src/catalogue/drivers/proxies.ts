@@ -19,6 +19,24 @@ export const proxiesErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'proxy-unreachable': {
+    reason: 'The proxy that carries the route is down, or does not answer Idunn.',
+    remedy: 'Start the proxy; idunn doctor says what Idunn cannot reach. Waiting work then resumes.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'proxy-lagging': {
+    reason: 'The proxy does not serve what Idunn published.',
+    remedy: 'Read the log of the proxy, mend its configuration, and reload it. Waiting work then resumes.',
+    blame: 'system',
+    retry: 'retryable',
+  },
+  'proxy-edited': {
+    reason: 'Somebody changed what Idunn keeps in the proxy.',
+    remedy: 'Undo the change, or delete the edited file, and Idunn writes it again. Waiting work then resumes.',
+    blame: 'system',
+    retry: 'retryable',
+  },
   'driver-unavailable': {
     reason: 'The binding names a driver that cannot be used on this machine.',
     remedy: 'Run idunn doctor, which says what the driver lacks, or choose another driver.',

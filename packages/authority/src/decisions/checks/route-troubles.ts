@@ -1,0 +1,28 @@
+import type { Evidence } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import type { RouteState } from '../../ports/route-port.ts';
+
+export const ROUTE_TROUBLES = ['proxy-unreachable', 'proxy-lagging', 'proxy-edited', 'firewall-not-applied'] as const;
+
+export interface RouteTrouble {
+  readonly code: (typeof ROUTE_TROUBLES)[number];
+  readonly detail: string;
+}
+
+/** Nobody tells of changes in the operator's proxy or firewall, so such a route has to be looked at. */
+export const leansOnOthers = ({ proxy, firewall }: RouteContract): boolean => proxy !== undefined || firewall === true;
+
+/** What is amiss with the proxy that carries a route, and with its allow. */
+export function routeTroubles(contract: RouteContract, served: Evidence<RouteState>): readonly RouteTrouble[] {
+  if (served.kind === 'absent') return [];
+  if (served.kind === 'unknown') {
+    return contract.proxy === undefined ? [] : [{ code: 'proxy-unreachable', detail: served.because }];
+  }
+  const { amiss, members, firewall = `No allow is recorded for route ${contract.name}.` } = served.value;
+  const troubles: RouteTrouble[] = [];
+  if (amiss !== undefined) troubles.push({ code: `proxy-${amiss.kind}`, detail: amiss.because });
+  if (contract.firewall === true && firewall !== true && members.length > 0) {
+    troubles.push({ code: 'firewall-not-applied', detail: firewall });
+  }
+  return troubles;
+}

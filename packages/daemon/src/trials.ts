@@ -1,0 +1,53 @@
+import type { DoctorCheck } from '@idunn/client';
+import { carrierFor, type DriverTrial } from '@idunn/drivers';
+import { compileRoute, type ManagerContract, type RouteContract } from '@idunn/release';
+import type { Ground } from './ground.ts';
+import { MANAGERS } from './managers.ts';
+import { PROXIES } from './routes/proxies.ts';
+
+/** A driver other than the built-in ones. */
+export interface DriverUse {
+  readonly driver: string;
+  /** What it does for a target, as in "haproxy carries shop". */
+  readonly verb: string;
+  readonly trial: () => Promise<DriverTrial> | undefined;
+}
+
+/** The drivers that a target needs of the machine. No other driver is ever tried, or loaded. */
+export function usesOf(
+  ground: Ground,
+  workload: ManagerContract['driver'] | undefined,
+  route: RouteContract | null,
+): readonly DriverUse[] {
+  const uses: DriverUse[] = [];
+  if (workload !== undefined)
+    uses.push({ driver: workload, verb: 'runs', trial: () => MANAGERS[workload]?.trial(ground) });
+  if (route === null) return uses;
+  const carrier = carrierFor(route);
+  if (carrier !== 'router') {
+    const driver = route.proxy?.driver ?? carrier;
+    uses.push({ driver, verb: 'carries', trial: () => PROXIES[carrier]?.trial(ground, route) });
+  }
+  const trial = async () => (await import('@idunn/drivers/firewall')).tryFirewall(ground.fleet.last.fleet.id);
+  return route.firewall === true ? [...uses, { driver: 'nftables', verb: 'allows', trial }] : uses;
+}
+
+/** Which driver the bindings name for what, and what it proves. Targets with the same answer share a line. */
+export async function driverChecks(ground: Ground): Promise<readonly DoctorCheck[]> {
+  const asked = [...ground.fleet.last.fleet.bindings].flatMap(([target, bound]) => {
+    const { driver } = bound.binding.workload;
+    const workload = Object.hasOwn(MANAGERS, driver) ? (driver as ManagerContract['driver']) : undefined;
+    return usesOf(ground, workload, compileRoute(bound, undefined)).map((use) => ({ ...use, target }));
+  });
+  const tried = await Promise.all(asked.map(async (use) => ({ ...use, trial: await use.trial() })));
+  const lines = Map.groupBy(tried, ({ driver, trial }) => JSON.stringify([driver, trial]));
+  return [...lines.values()].flatMap((alike): readonly DoctorCheck[] => {
+    const [first] = alike;
+    if (first?.trial === undefined) return [];
+    const { driver, verb, trial } = first;
+    const [check, does] = [`driver ${driver}`, `${verb} ${alike.map(({ target }) => target).join(', ')}`];
+    return trial.kind === 'usable'
+      ? [{ check, verdict: 'good', detail: `${does}; version ${trial.version}; proves ${trial.proves}`, remedy: null }]
+      : [{ check, verdict: 'bad', detail: `${does}; ${trial.because}`, remedy: trial.remedy }];
+  });
+}

@@ -1,0 +1,43 @@
+import { isIPv4 } from 'node:net';
+import type { ListenAddress, RouteContract } from '@idunn/release';
+
+/**
+ * An accept in one table does not override a drop in another. So an allow also sets this bit of the packet's mark, and
+ * the operator's firewall accepts it with one rule.
+ */
+export const ALLOW_MARK = 0x0100_0000;
+const MARK = '0x01000000';
+export const ACCEPT_RULE = `meta mark & ${MARK} == ${MARK} accept`;
+/** Before the chains of mangle (-150) and filter (0). */
+export const ALLOW_PRIORITY = -160;
+
+/** The allowed endpoints, by route. */
+export type Allows = Readonly<Record<string, readonly ListenAddress[]>>;
+
+export const tableOf = (fleet: string): string => `idunn-${fleet}`;
+
+export const endpointsOf = ({ firewall, listen, redirect }: RouteContract): readonly ListenAddress[] =>
+  firewall === true ? [listen, ...(redirect === null ? [] : [redirect])] : [];
+
+/** Commands that replace the table in one transaction. Without an allow there is no table. */
+export function replaceTable(fleet: string, allows: Allows): readonly string[] {
+  const table = `inet ${tableOf(fleet)}`;
+  const rules = Object.entries(allows).flatMap(([route, endpoints]) =>
+    endpoints.map(
+      ({ host, port }) =>
+        `add rule ${table} allow ${hostMatch(host)}tcp dport ${port} meta mark set meta mark | ${MARK} accept ` +
+        `comment "${route}";`,
+    ),
+  );
+  // Deleting a table that is not there would fail the transaction.
+  const deleted = [`add table ${table};`, `delete table ${table};`];
+  if (rules.length === 0) return deleted;
+  const chain = `add chain ${table} allow { type filter hook input priority ${ALLOW_PRIORITY}; policy accept; };`;
+  return [...deleted, `add table ${table};`, chain, ...rules];
+}
+
+function hostMatch(host: string): string {
+  if (host === '::') return '';
+  if (host === '0.0.0.0') return 'meta nfproto ipv4 ';
+  return `${isIPv4(host) ? 'ip' : 'ip6'} daddr ${host} `;
+}

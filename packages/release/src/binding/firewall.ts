@@ -1,0 +1,23 @@
+import { z } from 'zod';
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Sections } from '../configuration/sections.ts';
+import type { BindingShape } from './schema.ts';
+
+const address = z.union([z.ipv4(), z.ipv6()]);
+
+/** An allow that could let nobody in is refused. */
+export function checkFirewall(document: Document, { route, region }: Sections<BindingShape>): readonly ConfigFault[] {
+  if (route?.firewall !== true) return [];
+  const not = (path: readonly string[], why: string): readonly ConfigFault[] => [
+    faultAt(document, path, 'invalid-value', `${path.join('.')}: ${why}`, document.place(['route', 'firewall'])),
+  ];
+  if (region !== undefined) {
+    return not(['region'], 'every machine takes its requests, but route.firewall would open the port only at its home');
+  }
+  return (['listen', 'redirect'] as const).flatMap((field) => {
+    const host = route[field]?.host;
+    if (host === undefined || (address.safeParse(host).success && !/^(?:127\.|::1$)/.test(host))) return [];
+    return not(['route', field], 'route.firewall needs as its host an IP address that others reach, such as "0.0.0.0"');
+  });
+}
