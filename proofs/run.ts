@@ -17,6 +17,8 @@ const DEAREST_FIRST = [
   'region-kill',
   'adopt',
   'own-server',
+  'reboot',
+  'systemd-crash',
   'bad-candidates',
   'rollback',
   'bucket-race',

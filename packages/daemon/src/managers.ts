@@ -13,6 +13,15 @@ interface ManagerEntry {
 
 export const MANAGERS: Partial<Record<ManagerContract['driver'], ManagerEntry>> = {
   // systemd
+  systemd: {
+    open: async ({ fleet, directories, machine }) =>
+      (await import('@idunn/drivers/systemd')).createSystemd({
+        fleet: fleet.last.fleet.id,
+        runtime: directories.runtime,
+        timers: machine.timers,
+      }),
+    trial: async ({ machine }) => (await import('@idunn/drivers/systemd')).trySystemd(machine.timers),
+  },
   // Containers
   // Nomad
 };

@@ -229,7 +229,9 @@ function separationCheck({ user }: DaemonHost, { bindings }: Fleet): DoctorCheck
     );
   }
   const workloads = [...bindings].map(([target, { binding }]) => ({ target, ...binding.workload }));
-  const without = workloads.filter((workload) => workload.user === undefined).map(({ target }) => target);
+  const without = workloads
+    .filter(({ user, driver }) => user === undefined && driver !== 'systemd')
+    .map(({ target }) => target);
   if (without.length === 0) {
     return good(check, `each of ${workloads.length} targets runs as a user of its own; root runs none of them`);
   }

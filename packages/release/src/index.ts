@@ -43,6 +43,8 @@ export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, region
 export type { NotifierFile } from './fleet/schema.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
 export type * from './model/drivers.ts';
+export { PROTECTIONS } from './model/drivers.ts';
+export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
 export type * from './model/plan.ts';
 export { startKindOf } from './model/plan.ts';
 export type * from './model/prebuilt.ts';

@@ -5,7 +5,7 @@ import type { Fleet } from './fleet.ts';
  * Submits a deployment and kills the daemon as soon as its transaction is seen in the phase; answers its transaction.
  */
 export async function killIn(
-  fleet: Fleet,
+  fleet: Pick<Fleet, 'client'>,
   at: { readonly pid: number; readonly target: string; readonly phase: string; readonly operation: string },
 ): Promise<string> {
   const { pid, target, phase, operation } = at;

@@ -81,7 +81,7 @@ interface Namespace {
 }
 
 /** It is held by a process that ends with its input, so also when this one is killed. */
-async function makeNamespace(scope: Pick<Scope, 'after'>): Promise<Namespace> {
+export async function makeNamespace(scope: Pick<Scope, 'after'>): Promise<Namespace> {
   const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(holder, 'exit');
   const end = async (): Promise<void> => {

@@ -90,6 +90,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/process/launch.ts`, rule: 'write', because: 'opens the log that a program appends to' },
   { path: `${drivers}/activations/log-file.ts`, rule: 'write', because: 'rotates logs' },
   { path: `${drivers}/activations/log-times.ts`, rule: 'write', because: 'notes when logs were written' },
+  { path: `${drivers}/systemd/journal.ts`, rule: 'write', because: 'copies the journal to logs' },
   {
     path: `${drivers}/user/door.ts`,
     rule: 'write',

@@ -1,6 +1,13 @@
 import { z } from 'zod';
 
-const systemd = z.object({ driver: z.literal('systemd') });
+const systemd = z.object({
+  driver: z.literal('systemd'),
+  namespace: z.string().nullable(),
+  dynamicUser: z.boolean(),
+  relaxed: z.array(z.string()),
+  mounts: z.array(z.object({ source: z.string(), destination: z.string(), writable: z.boolean() })),
+  devices: z.array(z.string()),
+});
 
 const container = z.object({ driver: z.literal('container') });
 

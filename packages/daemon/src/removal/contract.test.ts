@@ -51,6 +51,7 @@ removalPortContract('the daemon’s directories and a SQLite store', async (t) =
   const workload = {
     clearManagers: async () => ok('removed' as const),
     retire: () => assert.fail('no activation waits to be retired'),
+    releaseUsers: () => assert.fail('no plan has dynamic users'),
   };
   const runner = { endAll: () => assert.fail('no build was left') };
   const acme = { names: async () => [], remove: async () => undefined };

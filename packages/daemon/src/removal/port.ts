@@ -4,7 +4,7 @@ import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/aut
 import { deleteState, removeActivations } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { removeBuilds } from '@idunn/release';
+import { hasDynamicUser, removeBuilds } from '@idunn/release';
 import { removeCertificates } from '../certificates/removal.ts';
 import type { Drivers } from '../drivers.ts';
 import { DAEMON_KINDS, type Ground } from '../ground.ts';
@@ -13,7 +13,7 @@ import { recordedState } from './records.ts';
 import { whyNotDeletable } from './state.ts';
 
 interface RemovalDrivers extends Pick<Drivers, 'lease'> {
-  readonly workload: Pick<Drivers['workload'], 'retire' | 'clearManagers'>;
+  readonly workload: Pick<Drivers['workload'], 'retire' | 'clearManagers' | 'releaseUsers'>;
   readonly acme: Pick<Drivers['acme'], 'names' | 'remove'>;
   readonly runner: Pick<Drivers['runner'], 'endAll'>;
 }
@@ -38,6 +38,8 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       await removeActivations(drivers.workload, directories.runtime, target, launched);
       const cleared = await drivers.workload.clearManagers(target);
       if (!cleared.ok) throw new Error(cleared.refusal.reason);
+      const dynamic = (await listRecords(store, 'plan', target)).find(({ plan }) => hasDynamicUser(plan.launch));
+      if (dynamic !== undefined) await drivers.workload.releaseUsers(target, dynamic.plan.launch);
       await removeBuildsOf(ground, drivers, target);
       const stops = [stopFile(directories.state, 'freeze', target), stopFile(directories.state, 'hold', target)];
       const caches = await gitCaches(join(directories.cache, 'git'), target);

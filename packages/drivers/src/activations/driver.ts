@@ -9,6 +9,7 @@ import type {
 } from '@idunn/authority';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
+import { hasDynamicUser } from '@idunn/release';
 import { isDirectory, makeDirectory, readOwnIfThere } from '../files.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
@@ -62,7 +63,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   const listeners: ((event: WorkloadEvent) => void)[] = [];
   const companions = new Companions({
     runtime: options.roots.runtime,
-    join,
+    join: (request) => join(request),
     joined: async (activation) => (await supervisor.joined?.(activation)) ?? [],
     tell(event) {
       if (!isClosed) for (const listener of listeners) listener(event);
@@ -81,7 +82,25 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   const logPath = (target: string, activation: string, process?: string): string =>
     logPathIn(options.roots.logs, target, activation, process);
 
-  async function join({ name, argv, environment, stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
+  /** Names the dynamic users in a request, so that from here on they are users like any other. */
+  async function withUsers<Asked extends Pick<LaunchRequest, 'launch' | 'state'>, T>(
+    target: string,
+    asked: Asked,
+    act: (asked: Asked) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> {
+    if (!hasDynamicUser(asked.launch)) return act(asked);
+    if (supervisor.reserveUsers === undefined) throw new TypeError('this supervisor has no dynamic users');
+    const reserved = await supervisor.reserveUsers(target, asked.launch);
+    if (!reserved.ok) return reserved;
+    const { users, group } = reserved.value;
+    // What waits at a gate never runs beside its predecessor, and may keep undeclared files.
+    const identity = asked.state?.lease === 'file' ? { users: [users[0]] as const, group } : reserved.value;
+    return act({ ...asked, launch: { ...asked.launch, identity } });
+  }
+
+  const join = (request: JoinRequest) => withUsers(request.target, request, joinAs);
+
+  async function joinAs({ name, argv, environment, stdio, ...asked }: JoinRequest): Promise<Outcome<JoinedProcess>> {
     if (supervisor.startJoined === undefined) throw new TypeError('this supervisor runs one program in an activation');
     const log = logPath(asked.target, asked.activation.activation, name);
     const prepared = await prepareStart(options, { ...asked, requestId: name, start: 'overlapping' }, log);
@@ -108,6 +127,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     if (found.kind === 'seen') throw new Error(`activation ${activation} is retired while it lives`);
     const started = supervisor.recall(activation);
     const log = logPath(target, activation);
+    await supervisor.collectLogs?.(activation, true);
     const redactor = await redactors.known(activation);
     for (const file of [log, ...(await joinedLogs(options.roots.logs, target, activation))]) {
       logs.drop(file);
@@ -148,10 +168,12 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   return {
     capabilities: supervisor.capabilities,
     ports: mint.ports,
-    mint: (request) => mint.mint(request),
+    mint: (request) => withUsers(request.expected.target, request, (named) => mint.mint(named)),
     start(request) {
       const { activation } = request.activation;
-      const started = starting.get(activation) ?? start(request).finally(() => starting.delete(activation));
+      const started =
+        starting.get(activation) ??
+        withUsers(request.target, request, start).finally(() => starting.delete(activation));
       starting.set(activation, started);
       return started;
     },
@@ -162,8 +184,9 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       return answer;
     },
     async rehearse(request, signal) {
-      if (supervisor.rehearse === undefined) throw new TypeError('this supervisor cannot rehearse');
-      return supervisor.rehearse(request, signal);
+      const rehearse = supervisor.rehearse?.bind(supervisor);
+      if (rehearse === undefined) throw new TypeError('this supervisor cannot rehearse');
+      return withUsers(request.target, request, (named) => rehearse(named, signal));
     },
     find: (target, activation) => supervisor.find(target, activation),
     running: (target) => supervisor.running(target),
@@ -186,7 +209,10 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     socketPath: (activation) => filesOf(activation).socket,
     secretsChanged: (activation, launch) => secretsChanged(launch, filesOf(activation).keptSecrets, options),
     logPath,
-    logTail: async (target, id, lines, process) => tailOf(logPath(target, id, process), lines, await redactorOf(id)),
+    async logTail(target, id, lines, process) {
+      await supervisor.collectLogs?.(id, false);
+      return tailOf(logPath(target, id, process), lines, await redactorOf(id));
+    },
     async redact(activation, text) {
       const redactor = await redactorOf(activation);
       return Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');

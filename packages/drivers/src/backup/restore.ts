@@ -6,6 +6,7 @@ import type { Replaced, ReplaceRequest, RestoreRequest, VerifiedBackup } from '@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Plan, StateContract } from '@idunn/release';
+import { hasOwnUser } from '@idunn/release';
 import { isErrno, messageOf } from '../errors.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
@@ -64,7 +65,7 @@ export class Restorer {
     const about = aboutOld(request);
     const file = join(await this.#means.directoryOf(plan.target), fileNameOf(about));
     // The workload's user could put a link in the way of root. Its next start gives the state back.
-    if (plan.launch.identity !== undefined) await takeBack(await realpath(state.root));
+    if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
     const keepsOld = async (): Promise<boolean> => !(await backupAt(file).then(isComplete, () => false));
     await removeTree(join(state.root, INCOMING));
     const finished = await this.#means.lease.finishExchange(state, { id, keepsOld: await keepsOld() });

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { LaunchContract, StateContract } from '@idunn/release';
+import { hasOwnUser, type LaunchContract, type StateContract } from '@idunn/release';
 import { makeDirectory } from '../files.ts';
 import { chooseUser } from '../user/choose.ts';
 import { giveTo, letPass, takeBack } from '../user/give.ts';
@@ -26,9 +26,10 @@ export async function makeCopy(
   const orders = { from: state.root, to, stores: state.stores, ...how };
   const above = dirname(to);
   await makeDirectory(above);
-  const runs = chooseUser(launch, state, []);
-  if (runs === null) return runCopier(orders, site);
-  const { uid } = await stat(state.root).catch(() => ({ uid: 0 }));
+  if (!hasOwnUser(launch)) return runCopier(orders, site);
+  const { uid, gid } = await stat(state.root).catch(() => ({ uid: 0, gid: 0 }));
+  // The plan has no numbers of a dynamic user.
+  const runs = chooseUser(launch, state, []) ?? { gid, stateGid: null };
   if (uid !== 0) {
     const as = { ...runs, uid };
     await letPass(dirname(above));

@@ -216,6 +216,12 @@ export function createProcessSupervisor(
       if (answer.kind === 'gone') await cleanUp(handle.activation, isManaged ? null : handle.identity.controlGroup);
       return answer;
     },
+    reserveUsers: async (target, { manager }) => (await managed()).reserveUsers(target, manager),
+    releaseUsers: async (target, { manager }) => (await managed()).releaseUsers(target, manager),
+    async collectLogs(activation, last) {
+      const contract = ticketOf(activation)?.manager;
+      if (contract !== undefined) await (await managed()).collectLogs(activation, contract, last);
+    },
     async lastExit(activation) {
       const ticket = ticketOf(activation);
       if (ticket?.manager !== undefined) return (await managed()).lastExit(ticket, ticket.manager);

@@ -1,6 +1,6 @@
 import type { Exit } from '@idunn/authority';
 import type { Evidence, Outcome } from '@idunn/kernel';
-import type { ManagerContract } from '@idunn/release';
+import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import type { RunsAs } from '../user/words.ts';
 import type { StartRequest } from './start-request.ts';
@@ -24,6 +24,11 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   remove(name: string, contract: Contract): Promise<Outcome<'removed'>>;
   /** Tells a name whose main process may have ended. It is a hint: the supervisor looks for itself. */
   subscribe(listener: (name: string) => void): void;
+  /** Of a manager that allocates users: the target's two. They keep their numbers until they are released. */
+  reserveUsers?(target: string): Promise<Outcome<WorkloadIdentity>>;
+  releaseUsers?(target: string): Promise<Outcome<'released'>>;
+  /** Of a manager whose output reaches the logs late: resolves when all so far is there, and with `last` for good. */
+  collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Closes the connection. The programs run on. */
   close(): void;
 }

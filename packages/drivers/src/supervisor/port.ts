@@ -1,5 +1,6 @@
 import type { DriverHandle, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
+import type { LaunchContract, WorkloadIdentity } from '@idunn/release';
 import type { MemberProcess } from '@idunn/router';
 import type { LogLimits } from '../activations/log-file.ts';
 import type { Executing } from './executing.ts';
@@ -28,6 +29,8 @@ export interface Supervisor<Handle extends DriverHandle = DriverHandle>
    * A launch that fails is refused as `program-not-startable`. Never called after `forget`.
    */
   start(request: StartRequest): Promise<Outcome<Handle>>;
+  /** Where output reaches the logs late: resolves when all so far is there. After `last` no more comes. */
+  collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Answers from local records, without waiting; `null` where no start is recorded. */
   recall(activation: string): RecalledStart | null;
   /** Deletes the record of a start. `found` is what `find` just answered, and must go on answering. */
@@ -62,6 +65,10 @@ export interface SeparateUsers {
   openState(activation: string): Promise<Outcome<'open'>>;
   /** Whom an activation runs as; `null`: the daemon's own user. */
   runsAs(activation: string): Promise<Separation | null>;
+  /** The two users of a launch whose manager allocates them. They keep their numbers until they are released. */
+  reserveUsers(target: string, launch: LaunchContract): Promise<Outcome<WorkloadIdentity>>;
+  /** Throws if they stay. */
+  releaseUsers(target: string, launch: LaunchContract): Promise<void>;
 }
 
 /** The user of an activation, and whether another one of its target may run as the same at the same time. */

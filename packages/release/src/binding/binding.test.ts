@@ -166,7 +166,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'state.irreversible_cut': ['root = "/srv/ghostlight"', 'root = "/s"\nirreversible_cut = "permit"'],
   'state.group': ['root = "/srv/ghostlight"', 'root = "/s"\ngroup = "g"'],
   'workload.driver': ['[endpoint]', '[workload]\ndriver = "static-release"\n[endpoint]'],
-  'workload.unit_namespace': ['[endpoint]', '[workload]\nunit_namespace = "idunn-"\n[endpoint]'],
   'workload.release_root': ['[endpoint]', '[workload]\nrelease_root = "/r"\n[endpoint]'],
   'workload.current_link': ['[endpoint]', '[workload]\ncurrent_link = "/r/current"\n[endpoint]'],
   'workload.carry': ['[endpoint]', '[workload.carry]\nsource = "/c"\ndestination = "config.json"\n[endpoint]'],

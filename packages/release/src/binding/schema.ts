@@ -20,6 +20,7 @@ import {
   word,
 } from '../configuration/fields.ts';
 import { span } from '../configuration/span.ts';
+import { PROTECTIONS } from '../model/drivers.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { accessShape, origin } from './access.ts';
 import { prebuiltTable } from './prebuilt.ts';
@@ -140,7 +141,11 @@ const state = z.strictObject({
 const workload = z.strictObject({
   driver: z.enum(['process', 'systemd', 'container', 'nomad', 'static-release']).default('process'),
   single_process: z.boolean().default(false),
-  unit_namespace: word.optional(),
+  unit_namespace: z
+    .string()
+    .regex(/^[A-Za-z0-9][\w-]{0,62}$/, 'up to 63 letters, digits, dashes and underscores')
+    .optional(),
+  relax: z.array(z.enum(PROTECTIONS)).max(LIST_LIMIT).optional(),
   release_root: absolutePath.optional(),
   current_link: absolutePath.optional(),
   carry: z.strictObject({ source: absolutePath, destination: relativePath }).optional(),

@@ -1,11 +1,13 @@
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
-import type { BindingShape } from './schema.ts';
+import type { Binding, BindingShape } from './schema.ts';
 
 /** What only a driver that confines its programs can give them, and the drivers that do. */
-const GIVEN_BY: readonly (readonly [field: 'network' | 'mount' | 'devices', drivers: readonly string[]])[] = [
-  ['network', ['systemd', 'container']],
+const GIVEN_BY: readonly (readonly [field: keyof Binding['workload'], drivers: readonly string[]])[] = [
+  ['unit_namespace', ['systemd']],
+  ['relax', ['systemd']],
+  ['network', ['container']],
   ['mount', ['systemd', 'container']],
   ['devices', ['systemd', 'container']],
 ];

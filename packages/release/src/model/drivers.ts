@@ -6,7 +6,29 @@ export type ManagerContract = SystemdContract | ContainerContract | NomadContrac
 /** A transient unit for each activation. */
 export interface SystemdContract {
   readonly driver: 'systemd';
+  /** What the names of its units begin with; `null`: `idunn-` and the fleet's id. */
+  readonly namespace: string | null;
+  /** The binding names no user, so systemd allocates one. */
+  readonly dynamicUser: boolean;
+  /** The protections that are off. */
+  readonly relaxed: readonly Protection[];
+  readonly mounts: readonly { readonly source: string; readonly destination: string; readonly writable: boolean }[];
+  readonly devices: readonly string[];
 }
+
+/** What a unit has unless its binding names it in `workload.relax`. */
+export const PROTECTIONS = [
+  'protect-system',
+  'protect-home',
+  'protect-kernel',
+  'protect-proc',
+  'private-tmp',
+  'private-devices',
+  'system-call-filter',
+  'address-families',
+  'restrict-namespaces',
+] as const;
+export type Protection = (typeof PROTECTIONS)[number];
 
 /** A container for each activation. */
 export interface ContainerContract {

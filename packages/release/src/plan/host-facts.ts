@@ -101,7 +101,7 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
     users: binding.steward === undefined ? [] : [binding.steward.user],
     listen: listenAddresses(binding),
     sandbox: binding.state !== undefined,
-    ...(binding.workload.user === undefined
+    ...(binding.workload.user === undefined && binding.workload.driver !== 'systemd'
       ? {}
       : {
           accounts: [

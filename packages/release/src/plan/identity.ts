@@ -17,15 +17,17 @@ export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFa
     faultAt(document, path, 'workload-user-unusable', message),
   ];
   if (user === undefined) {
-    return (
+    const isDynamic = binding.workload.driver === 'systemd';
+    const ownerless = (
       [
         [['workload', 'alternate_user'], other],
         [['workload', 'group'], group],
-        [['state', 'group'], binding.state?.group],
+        [['state', 'group'], isDynamic ? undefined : binding.state?.group],
       ] as const
     ).flatMap(([path, value]) =>
       value === undefined ? [] : fault(path, `${path.join('.')}: there is no workload.user that it could belong to`),
     );
+    return isDynamic ? [...ownerless, ...checkStateGroup(bound, host)] : ownerless;
   }
   if (host.uid !== 0) {
     return fault(['workload', 'user'], `workload.user: only root starts programs as ${user}, and Idunn is not root`);

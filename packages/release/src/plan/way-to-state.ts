@@ -1,4 +1,5 @@
 import { companionLaunch } from '../model/companion.ts';
+import { hasOwnUser } from '../model/own-user.ts';
 import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue, StateContract } from '../model/plan.ts';
 
 /**
@@ -14,12 +15,10 @@ export function wayToState(launch: LaunchContract, state: StateContract): string
   return wayOf(launch, state) ?? ways[0] ?? null;
 }
 
-function wayOf(
-  { program, becomes, args, environment, identity }: LaunchContract,
-  { root, stores }: StateContract,
-): string | null {
+function wayOf(launch: LaunchContract, { root, stores }: StateContract): string | null {
+  const { program, becomes, args, environment } = launch;
   // Ownership of a copy cannot follow it: only a sandbox shows it the copy in the state's place.
-  if (identity !== undefined) return 'it has a user of its own';
+  if (hasOwnUser(launch)) return 'it has a user of its own';
   const words = [
     ...[program, becomes]
       .flatMap(ownWords)

@@ -1,5 +1,5 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, rebasedPlan, type SealedRelease } from '@idunn/release';
+import { hasOwnUser, type Plan, rebasedPlan, type SealedRelease } from '@idunn/release';
 import { readRecord } from '../../records.ts';
 import type { LocalPackage } from '../packages-port.ts';
 import { makeAccounts } from './accounts.ts';
@@ -83,7 +83,7 @@ function whyForeign({ plan, architecture, isRoot }: PackageManifest, uid: number
     const reason = `${plan.target} was built on ${architecture}, and this machine is ${process.arch}.`;
     return refused(refusal('package-unfit', reason, { remedy: `Move it to a member that is ${architecture}.` }));
   }
-  if (uid !== 0 || isRoot || plan.launch.identity !== undefined) return null;
+  if (uid !== 0 || isRoot || hasOwnUser(plan.launch)) return null;
   const reason = `${plan.target} ran without privileges and names no user, so it would run as root on this machine.`;
   const remedy = 'Run the daemons of a region alike: all as root with workload.user in the binding, or none.';
   return refused(refusal('package-unfit', reason, { remedy }));

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, seen } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { ManagerContract } from '@idunn/release';
+import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
 import type { Joining } from '../../supervisor/joining.ts';
 import type { Managers } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
@@ -91,6 +91,24 @@ export class ManagedSupervisor {
     this.#names.forgetExit(activation);
     this.disagreements.forget(activation);
     await this.clear(null, activation);
+  }
+
+  async reserveUsers(target: string, contract: ManagerContract | undefined): Promise<Outcome<WorkloadIdentity>> {
+    const manager = contract && (await this.#names.manager(contract.driver));
+    if (manager?.ok === false) return manager;
+    if (manager?.value.reserveUsers === undefined) throw new TypeError('this launch has no dynamic users');
+    return manager.value.reserveUsers(target);
+  }
+
+  async releaseUsers(target: string, contract: ManagerContract | undefined): Promise<void> {
+    const manager = contract && (await this.#names.manager(contract.driver));
+    const released = manager?.ok === true ? await manager.value.releaseUsers?.(target) : manager;
+    if (released?.ok === false) throw new Error(released.refusal.reason);
+  }
+
+  async collectLogs(activation: string, contract: ManagerContract, last: boolean): Promise<void> {
+    const manager = await this.#names.manager(contract.driver);
+    if (manager.ok) await manager.value.collectLogs?.(activation, last);
   }
 
   close(): void {

@@ -1,3 +1,16 @@
 import { entries } from '../entry.ts';
 
-export const systemdErrors = entries({});
+export const systemdErrors = entries({
+  'systemd-cannot': {
+    reason: 'The binding asks the systemd driver for something that a unit cannot have here.',
+    remedy: 'Change the field that is named: docs/systemd.md lists what the driver takes.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'unit-not-started': {
+    reason: 'systemd refused the unit, or could not set its process up.',
+    remedy: 'Read journalctl -u UNIT, and check the mounts, devices and user in the binding: docs/systemd.md.',
+    blame: 'user',
+    retry: 'final',
+  },
+});

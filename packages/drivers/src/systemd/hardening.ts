@@ -1,0 +1,42 @@
+import { PROTECTIONS, type Protection } from '@idunn/release';
+import type { UnitProperty } from './bus.ts';
+
+const on = (name: string): UnitProperty => [name, ['b', true]];
+const EPERM = 1;
+
+/** No binding turns these off: a workload never gains a privilege. */
+const ALWAYS: readonly UnitProperty[] = [
+  on('NoNewPrivileges'),
+  ['CapabilityBoundingSet', ['t', 0]],
+  on('RestrictSUIDSGID'),
+  on('ProtectControlGroups'),
+];
+
+const PROPERTIES: Readonly<Record<Protection, readonly UnitProperty[]>> = {
+  'protect-system': [['ProtectSystem', ['s', 'strict']]],
+  // Unlike `yes`, an empty file system can take the mounts of admitted paths.
+  'protect-home': [['ProtectHome', ['s', 'tmpfs']]],
+  'protect-kernel': ['ProtectKernelTunables', 'ProtectKernelModules', 'ProtectKernelLogs', 'RestrictRealtime'].map(on),
+  'protect-proc': [['ProtectProc', ['s', 'invisible']]],
+  'private-tmp': [on('PrivateTmp')],
+  'private-devices': [on('PrivateDevices')],
+  'system-call-filter': [
+    ['SystemCallFilter', ['(bas)', [true, ['@system-service']]]],
+    // Runtimes try calls that they can do without; the default, SIGSYS, would end them.
+    ['SystemCallErrorNumber', ['i', EPERM]],
+    ['SystemCallArchitectures', ['as', ['native']]],
+    on('LockPersonality'),
+  ],
+  'address-families': [['RestrictAddressFamilies', ['(bas)', [true, ['AF_UNIX', 'AF_INET', 'AF_INET6']]]]],
+  'restrict-namespaces': [['RestrictNamespaces', ['t', 0]]],
+};
+
+export const hardening = (relaxed: readonly Protection[]): readonly UnitProperty[] => [
+  ...ALWAYS,
+  ...PROTECTIONS.filter((protection) => !relaxed.includes(protection)).flatMap((one) => PROPERTIES[one]),
+];
+
+/** Whether a protection puts an empty directory over this path. */
+export const isCovered = (path: string, relaxed: readonly Protection[]): boolean =>
+  (!relaxed.includes('protect-home') && /^\/(?:home|root|run\/user)\//.test(path)) ||
+  (!relaxed.includes('private-tmp') && /^\/(?:tmp|var\/tmp)\//.test(path));

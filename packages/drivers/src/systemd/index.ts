@@ -1,0 +1,2 @@
+export { createSystemd } from './manager.ts';
+export { trySystemd } from './try.ts';

@@ -1,0 +1,120 @@
+import { join } from 'node:path';
+import type { ResourceLimits, SystemdContract } from '@idunn/release';
+import type { ActivationFiles } from '../activations/activation-directory.ts';
+import type { ManagedStart } from '../supervisor/manager.ts';
+import type { UnitProperty } from './bus.ts';
+import { hardening, isCovered } from './hardening.ts';
+
+export interface UnitSite {
+  readonly unit: string;
+  readonly files: Pick<ActivationFiles, 'secrets' | 'keptSecrets'>;
+  /** Every user can read a unit's properties, and only root this file. */
+  readonly environmentFile: string;
+  /** The service that the daemon runs in, if it does. */
+  readonly daemonUnit: string | null;
+}
+
+type Start = ManagedStart<SystemdContract>;
+
+const INFINITY = '18446744073709551615';
+const MS_REC = 0x4000;
+/** What systemd would add to the environment. `INVOCATION_ID` and `CREDENTIALS_DIRECTORY` stay. */
+const ADDED = ['PATH', 'LANG', 'USER', 'LOGNAME', 'HOME', 'SHELL', 'JOURNAL_STREAM', 'SYSTEMD_EXEC_PID'];
+
+/** The whole definition of an activation's transient unit. Pure. */
+export function unitProperties(start: Start, site: UnitSite): readonly UnitProperty[] {
+  const { request, words, contract, name } = start;
+  return [
+    ['Description', ['s', `${request.target} (Idunn, ${name})`]],
+    ['Type', ['s', 'exec']],
+    // `ExecStartEx` needs no escape, but systemd 252 cannot read it back at a reload.
+    ['ExecStart', ['a(sasb)', [[words.argv[0], words.argv.map((word) => word.replaceAll('$', '$$$$')), false]]]],
+    ['WorkingDirectory', ['s', words.cwd]],
+    ['EnvironmentFiles', ['a(sb)', [[site.environmentFile, false]]]],
+    ['UnsetEnvironment', ['as', ADDED.filter((variable) => !(variable in words.environment))]],
+    // I1: an activation starts once, whoever asks.
+    ['Restart', ['s', 'no']],
+    ['StartLimitBurst', ['u', 1]],
+    ['StartLimitIntervalUSec', ['t', INFINITY]],
+    // A unit that ended well would be forgotten, and its exit with it.
+    ['RemainAfterExit', ['b', true]],
+    ['OOMPolicy', ['s', 'continue']],
+    ['IgnoreSIGPIPE', ['b', false]],
+    // Order only: at shutdown the daemon stops first, and so takes no workload's end for a crash.
+    ['Before', ['as', site.daemonUnit === null ? [] : [site.daemonUnit]]],
+    ['StandardOutput', ['s', 'journal']],
+    ['SyslogIdentifier', ['s', request.target]],
+    ['SyslogLevelPrefix', ['b', false]],
+    ...user(start),
+    ...hardening(contract.relaxed),
+    ...view(start, site),
+    ...bounds(request.launch.limits),
+  ];
+}
+
+function user({ runs, contract, request }: Start): readonly UnitProperty[] {
+  const { identity } = request.launch;
+  const own = identity?.users.find(({ uid }) => uid === runs?.uid);
+  if (runs === null || identity === undefined || own === undefined) throw new TypeError('a unit never runs as root');
+  // The plan has pinned the numbers of a bound user. A dynamic one exists only by its name.
+  const [name, group] = contract.dynamicUser ? [own.name, identity.group.name] : [runs.uid, runs.gid].map(String);
+  return [
+    ['DynamicUser', ['b', contract.dynamicUser]],
+    ['User', ['s', name]],
+    ['Group', ['s', group]],
+    ['SupplementaryGroups', ['as', runs.stateGid === null ? [] : [String(runs.stateGid)]]],
+  ];
+}
+
+/** What the process sees of the machine's files, beyond what the hardening leaves. */
+function view({ paths, contract, request }: Start, { unit, files }: UnitSite): readonly UnitProperty[] {
+  const { relaxed, mounts, devices } = contract;
+  const secrets = request.launch.secrets.map(({ name }) => [name, join(files.keptSecrets, name)]);
+  const bind = (source: string, destination = source): unknown[] => [source, destination, false, MS_REC];
+  const uncovered = (list: readonly string[]): unknown[] =>
+    list.filter((path) => isCovered(path, relaxed)).map((path) => bind(path));
+  const mounted = (writable: boolean): unknown[] =>
+    mounts.filter((mount) => mount.writable === writable).map((mount) => bind(mount.source, mount.destination));
+  // The program finds its credentials where it finds its secrets under every driver.
+  const credentials = secrets.length === 0 ? [] : [bind(`/run/credentials/${unit}`, files.secrets)];
+  const hasOwnDevices = !relaxed.includes('private-devices');
+  const admitted = hasOwnDevices ? devices : [];
+  const lists: readonly (readonly [string, string, readonly unknown[]])[] = [
+    ['LoadCredential', 'a(ss)', secrets],
+    ['ReadWritePaths', 'as', paths.write],
+    ['BindPaths', 'a(ssbt)', [...uncovered(paths.write), ...mounted(true), ...admitted.map((path) => bind(path))]],
+    ['BindReadOnlyPaths', 'a(ssbt)', [...uncovered(paths.read), ...mounted(false), ...credentials]],
+    ['DeviceAllow', 'a(ss)', admitted.map((path) => [path, 'rw'])],
+  ];
+  // An empty list resets a property, and the two of mounts are one to systemd.
+  return lists.filter(([, , list]) => list.length > 0).map(([name, signature, list]) => [name, [signature, list]]);
+}
+
+function bounds({ memoryBytes, processes, openFiles, cpuMillis }: ResourceLimits): readonly UnitProperty[] {
+  const values = {
+    MemoryMax: memoryBytes,
+    TasksMax: processes,
+    LimitNOFILE: openFiles,
+    LimitNOFILESoft: openFiles,
+    CPUQuotaPerSecUSec: cpuMillis === undefined ? null : cpuMillis * 1_000,
+  };
+  return Object.entries(values).flatMap(([name, value]) => (value === null ? [] : [[name, ['t', value]] as const]));
+}
+
+/** Does nothing and stays active, so that systemd keeps two dynamic numbers: those of its user and its group. */
+export const holderProperties = (target: string, [first, second]: readonly [string, string]): UnitProperty[] => [
+  ['Description', ['s', `The dynamic users of ${target} (Idunn)`]],
+  ['Type', ['s', 'oneshot']],
+  ['RemainAfterExit', ['b', true]],
+  ['CollectMode', ['s', 'inactive-or-failed']],
+  ['ExecStart', ['a(sasb)', [['/bin/true', ['/bin/true'], false]]]],
+  ['DynamicUser', ['b', true]],
+  ['User', ['s', second]],
+  ['Group', ['s', first]],
+];
+
+/** The text of an `EnvironmentFile`. Within double quotes only these four characters mean anything. */
+export const environmentText = (environment: Readonly<Record<string, string>>): string =>
+  Object.entries(environment)
+    .map(([name, value]) => `${name}="${value.replaceAll(/["\\$`]/g, '\\$&')}"\n`)
+    .join('');
