@@ -6,7 +6,7 @@ import { type DriverUse, usesOf } from './trials.ts';
 import { admittedDossier } from './verify/dossier.ts';
 
 /** Refuses, before anything is built, a plan whose drivers this machine lacks. */
-export async function admitDrivers(ground: Ground, plan: Plan): Promise<Outcome<'admitted'>> {
+export async function admitDrivers(ground: Ground, plan: Plan, builds: boolean): Promise<Outcome<'admitted'>> {
   const { target, route } = plan;
   const serving = (await admittedDossier(ground.store, target))?.plan;
   if (route !== null && serving?.route && carrierFor(serving.route) !== carrierFor(route)) {
@@ -14,10 +14,11 @@ export async function admitDrivers(ground: Ground, plan: Plan): Promise<Outcome<
     const remedy = `Put route.driver back. Or run idunn down ${target}, then idunn up ${target}.`;
     return refused(refusal('route-driver-changed', reason, { remedy }));
   }
-  const uses = (of: Plan): readonly DriverUse[] => usesOf(ground, of.launch.manager?.driver, of.route);
+  const uses = (of: Plan, runners: Plan['runners']): readonly DriverUse[] =>
+    usesOf(ground, of.launch.manager?.driver, of.route, runners);
   // The machine has a driver that serves the target. While it is away, the deployment waits for it.
-  const inUse = new Set(serving === undefined ? [] : uses(serving).map(({ driver }) => driver));
-  for (const { driver, trial } of uses(plan)) {
+  const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));
+  for (const { driver, trial } of uses(plan, builds ? plan.runners : {})) {
     const tried = inUse.has(driver) ? undefined : await trial();
     if (tried === undefined || tried.kind === 'usable') continue;
     const reason = `${target} needs the driver ${driver}: ${tried.because}`;

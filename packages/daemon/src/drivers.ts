@@ -230,7 +230,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       const planned = admitted.ok ? await local.plan(request, signal) : admitted;
       if (!planned.ok) return planned;
       const { plan } = planned.value;
-      const usable = await admitDrivers(ground, plan);
+      const usable = await admitDrivers(ground, plan, request.retained === undefined);
       if (!usable.ok) return usable;
       // A retained release is not built again.
       const needed = request.retained === undefined ? plannedSecrets(plan) : plan.launch.secrets;

@@ -18,10 +18,14 @@ export function usesOf(
   ground: Ground,
   workload: ManagerContract['driver'] | undefined,
   route: RouteContract | null,
+  runners: Readonly<Record<string, { readonly kind: string }>>,
 ): readonly DriverUse[] {
   const uses: DriverUse[] = [];
   if (workload !== undefined)
     uses.push({ driver: workload, verb: 'runs', trial: () => MANAGERS[workload]?.trial(ground) });
+  if (Object.values(runners).some(({ kind }) => kind === 'container')) {
+    uses.push({ driver: 'container runner', verb: 'builds', trial: () => tryContainerRunner(ground) });
+  }
   if (route === null) return uses;
   const carrier = carrierFor(route);
   if (carrier !== 'router') {
@@ -32,12 +36,21 @@ export function usesOf(
   return route.firewall === true ? [...uses, { driver: 'nftables', verb: 'allows', trial }] : uses;
 }
 
+async function tryContainerRunner({ fleet, machine }: Ground): Promise<DriverTrial> {
+  const { engineSocket, tryContainers } = await import('@idunn/drivers/containers');
+  const runtime = machine.account.environment['XDG_RUNTIME_DIR'];
+  return tryContainers(engineSocket(fleet.last.fleet.containers?.socket, runtime));
+}
+
 /** Which driver the bindings name for what, and what it proves. Targets with the same answer share a line. */
 export async function driverChecks(ground: Ground): Promise<readonly DoctorCheck[]> {
   const asked = [...ground.fleet.last.fleet.bindings].flatMap(([target, bound]) => {
     const { driver } = bound.binding.workload;
     const workload = Object.hasOwn(MANAGERS, driver) ? (driver as ManagerContract['driver']) : undefined;
-    return usesOf(ground, workload, compileRoute(bound, undefined)).map((use) => ({ ...use, target }));
+    return usesOf(ground, workload, compileRoute(bound, undefined), bound.binding.runner).map((use) => ({
+      ...use,
+      target,
+    }));
   });
   const tried = await Promise.all(asked.map(async (use) => ({ ...use, trial: await use.trial() })));
   const lines = Map.groupBy(tried, ({ driver, trial }) => JSON.stringify([driver, trial]));

@@ -54,6 +54,7 @@ export type * from './model/source-facts.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
+export { driverNamesOf } from './plan/driver-names.ts';
 export {
   addressName,
   type Bar,

@@ -61,7 +61,7 @@ test('a proxy that is down, lags or was edited is an incident until it is over, 
   assert.ok(up.ok);
   assert.equal((await simulation.resultOf(up.value.transaction)).outcome, 'admitted');
   const view = () => simulation.ask((engine) => engine.target('app'));
-  assert.deepEqual((await view())?.drivers?.route, { driver: 'nginx', ...ALL });
+  assert.deepEqual((await view())?.drivers?.route, { name: 'nginx', ...ALL });
   for (const [kind, code] of [
     ['down', 'proxy-unreachable'],
     ['lagging', 'proxy-lagging'],

@@ -210,8 +210,8 @@ export interface TargetView {
   } | null;
   /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
   readonly drivers?: {
-    readonly workload: { readonly driver: string; readonly provesAllProcessesGone: boolean };
-    readonly route: ({ readonly driver: string } & RouteCapabilities) | null;
+    readonly workload: { readonly name: string; readonly provesAllProcessesGone: boolean };
+    readonly route: ({ readonly name: string } & RouteCapabilities) | null;
     readonly firewall: boolean;
   };
   readonly route: {

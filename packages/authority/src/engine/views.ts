@@ -1,5 +1,5 @@
 import { type Code, catalogue, type Evidence, type Moment, moment } from '@idunn/kernel';
-import type { Plan, Steward } from '@idunn/release';
+import { driverNamesOf, type Plan, type Steward } from '@idunn/release';
 import { routeTroubles } from '../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome } from '../decisions/region/home.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
@@ -190,16 +190,18 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   };
 }
 
-function driversOf(ports: FleetPorts, { target, launch, route }: Plan): Pick<TargetView, 'drivers'> {
+function driversOf(ports: FleetPorts, plan: Plan): Pick<TargetView, 'drivers'> {
+  const { target, launch, route } = plan;
   if (launch.manager === undefined && route?.proxy === undefined && route?.firewall === undefined) return {};
   const can = capabilitiesFor(ports, target, route);
   const { holdsRequests, countsOpenRequests, identifiesMember } = can;
-  const carried = { driver: route?.proxy?.driver ?? 'router', holdsRequests, countsOpenRequests, identifiesMember };
+  const names = driverNamesOf(plan);
+  const carried = { name: names.route, holdsRequests, countsOpenRequests, identifiesMember };
   // A manager's start is refused unless it has a control group of its own.
   const provesAllProcessesGone = launch.manager !== undefined || can.provesAllProcessesGone;
   return {
     drivers: {
-      workload: { driver: launch.manager?.driver ?? 'process', provesAllProcessesGone },
+      workload: { name: names.workload, provesAllProcessesGone },
       route: route === null ? null : carried,
       firewall: route?.firewall === true,
     },

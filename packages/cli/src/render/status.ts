@@ -187,14 +187,14 @@ function driverLines({ drivers }: TargetStatus): string[] {
   if (drivers === undefined) return [];
   const { workload, route, firewall } = drivers;
   const end = workload.provesAllProcessesGone ? 'proves the end of every process' : 'sees only the main process end';
-  const lines = [`driver  ${workload.driver} runs it: ${end}`];
+  const lines = [`driver  ${workload.name} runs it: ${end}`];
   if (route === null) return lines;
   const can = [
     route.holdsRequests ? 'holds requests' : 'holds no requests',
     route.countsOpenRequests ? 'counts open ones' : 'waits the whole drain',
     route.identifiesMember ? 'sees who answers' : 'cannot see who answers',
   ];
-  return [...lines, `driver  ${route.driver} carries it${firewall ? ', nftables allows it' : ''}: ${can.join(', ')}`];
+  return [...lines, `driver  ${route.name} carries it${firewall ? ', nftables allows it' : ''}: ${can.join(', ')}`];
 }
 
 /** What the attendant read last of each activation that it speaks for (F5). */

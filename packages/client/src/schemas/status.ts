@@ -116,10 +116,10 @@ export const targetStatus = z.object({
   /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
   drivers: z.exactOptional(
     z.object({
-      workload: z.object({ driver: z.string(), provesAllProcessesGone: z.boolean() }),
+      workload: z.object({ name: z.string(), provesAllProcessesGone: z.boolean() }),
       route: z
         .object({
-          driver: z.string(),
+          name: z.string(),
           holdsRequests: z.boolean(),
           countsOpenRequests: z.boolean(),
           identifiesMember: z.boolean(),

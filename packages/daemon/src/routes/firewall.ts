@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DoctorCheck } from '@idunn/client';
 import type { RouteDispatch } from '@idunn/drivers';
-import type { FirewallKeeper, Membership } from '@idunn/drivers/firewall';
+import type { FirewallKeeper, MembershipPort } from '@idunn/drivers/firewall';
 import { addressName } from '@idunn/release';
 import type { Ground } from '../ground.ts';
 
@@ -14,7 +14,7 @@ export interface FleetRoutes extends RouteDispatch {
 /** The routes with their allows. The firewall's code is loaded once a route asks for it, or has asked. */
 export async function withFirewall(ground: Ground, routes: RouteDispatch): Promise<FleetRoutes> {
   const file = join(ground.directories.state, 'firewall.json');
-  let port: Membership = routes;
+  let port: MembershipPort = routes;
   let keeper: FirewallKeeper | null = null;
   let loading: Promise<void> | null = null;
 

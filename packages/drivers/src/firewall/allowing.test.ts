@@ -8,7 +8,7 @@ import type { RouteMember } from '@idunn/authority';
 import { ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import { MEMBER, proxyInMemory } from '../proxies/testing/in-memory.ts';
-import { allowing, type Membership } from './allowing.ts';
+import { allowing, type MembershipPort } from './allowing.ts';
 import { FirewallKeeper } from './keeper.ts';
 import type { Nft } from './nft.ts';
 
@@ -29,7 +29,7 @@ async function machine(t: TestContext) {
     return ok('');
   };
   const timers = { after: () => () => undefined } as unknown as Timers;
-  async function daemon(port: Membership = proxy) {
+  async function daemon(port: MembershipPort = proxy) {
     const keeper = new FirewallKeeper({ fleet: 'f', file, nft, timers, log: () => undefined });
     await keeper.start();
     return { keeper, routes: allowing(port, keeper) };
@@ -37,7 +37,7 @@ async function machine(t: TestContext) {
   return { file, proxy, kernel, daemon };
 }
 
-async function serve(routes: Membership, members: readonly RouteMember[], contract = ROUTE): Promise<boolean> {
+async function serve(routes: MembershipPort, members: readonly RouteMember[], contract = ROUTE): Promise<boolean> {
   const staged = await routes.stage('app', contract, members);
   return staged.ok && (await routes.publish(staged.value)).ok;
 }

@@ -4,13 +4,13 @@ import type { ListenAddress } from '@idunn/release';
 import type { FirewallKeeper } from './keeper.ts';
 import { endpointsOf } from './table.ts';
 
-export type Membership = Pick<RoutePort, 'read' | 'stage' | 'publish' | 'remove'>;
+export type MembershipPort = Pick<RoutePort, 'read' | 'stage' | 'publish' | 'remove'>;
 
 /**
  * Ties a route's allows to its membership, whoever carries it. A firewall that cannot be written holds no handover or
  * restart up: the route then reads as not allowed, and the keeper tries on.
  */
-export function allowing(port: Membership, keeper: FirewallKeeper): Membership {
+export function allowing(port: MembershipPort, keeper: FirewallKeeper): MembershipPort {
   /** The newest stage of each route. Every daemon stages before it publishes, so this need not be durable. */
   const stages = new Map<string, { readonly stage: string; readonly endpoints: readonly ListenAddress[] }>();
 

@@ -1,4 +1,4 @@
-export { allowing, type Membership } from './allowing.ts';
+export { allowing, type MembershipPort } from './allowing.ts';
 export { FirewallKeeper } from './keeper.ts';
 export { runNft, tryFirewall } from './nft.ts';
 export { obstaclesTo } from './passage.ts';

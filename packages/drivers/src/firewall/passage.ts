@@ -10,7 +10,7 @@ type Packet = Readonly<Record<string, string | number>>;
 type End = 'accept' | 'drop' | 'return';
 
 /** What a chain of another table does to the packet, where it may drop it. */
-export interface Obstacle {
+export interface DroppingChain {
   /** Family, table and chain, as nft takes them. */
   readonly chain: string;
   readonly drops: 'all' | 'some';
@@ -21,13 +21,13 @@ const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? val
 const chainOf = ({ family, table, chain, name }: Tree): string => [family, table, chain ?? name].map(String).join(' ');
 
 /** The input chains that may drop a connection to an allowed endpoint. */
-export function obstaclesTo(listing: string, { host, port }: ListenAddress): readonly Obstacle[] {
+export function obstaclesTo(listing: string, { host, port }: ListenAddress): readonly DroppingChain[] {
   const entries = list(tree(JSON.parse(listing))['nftables']).map(tree);
   const all = (kind: string): readonly Tree[] => entries.flatMap((one) => (kind in one ? [tree(one[kind])] : []));
   const rules = Map.groupBy(all('rule'), chainOf);
   const families = ['inet', ...(host === '::' ? ['ip', 'ip6'] : [isIPv4(host) ? 'ip' : 'ip6'])];
   const inputs = all('chain').filter(({ hook, family }) => hook === 'input' && families.includes(String(family)));
-  return inputs.flatMap((chain): readonly Obstacle[] => {
+  return inputs.flatMap((chain): readonly DroppingChain[] => {
     const mark = Number(chain['prio']) > ALLOW_PRIORITY ? ALLOW_MARK : 0;
     const packet = { mark, dport: port, state: 'new', l4proto: 'tcp', protocol: 'tcp', nexthdr: 'tcp' };
     const ends = follow(rules, chainOf(chain), packet, new Map());

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { test } from 'node:test';
 import { barTo } from './bar.ts';
@@ -18,6 +19,9 @@ test('a port is barred by whoever listens there, and not by the router itself', 
   assert.equal(bar?.kind, 'taken');
   assert.match(bar?.because ?? '', new RegExp(`\\(process ${process.pid}\\) listens on 127\\.0\\.0\\.1:${port}$`));
   assert.equal(await barTo(at, process.pid), null);
+  const own = (await readFile('/proc/self/comm', 'utf8')).trim();
+  assert.equal(await barTo(at, null, [own]), null, 'nor by the proxy that carries the route');
+  assert.equal((await barTo(at, null, ['nginx']))?.kind, 'taken');
   // Another address of this machine, on the same port, is free.
   assert.equal(await barTo({ host: '127.0.0.2', port }, ROUTER), null);
 });
