@@ -9,7 +9,7 @@ import type { ManagedState, Managers, ProcessManager } from '../../supervisor/ma
 const ENDING = '.json';
 
 /** Says that a manager may hold something under a name. */
-export interface NameRecord {
+export interface ManagedName {
   readonly schema: 'idunn.managed-name/v1';
   readonly name: string;
   readonly target: string;
@@ -47,7 +47,7 @@ export class ManagedNames {
     return opened;
   }
 
-  async add(record: Omit<NameRecord, 'schema'>): Promise<void> {
+  async add(record: Omit<ManagedName, 'schema'>): Promise<void> {
     await makeDirectory(this.#managers.directory);
     await writeDurably(
       this.#file(record.name),
@@ -56,12 +56,12 @@ export class ManagedNames {
     );
   }
 
-  read(name: string): NameRecord | null {
+  read(name: string): ManagedName | null {
     const text = readOwnIfThere(this.#file(name));
-    return text === null ? null : (JSON.parse(text) as NameRecord);
+    return text === null ? null : (JSON.parse(text) as ManagedName);
   }
 
-  async all(): Promise<readonly NameRecord[]> {
+  async all(): Promise<readonly ManagedName[]> {
     const files = (await namesIn(this.#managers.directory)).filter((file) => file.endsWith(ENDING));
     return files.flatMap((file) => this.read(file.slice(0, -ENDING.length)) ?? []);
   }

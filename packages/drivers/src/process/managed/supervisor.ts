@@ -15,7 +15,7 @@ import type { ProcessHost } from '../start.ts';
 import { readProcess, type Ticket } from '../ticket.ts';
 import { Disagreements } from './disagreements.ts';
 import { ManagedJoins } from './joined.ts';
-import { ManagedNames, type NameRecord } from './names.ts';
+import { type ManagedName, ManagedNames } from './names.ts';
 import { ManagedProcesses } from './processes.ts';
 import { startManaged } from './start.ts';
 
@@ -128,7 +128,7 @@ export class ManagedSupervisor {
   }
 
   /** A program may outlive its runtime directory, and then it still serves. */
-  async #isOver({ activation, bootId }: NameRecord): Promise<boolean> {
+  async #isOver({ activation, bootId }: ManagedName): Promise<boolean> {
     const { from } = this.#site.machine;
     if (bootId !== from.bootId) return true;
     const { ticket, gone } = this.#files(activation);
