@@ -2,7 +2,13 @@
 // machine's own Node (20 or newer) can bring everything else. The last line is `N passed, N failed, N skipped`.
 
 import { availableParallelism } from 'node:os';
-import { installDebianPackages, installDependencies, installRegionTools, requireTools } from './lib/preparation.mjs';
+import {
+  installDebianPackages,
+  installDependencies,
+  installNomad,
+  installRegionTools,
+  requireTools,
+} from './lib/preparation.mjs';
 import { TESTED_COMMAND } from './lib/root.mjs';
 import { runJobs } from './lib/run-jobs.mjs';
 import { endAll } from './lib/run-program.mjs';
@@ -52,6 +58,7 @@ async function verify(suites) {
   installDependencies();
   installDebianPackages();
   installRegionTools();
+  installNomad();
   process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
   await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
   console.log(tookOf('all', elapsedS(), WHOLE_BUDGET_S));

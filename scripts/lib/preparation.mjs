@@ -56,19 +56,30 @@ export function installDebianPackages() {
   if (!installed) throw new Error(`The Debian packages ${names.join(', ')} could not be installed.`);
 }
 
-/** What the tests of a region start, with the conda-forge package that has it. */
-const REGION_TOOLS = { minio: 'minio-server', litestream: 'litestream=0.5.10' };
+/** Installs MinIO and Litestream, which the tests of a region start. */
+export const installRegionTools = () =>
+  installFromConda(
+    'region-tools',
+    { minio: 'minio-server', litestream: 'litestream=0.5.10' },
+    process.env.IDUNN_REGION_TOOLS,
+  );
 
-/** Installs MinIO and Litestream where they are missing and micromamba is at hand. Without them their tests skip. */
-export function installRegionTools() {
-  const prefix = join(ROOT, 'node_modules/.cache/region-tools');
-  const places = [process.env.IDUNN_REGION_TOOLS ?? [], join(prefix, 'bin'), process.env.PATH.split(delimiter)].flat();
-  if (Object.keys(REGION_TOOLS).every((name) => places.some((place) => existsSync(join(place, name))))) return;
+export const installNomad = () => installFromConda('nomad', { nomad: 'nomad=1.11' });
+
+/**
+ * Installs programs, each named with its conda-forge package, where they are missing and micromamba is at hand. Without
+ * them their tests skip.
+ */
+function installFromConda(directory, packages, elsewhere) {
+  const prefix = join(ROOT, 'node_modules/.cache', directory);
+  const places = [elsewhere ?? [], join(prefix, 'bin'), process.env.PATH.split(delimiter)].flat();
+  const missing = Object.keys(packages).filter((name) => !places.some((place) => existsSync(join(place, name))));
+  if (missing.length === 0) return;
   if (spawnSync('micromamba', ['--version']).status !== 0) {
-    console.log('MinIO or Litestream is missing, and so is micromamba: the tests of a region are skipped');
+    console.log(`${missing.join(', ')} and micromamba are missing: the tests that need them are skipped`);
     return;
   }
-  const names = Object.values(REGION_TOOLS);
+  const names = Object.values(packages);
   console.log(`installing ${names.join(', ')}`);
   // What an interrupted run left is no environment that micromamba would write into.
   rmSync(prefix, { recursive: true, force: true });

@@ -11,6 +11,7 @@ export const PROGRAMS = [
   'drivers/copy/copier',
   'drivers/database-copies/guard/main',
   'drivers/database-copies/inspector',
+  'drivers/nomad/starter',
   'drivers/process/exec/keeper',
   'drivers/process/gate/launcher',
   'drivers/sqlite-lease/worker',

@@ -18,6 +18,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['state', /^region-copies$/],
   ['state', /^managed$/],
   ['state', /^firewall\.json(?:\.new)?$/],
+  ['runtime', /^nomad$/],
   ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
   ['state', /^(?:acme|packages|pushes|proxies|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];

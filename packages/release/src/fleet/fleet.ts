@@ -3,6 +3,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
 import type { Directories } from './directories.ts';
 import type { NginxSettings } from './nginx.ts';
+import type { NomadSettings } from './nomad.ts';
 import type { FleetDocument } from './parse.ts';
 import { type RegionSettings, regionSettings } from './region.ts';
 import type { NotifierFile } from './schema.ts';
@@ -36,6 +37,7 @@ export interface Fleet {
   readonly nginx?: NginxSettings;
   /** Profile name to its targets. */
   readonly profiles: Readonly<Record<string, readonly string[]>>;
+  readonly nomad?: NomadSettings;
   /** By target. */
   readonly bindings: ReadonlyMap<string, BindingDocument>;
 }
@@ -83,6 +85,7 @@ export function assembleFleet(
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
       profiles,
       bindings: byTarget,
+      ...(fleet.nomad === undefined ? {} : { nomad: fleet.nomad }),
     },
     faults,
   };

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { id, port, positive, target, word } from '../configuration/fields.ts';
 import { nginxTable } from './nginx.ts';
+import { nomadTable } from './nomad.ts';
 import { regionTable } from './region.ts';
 
 /** An absolute path, or one relative to the fleet directory. */
@@ -79,6 +80,7 @@ export const fleetShape = {
   region: regionTable.optional(),
   nginx: nginxTable.optional(),
   notify: z.array(notifier).max(16).default([]),
+  nomad: nomadTable.optional(),
   profiles: z
     .record(
       id,

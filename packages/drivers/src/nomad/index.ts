@@ -1,0 +1,2 @@
+export { NomadManager, type NomadOptions } from './manager.ts';
+export { tryNomad } from './node.ts';

@@ -1,0 +1,68 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ResourceLimits } from '@idunn/release';
+import { enforcesResources, type NomadNode } from './node.ts';
+
+const MEBIBYTE = 1_048_576;
+/** What is reserved where the binding says nothing. */
+const RESERVED = { CPU: 100, MemoryMB: 128 } as const;
+/** In nanoseconds. After it Nomad would end the allocation of a node that lost its servers, once the node is back. */
+const TEN_YEARS = 10 * 365 * 86_400 * 1e9;
+
+export interface JobOrder {
+  readonly id: string;
+  readonly target: string;
+  readonly node: NomadNode;
+  /** Idunn's own words: Nomad fills in `${…}`, and shows them to everybody who may read jobs. */
+  readonly argv: readonly [string, ...string[]];
+  /** `null`: the agent's own user. */
+  readonly user: string | null;
+  readonly limits: ResourceLimits;
+}
+
+/** A job that Nomad runs once, on one node, and never repairs. */
+export function jobOf({ id, target, node, argv: [command, ...args], user, limits }: JobOrder): Outcome<object> {
+  const resources = resourcesOf(limits, node);
+  if (!resources.ok) return resources;
+  const task = {
+    Name: 'program',
+    Driver: 'raw_exec',
+    Config: { command, args },
+    ...(user === null ? {} : { User: user }),
+    KillSignal: 'SIGTERM',
+    LogConfig: { Disabled: true },
+    Resources: resources.value,
+  };
+  const group = {
+    Name: target,
+    Count: 1,
+    RestartPolicy: { Attempts: 0, Mode: 'fail' },
+    ReschedulePolicy: { Attempts: 0, Unlimited: false },
+    Disconnect: { LostAfter: TEN_YEARS, Replace: false, Reconcile: 'keep_original' },
+    EphemeralDisk: { SizeMB: 10 },
+    Tasks: [task],
+  };
+  return ok({
+    ID: id,
+    // A drain migrates the allocations of a service, and leaves those of a batch job until its deadline.
+    Type: 'batch',
+    Datacenters: ['*'],
+    NodePool: node.NodePool,
+    Constraints: [{ LTarget: `\${node.unique.id}`, Operand: '=', RTarget: node.ID }],
+    TaskGroups: [group],
+  });
+}
+
+/** Nomad's `CPU` is only a weight. Its `Cores` are a ceiling, so planning admits whole cores. */
+function resourcesOf({ memoryBytes, cpuMillis }: ResourceLimits, node: NomadNode): Outcome<object> {
+  if (enforcesResources(node) && memoryBytes === null) {
+    return refused(refusal('nomad-memory-unset', `The Nomad node ${node.Name} limits the memory of every task.`));
+  }
+  if (!enforcesResources(node) && (memoryBytes ?? cpuMillis ?? null) !== null) {
+    const reason = `The Nomad node ${node.Name} has no controllers of control groups, so it limits no memory or CPU.`;
+    return refused(refusal('limit-not-enforceable', reason));
+  }
+  return ok({
+    MemoryMB: memoryBytes === null ? RESERVED.MemoryMB : Math.ceil(memoryBytes / MEBIBYTE),
+    ...(cpuMillis === undefined ? { CPU: RESERVED.CPU } : { Cores: cpuMillis / 1_000 }),
+  });
+}

@@ -1,0 +1,20 @@
+/** What the starter of one allocation becomes. It lies in a private file, and never passes through Nomad. */
+export interface StarterOrders {
+  readonly argv: readonly [string, ...string[]];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly cwd: string;
+  /** Where the unified hierarchy of control groups is mounted. */
+  readonly hierarchy: string;
+  /** The daemon's: in any other, the starter's pid would name another process. */
+  readonly pidNamespace: string;
+  /** The file for the `StarterReceipt`. */
+  readonly receipt: string;
+}
+
+/** Written by the one starter that took the orders. */
+export interface StarterReceipt {
+  readonly pid: number;
+  readonly allocation: string;
+  /** The directory of its control group. */
+  readonly group: string;
+}
