@@ -32,6 +32,7 @@ const DEAREST_FIRST = [
   'restart',
   'readopt',
   'upgrade',
+  'nomad',
   'guard',
   'wire',
   'parser',
