@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
-import type { ManagerContract } from '@idunn/release';
+import { type ManagerContract, nomadSettingsOf } from '@idunn/release';
 import type { Ground } from './ground.ts';
 
 /** Both load the driver by `await import`: a fleet that does not use it never has it in memory. */
@@ -24,6 +24,14 @@ export const MANAGERS: Partial<Record<ManagerContract['driver'], ManagerEntry>> 
   },
   // Containers
   // Nomad
+  nomad: {
+    async open({ fleet, directories: { runtime }, machine: { timers } }) {
+      const { NomadManager } = await import('@idunn/drivers/nomad');
+      const settings = () => nomadSettingsOf(fleet.last.fleet);
+      return new NomadManager({ fleet: fleet.last.fleet.id, runtime, timers, settings });
+    },
+    trial: async ({ fleet }) => (await import('@idunn/drivers/nomad')).tryNomad(nomadSettingsOf(fleet.last.fleet)),
+  },
 };
 
 export const managersOn = (ground: Ground): Managers => ({

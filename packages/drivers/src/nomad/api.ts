@@ -69,7 +69,8 @@ async function credentialsOf(settings: NomadSettings): Promise<Outcome<RequestOp
   const [token, key] = await Promise.all([secret('token_file'), secret('key_file')]);
   if (!token.ok) return token;
   if (!key.ok) return key;
-  const [ca, cert] = await Promise.all([settings.ca_file, settings.cert_file].map((file) => file && readFile(file)));
+  const plain = async (file?: string): Promise<Buffer | undefined> => (file === undefined ? file : readFile(file));
+  const [ca, cert] = await Promise.all([plain(settings.ca_file), plain(settings.cert_file)]);
   const headers = token.value === undefined ? {} : { 'x-nomad-token': String(token.value).trim() };
   return ok({ headers, ca, cert, key: key.value, servername: settings.server_name });
 }

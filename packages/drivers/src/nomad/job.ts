@@ -29,7 +29,7 @@ export function jobOf({ id, target, node, argv: [command, ...args], user, limits
     Config: { command, args },
     ...(user === null ? {} : { User: user }),
     KillSignal: 'SIGTERM',
-    LogConfig: { Disabled: true },
+    LogConfig: { Disabled: true, MaxFiles: 1, MaxFileSizeMB: 1 },
     Resources: resources.value,
   };
   const group = {

@@ -1,11 +1,11 @@
-import { appendFileSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
 import type { NomadContract, NomadSettings } from '@idunn/release';
 import { z } from 'zod';
-import { DRAFT, makeDirectory, namesIn, placePrivate, readOwnIfThere, unlinkIfThere } from '../files.ts';
+import { createPrivate, DRAFT, makeDirectory, namesIn, placePrivate, readOwnIfThere, unlinkIfThere } from '../files.ts';
 import { killGroup, parseHierarchies, removeGroup, whenEmpty } from '../process/control-group.ts';
 import { findPrlimit, openFilesWords } from '../process/limits.ts';
 import { ownPidNamespace, readArgv } from '../process/proc.ts';
@@ -24,6 +24,8 @@ const RECEIPT = '.receipt';
 /** A start is looked for so often and so many times. Nomad is asked at every tenth look. */
 const LOOK_MS = 20;
 const LOOKS = 3_000;
+/** Nomad frees the resources of a predecessor a moment after its end, and then tries the placement again. */
+const LOOKS_FOR_ROOM = 100;
 const END_MS = 15_000;
 /** Between two blocking queries, and after one that failed. */
 const REST_MS = 50;
@@ -80,7 +82,8 @@ export class NomadManager implements ProcessManager<NomadContract> {
       pidNamespace: ownPidNamespace(),
       receipt: files.receipt,
     };
-    appendFileSync(request.log, '', { mode: 0o600 });
+    // The starter makes no log: a job that is run again must not bring back one that was deleted.
+    await createPrivate(request.log, '');
     await makeDirectory(this.#directory);
     await placePrivate(files.orders, JSON.stringify(orders));
     const body = { Job: job.value, EnforceIndex: true, JobModifyIndex: 0 };
@@ -92,7 +95,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
     const unit = this.#id(name);
     for (let look = 1; look <= LOOKS && !this.#closed.signal.aborted; look += 1) {
       await this.#pause(LOOK_MS);
-      const failed = look % 10 === 0 ? await this.#failure(name) : null;
+      const failed = look % 10 === 0 ? await this.#failure(name, look >= LOOKS_FOR_ROOM) : null;
       // After the question: a program that ends at once has been started all the same.
       const receipt = await this.#started(name);
       if (receipt !== null) return ok({ pid: receipt.pid, run: receipt.allocation, unit });
@@ -101,17 +104,18 @@ export class NomadManager implements ProcessManager<NomadContract> {
     return refused(refusal('nomad-task-failed', `The job ${unit} did not start within a minute.`));
   }
 
-  async #failure(name: string): Promise<Outcome<never> | null> {
+  async #failure(name: string, mustBePlaced: boolean): Promise<Outcome<never> | null> {
     const [evaluations, allocations] = await Promise.all([
       askNomad(this.#options.settings(), `job/${this.#id(name)}/evaluations`, ANSWERS.evaluations),
       askNomad(this.#options.settings(), `job/${this.#id(name)}/allocations`, ANSWERS.allocations),
     ]);
     if (!evaluations.ok) return evaluations;
     if (!allocations.ok) return allocations;
-    const unplaced = whyUnplaced(evaluations.value.value ?? []);
+    const placed = allocations.value.value ?? [];
+    const unplaced = mustBePlaced && placed.length === 0 ? whyUnplaced(evaluations.value.value ?? []) : null;
     if (unplaced !== null)
       return refused(refusal('nomad-placement-failed', `Nomad places no allocation: ${unplaced}.`));
-    const ended = whyEnded(allocations.value.value ?? []);
+    const ended = whyEnded(placed);
     return ended === null ? null : refused(refusal('nomad-task-failed', `Nomad did not start the program: ${ended}.`));
   }
 

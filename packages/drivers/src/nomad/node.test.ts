@@ -6,7 +6,14 @@ import { type TestContext, test } from 'node:test';
 import { tryNomad } from './node.ts';
 
 const SELF = { stats: { client: { node_id: 'n' } } };
-const NODE = { ID: 'n', Name: 'web1', NodePool: 'p', Status: 'ready', SchedulingEligibility: 'eligible', Attributes: {} };
+const NODE = {
+  ID: 'n',
+  Name: 'web1',
+  NodePool: 'p',
+  Status: 'ready',
+  SchedulingEligibility: 'eligible',
+  Attributes: {},
+};
 
 /** Tries a server that answers these paths, and any other as a web server that is not Nomad. */
 async function because(t: TestContext, answers: Record<string, unknown>): Promise<string> {

@@ -1,4 +1,16 @@
-import * as fs from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  unlinkSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { StarterOrders, StarterReceipt } from './orders.ts';
 
@@ -11,41 +23,41 @@ const [, , ordersUrl = '', logUrl = '', allocation = ''] = process.argv;
 try {
   appendOutputTo(new URL(logUrl));
   const ordersFile = new URL(ordersUrl);
-  if (!fs.existsSync(ordersFile)) throw new Error('its start was used up or withdrawn');
-  const orders = JSON.parse(fs.readFileSync(ordersFile, 'utf8')) as StarterOrders;
-  if (fs.readlinkSync('/proc/self/ns/pid') !== orders.pidNamespace) throw new Error('Nomad has another pid namespace');
+  if (!existsSync(ordersFile)) throw new Error('its start was used up or withdrawn');
+  const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as StarterOrders;
+  if (readlinkSync('/proc/self/ns/pid') !== orders.pidNamespace) throw new Error('Nomad has another pid namespace');
   const receipt: StarterReceipt = { pid: process.pid, allocation, group: ownGroup(orders.hierarchy) };
   // The receipt comes first: whoever withdraws the orders and then finds none knows that nothing will start.
   const draft = `${orders.receipt}.draft`;
-  fs.writeFileSync(draft, JSON.stringify(receipt), { mode: 0o600, flag: 'wx' });
-  fs.linkSync(draft, orders.receipt);
-  fs.unlinkSync(draft);
-  fs.unlinkSync(ordersFile);
+  writeFileSync(draft, JSON.stringify(receipt), { mode: 0o600, flag: 'wx' });
+  linkSync(draft, orders.receipt);
+  unlinkSync(draft);
+  unlinkSync(ordersFile);
   process.chdir(orders.cwd);
   // Node ignores these, and what is ignored stays so in the program; what is caught falls back to the default.
   for (const name of ['SIGPIPE', 'SIGXFSZ'] as const) process.on(name, () => {});
   process.execve?.(orders.argv[0], [...orders.argv], { ...orders.environment });
 } catch (error) {
-  fs.writeSync(2, `idunn: the Nomad allocation ${allocation} starts nothing: ${(error as Error).message}\n`);
+  writeSync(2, `idunn: the Nomad allocation ${allocation} starts nothing: ${(error as Error).message}\n`);
 }
 process.exit(1);
 
 /** Node has no dup2, but a new descriptor gets the lowest free number. */
 function appendOutputTo(log: URL): void {
-  const flags = fs.constants.O_WRONLY | fs.constants.O_APPEND | fs.constants.O_NOFOLLOW;
+  const flags = constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW;
   for (const stream of [1, 2]) {
-    fs.closeSync(stream);
-    if (fs.openSync(log, flags) !== stream) process.exit(1);
+    closeSync(stream);
+    if (openSync(log, flags) !== stream) process.exit(1);
   }
 }
 
 /** With all controllers of version 2, Nomad gives each task a group. Otherwise a task stands in the agent's. */
 function ownGroup(hierarchy: string): string {
-  const given = join(hierarchy, /^0::(.*)$/m.exec(fs.readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/');
-  const isAlone = fs.readFileSync(join(given, 'cgroup.procs'), 'utf8').trim() === String(process.pid);
+  const given = join(hierarchy, /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/');
+  const isAlone = readFileSync(join(given, 'cgroup.procs'), 'utf8').trim() === String(process.pid);
   if (isAlone && given.includes(allocation)) return given;
   const made = join(given, `idunn-${allocation}`);
-  fs.mkdirSync(made);
-  fs.writeFileSync(join(made, 'cgroup.procs'), '0');
+  mkdirSync(made);
+  writeFileSync(join(made, 'cgroup.procs'), '0');
   return made;
 }

@@ -35,5 +35,8 @@ test('I10: an exit that Nomad did not see is not made up', () => {
 
 test('a task that never started is told in the words of Nomad', () => {
   assert.equal(whyEnded([allocation('own', 'pending')]), null);
-  assert.equal(whyEnded([allocation('own', 'failed', event('Received'), event('Driver Failure'))]), 'Driver Failure: said');
+  assert.equal(
+    whyEnded([allocation('own', 'failed', event('Received'), event('Driver Failure'))]),
+    'Driver Failure: said',
+  );
 });
