@@ -27,6 +27,5 @@ export type { ObserverDriver as ObserverLink } from './observer-link/observer-li
 export * from './proxies/directory.ts';
 export * from './proxies/dispatch.ts';
 export type * from './proxies/port.ts';
-export { type RouteBook, readBook } from './proxies/records.ts';
 export type * from './supervisor/manager.ts';
 export type * from './trial.ts';

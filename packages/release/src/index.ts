@@ -109,5 +109,6 @@ export { foldedName, unsafePath } from './source/tree-path.ts';
 export { syncPath, writeDurably } from './adapters/files.ts';
 export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
+export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';
 export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';
 export type { DraftFile as Draft } from './service/draft.ts';

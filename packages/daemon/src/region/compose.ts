@@ -53,6 +53,7 @@ export async function composeRegion(means: RegionMeans, settings: RegionSettings
     member: settings.machine,
     address: settings.address,
     key: routerKey(key.value),
+    front: drivers.routes.region,
     routeOf: (service, release) => packages.routeOf(service, release),
   });
   packages.onRekey((next) => void traffic.rekey(routerKey(next)));

@@ -1,4 +1,4 @@
-import type { RouterDriver, TrafficProblem } from '@idunn/drivers';
+import type { RouteDispatch, RouterDriver, TrafficProblem } from '@idunn/drivers';
 import { type Digest, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { Edge, Traffic } from '@idunn/region';
 import type { RouteContract } from '@idunn/release';
@@ -10,6 +10,8 @@ export interface TrafficOptions {
   readonly address: string;
   /** Derived from the region key. The router keeps it in a file of its own. */
   readonly key: string;
+  /** The proxy that stands before the router, for a route whose binding names one. */
+  readonly front?: RouteDispatch['region'];
   /** The route of a package, with this machine's paths of certificates; `null`: it has none. */
   readonly routeOf: (service: string, release: Digest) => Promise<Outcome<RouteContract | null>>;
 }
@@ -32,7 +34,7 @@ interface Wanted {
 }
 
 /** The port on this machine's router. What it was told is told again whenever the link to the router comes up. */
-export function createTraffic({ router, member, address, key, routeOf }: TrafficOptions): RegionTraffic {
+export function createTraffic({ router, member, address, key, routeOf, front }: TrafficOptions): RegionTraffic {
   const { call } = router.region;
   let identity = { member, address, key };
   /** `null`: the edge is to be removed. */
@@ -93,8 +95,9 @@ export function createTraffic({ router, member, address, key, routeOf }: Traffic
       identity = { ...identity, key: next };
       return join();
     },
-    leave() {
+    async leave() {
       hasLeft = true;
+      for (const service of wanted.keys()) await front?.close(service);
       return call('region-leave', {});
     },
     setPeers(all) {
@@ -112,7 +115,9 @@ export function createTraffic({ router, member, address, key, routeOf }: Traffic
       const sent = await send(service);
       if (!sent.ok) return sent;
       if (wish.contract !== undefined) return ok('set');
-      const route = await routeOf(service, release);
+      const packaged = await routeOf(service, release);
+      const route =
+        (packaged.ok && packaged.value !== null ? await front?.open(service, packaged.value) : null) ?? packaged;
       if (!route.ok) {
         unread.set(service, { service, refusal: route.refusal });
         return route;
@@ -128,7 +133,7 @@ export function createTraffic({ router, member, address, key, routeOf }: Traffic
       wanted.set(service, null);
       unread.delete(service);
       const sent = await send(service);
-      return sent.ok ? ok('removed') : sent;
+      return sent.ok ? ((await front?.close(service)) ?? ok('removed')) : sent;
     },
     async ask(other) {
       const answer = await inRegion(() => call('region-ask', { address: other }));

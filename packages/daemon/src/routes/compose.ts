@@ -20,7 +20,11 @@ export async function composeRoutes(
       if (entry === undefined) throw new TypeError(`no driver for ${name}`);
       const directory = await makeProxyDirectory(directories.state, name);
       const means = { redact, clock, timers, ids, log: (text: string) => log.info({ part: name }, text) };
-      return entry.open({ ...means, fleet: fleet.last.fleet.id, directory, runtime: directories.runtime }, ground);
+      return entry.open(
+        { ...means, fleet: fleet.last.fleet.id, directory, runtime: directories.runtime },
+        ground,
+        router,
+      );
     },
   });
   return withFirewall(ground, routes);

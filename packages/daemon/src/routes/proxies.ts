@@ -1,10 +1,11 @@
+import type { RoutePort } from '@idunn/authority';
 import type { DriverTrial, ProxyDriver, ProxyName, ProxyOptions } from '@idunn/drivers';
-import { NGINX_DEFAULTS, type NginxSettings, type RouteContract } from '@idunn/release';
+import { haproxyOf, NGINX_DEFAULTS, type NginxSettings, type RouteContract } from '@idunn/release';
 import type { Ground } from '../ground.ts';
 
 /** Each imports its driver when it is called, so a fleet without that proxy loads none of it. */
 export interface ProxyEntry {
-  open(options: ProxyOptions, ground: Ground): Promise<ProxyDriver>;
+  open(options: ProxyOptions, ground: Ground, router: RoutePort): Promise<ProxyDriver>;
   /** Whether the proxy can carry this route; with `null`, whether it is there at all. It changes nothing. */
   trial(ground: Ground, route: RouteContract | null): Promise<DriverTrial>;
 }
@@ -12,7 +13,18 @@ export interface ProxyEntry {
 const nginxOf = ({ fleet }: Ground): NginxSettings => fleet.last.fleet.nginx ?? NGINX_DEFAULTS;
 
 export const PROXIES: { readonly [name in ProxyName]?: ProxyEntry } = {
-  // haproxy
+  haproxy: {
+    async open(options, ground, router) {
+      const { createHaproxyDriver, withRegion } = await import('@idunn/drivers/haproxy');
+      const settings = haproxyOf(ground.fleet.last.fleet);
+      const behind = { router, port: settings.router_port, directory: options.directory };
+      return withRegion(createHaproxyDriver(options, settings), behind);
+    },
+    async trial({ fleet, machine }) {
+      const { tryHaproxy } = await import('@idunn/drivers/haproxy');
+      return tryHaproxy(haproxyOf(fleet.last.fleet), machine.timers);
+    },
+  },
   nginx: {
     open: async (options, ground) => (await import('@idunn/drivers/nginx')).createNginxDriver(options, nginxOf(ground)),
     trial: async (ground, route) =>

@@ -1,7 +1,7 @@
 import type { RouteEvent, RoutePort } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProxyContract } from '@idunn/release';
-import type { ProxyDriver, ProxyName } from './port.ts';
+import type { ProxyDriver, ProxyName, RegionFront } from './port.ts';
 
 export type Carrier = 'router' | ProxyName;
 
@@ -15,6 +15,8 @@ export interface DispatchOptions {
 /** One port for all routes of a fleet, whoever carries them. */
 export interface RouteDispatch extends Required<Omit<RoutePort, 'capabilities'>> {
   carrierOf(route: string): Carrier;
+  /** A route that no proxy carries is the router's as it stands. */
+  readonly region: RegionFront;
   close(): void;
 }
 
@@ -62,10 +64,22 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     return refused(refusal('route-driver-changed', `Route ${route} has a member in ${carrierOf(route)}.`));
   }
 
+  const region: RegionFront = {
+    async open(service, contract) {
+      const carrier = carrierFor(contract);
+      const front = carrier === 'router' ? undefined : (await proxy(carrier)).region;
+      if (front !== undefined) return front.open(service, contract);
+      const closed = await region.close(service);
+      return closed.ok ? ok(contract) : closed;
+    },
+    close: async (service) => (await opened.get('haproxy')?.region?.close(service)) ?? ok('removed'),
+  };
+
   router.subscribe?.(tell);
   await Promise.all(used.map(proxy));
   return {
     carrierOf,
+    region,
     capabilitiesOf(contract) {
       const port = contract.proxy === undefined ? router : opened.get(carrierFor(contract));
       // Until its first stage a driver is not loaded, and nothing is held, drained or observed.

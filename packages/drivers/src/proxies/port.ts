@@ -1,5 +1,6 @@
 import type { RouteCapabilities, RoutePort } from '@idunn/authority';
-import type { Clock, Ids, Timers } from '@idunn/kernel';
+import type { Clock, Ids, Outcome, Timers } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
 
 export type ProxyName = 'haproxy' | 'nginx';
 
@@ -23,6 +24,14 @@ export interface ProxyDriver extends RoutePort {
   readonly capabilities: RouteCapabilities;
   /** The routes that it has on record, published or staged. It answers from its own files, without the proxy. */
   routes(): Promise<readonly string[]>;
+  readonly region?: RegionFront;
   /** Ends watching. The proxy serves on. */
   close(): void;
+}
+
+/** A proxy's part in the routes of a region, on every machine of it. */
+export interface RegionFront {
+  /** Serves the service's route on this machine; answers the contract by which the router takes its requests. */
+  open(service: string, contract: RouteContract): Promise<Outcome<RouteContract>>;
+  close(service: string): Promise<Outcome<'removed'>>;
 }

@@ -11,6 +11,5 @@ export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['workload', 'current_link'], feature: 'static releases' },
   { at: ['workload', 'carry'], feature: 'static releases' },
   { at: ['external_capability', '*'], feature: 'external capability bindings' },
-  { at: ['route', 'driver'], when: isNot('router', 'nginx', 'nginx-stream'), feature: 'the route driver "haproxy"' },
   { at: ['trust'], feature: 'trust-anchor stores (each target has its one signer)' },
 ];

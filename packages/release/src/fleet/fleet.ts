@@ -2,6 +2,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
 import type { Directories } from './directories.ts';
+import type { HaproxySettings } from './haproxy.ts';
 import type { NginxSettings } from './nginx.ts';
 import type { NomadSettings } from './nomad.ts';
 import type { FleetDocument } from './parse.ts';
@@ -31,6 +32,7 @@ export interface Fleet {
   /** Absent: the engine's socket is at one of its usual places. */
   readonly containers?: { readonly socket: string };
   readonly acme?: AcmeAuthority;
+  readonly haproxy?: HaproxySettings;
   /** Absent: the machine is in no region. */
   readonly region?: RegionSettings;
   /** Absent: the usual places. */
@@ -81,6 +83,7 @@ export function assembleFleet(
       ...(acme === undefined
         ? {}
         : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
+      ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
       profiles,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { id, port, positive, target, word } from '../configuration/fields.ts';
+import { haproxyTable } from './haproxy.ts';
 import { nginxTable } from './nginx.ts';
 import { nomadTable } from './nomad.ts';
 import { regionTable } from './region.ts';
@@ -77,6 +78,7 @@ export const fleetShape = {
       ca_file: word.min(1).max(4_096).startsWith('/', 'an absolute path').optional(),
     })
     .optional(),
+  haproxy: haproxyTable.optional(),
   region: regionTable.optional(),
   nginx: nginxTable.optional(),
   notify: z.array(notifier).max(16).default([]),

@@ -187,6 +187,9 @@ function checkProtocol({ recipe }: RecipeDocument, { binding }: BindingDocument,
   if (recipe.service.socket === true && rulesOf(binding.route)?.needsPort === true) {
     not(['service', 'socket'], ['route', 'driver'], `the service has a Unix socket, and "${driver}" needs a port`);
   }
+  if (asked === 'h2c' && driver === 'haproxy' && binding.region !== undefined) {
+    not(['service', 'protocol'], ['route', 'driver'], 'the service speaks h2c, and in a region "haproxy" does not');
+  }
   if (asked === protocol || (asked === 'h2c' && protocol === 'http')) return;
   not(
     ['service', 'protocol'],

@@ -1,0 +1,33 @@
+import { createServer } from 'node:net';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ListenAddress, RouteContract } from '@idunn/release';
+import { placesOf, readPair } from '@idunn/router';
+import { isErrno } from '../errors.ts';
+
+/**
+ * What `haproxy -c` does not see. An address that cannot be bound would keep all of HAProxy from starting, and one of
+ * the operator's own frontends would be shared without a word (F26).
+ */
+export async function admitContract(
+  contract: RouteContract,
+  served: readonly RouteContract[],
+): Promise<Outcome<'admitted'>> {
+  for (const files of contract.tls?.certificates ?? []) {
+    const pair = await readPair(files);
+    if (!pair.ok) return pair;
+  }
+  const own = new Set(served.flatMap(placesOf).map(({ address }) => address.port));
+  for (const { address, text } of placesOf(contract)) {
+    const fault = own.has(address.port) ? null : await tryListening(address);
+    // HAProxy may bind a low port that this user may not.
+    if (fault === null || isErrno(fault, 'EACCES')) continue;
+    return refused(refusal('route-listener-unavailable', `HAProxy cannot listen on ${text}: ${fault.message}.`));
+  }
+  return ok('admitted');
+}
+
+const tryListening = ({ host, port }: ListenAddress): Promise<Error | null> =>
+  new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', resolve).listen({ host, port }, () => server.close(() => resolve(null)));
+  });

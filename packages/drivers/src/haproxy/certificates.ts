@@ -1,0 +1,43 @@
+import { X509Certificate } from 'node:crypto';
+import type { CertificateState } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import { readPair } from '@idunn/router';
+import type { Master } from './master.ts';
+import { linkOf, type Site } from './names.ts';
+
+export interface LoadedCertificate {
+  readonly state: CertificateState;
+  /** Its files hold another pair, which could be served. */
+  readonly isRenewed: boolean;
+}
+
+/** The certificates in a worker's memory, beside what their files hold now. */
+export async function certificatesOf(
+  site: Site,
+  master: Master,
+  worker: number,
+  contracts: readonly RouteContract[],
+): Promise<Outcome<readonly LoadedCertificate[]>> {
+  const loaded: LoadedCertificate[] = [];
+  for (const files of contracts.flatMap(({ tls }) => tls?.certificates ?? [])) {
+    const said = await master.tell(worker, `show ssl cert ${linkOf(site, files).replaceAll(' ', '\\ ')}`);
+    if (!said.ok) return said;
+    const field = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(said.value)?.[1] ?? '';
+    const names = field('Subject Alternative Name')
+      .split(', ')
+      .flatMap((entry) => entry.split(/:(.*)/)[1] ?? []);
+    const pair = await readPair(files);
+    const inFile = pair.ok ? new X509Certificate(String(pair.value.credentials.cert)).fingerprint : null;
+    const state = {
+      file: files.certificate,
+      names: names.length > 0 ? names : (/CN=([^/]+)/.exec(field('Subject'))?.slice(1) ?? []),
+      validFromMs: Date.parse(field('notBefore')) || null,
+      expiresAtMs: Date.parse(field('notAfter')) || null,
+      problem: pair.ok ? null : pair.refusal.reason,
+    };
+    const inMemory = field('SHA1 FingerPrint');
+    loaded.push({ state, isRenewed: inFile !== null && inMemory !== '' && inFile.replaceAll(':', '') !== inMemory });
+  }
+  return ok(loaded);
+}

@@ -1,0 +1,115 @@
+import type { RouteContract } from '@idunn/release';
+import { addressText, placesOf, type RouteAddress } from '@idunn/router';
+import { backendOf, linkOf, type Site, stemOf } from './names.ts';
+
+interface Tenant {
+  readonly contract: RouteContract;
+  readonly place: RouteAddress;
+}
+
+/** The path is the prefix, or lies beneath it. */
+export const under = (prefix: string, path = 'path'): string => `{ ${path},concat(/) -m beg ${prefix}/ }`;
+
+/** One frontend for each address, which the routes on it share. */
+export function frontends(site: Site, contracts: readonly RouteContract[]): readonly (readonly string[])[] {
+  const tenants = contracts.flatMap((contract) => placesOf(contract).map((place) => ({ contract, place })));
+  return [...Map.groupBy(tenants, ({ place }) => place.text).values()].map((shared) => frontend(site, shared));
+}
+
+function frontend(site: Site, tenants: readonly Tenant[]): readonly string[] {
+  const [{ place, contract }] = tenants as [Tenant];
+  const { host, port } = place.address;
+  const isStream = place.kind === 'tcp' || place.kind === 'tls';
+  const pairs = place.kind === 'redirect' ? [] : tenants.flatMap((one) => one.contract.tls?.certificates ?? []);
+  const bind = [
+    `bind ${addressText(place.address)}`,
+    ...(host === '::' ? ['v4v6'] : []),
+    ...(pairs.length > 0 ? ['ssl ssl-min-ver TLSv1.2'] : []),
+    ...new Set(pairs.map((pair) => `crt '${linkOf(site, pair)}'`)),
+    ...(place.kind === 'https' ? [contract.tls?.http2 === false ? 'alpn http/1.1' : 'alpn h2,http/1.1'] : []),
+  ];
+  const head = [`frontend idunn:${site.fleet}:${host}:${port}`, bind.join(' ')];
+  if (isStream) {
+    const idleMs = Math.max(...tenants.map((one) => one.contract.idleMs));
+    const name = place.kind === 'tls' ? ['tcp-request session set-var(sess.name) ssl_fc_sni,lower'] : [];
+    return [
+      ...head,
+      'mode tcp',
+      'option tcplog',
+      `timeout client ${idleMs}`,
+      ...name,
+      ...choices(site, tenants, 'sess'),
+    ];
+  }
+  return [
+    ...head,
+    'mode http',
+    'option httplog',
+    'timeout client 300s',
+    'timeout http-request 30s',
+    'timeout http-keep-alive 75s',
+    `http-after-response set-header connection close if { date(0,ms),sub(proc.${stemOf(site)}_closing) lt 0 } !{ status 101 }`,
+    'http-request set-var(txn.name) \'req.hdr(host),lower,regsub("[.]?(:[0-9]*)?$",)\'',
+    ...(place.kind === 'redirect' ? redirects(tenants) : choices(site, tenants, 'txn')),
+  ];
+}
+
+/** Each name with the condition that takes it: exact names first, then those with `*.`, then the rest. */
+function byName(tenants: readonly Tenant[], scope: string): readonly (readonly [string, readonly Tenant[]])[] {
+  const namesOf = ({ place }: Tenant): readonly string[] => (place.names.length === 0 ? [''] : place.names);
+  const rank = (name: string): number => (name === '' ? 2 : name.startsWith('*') ? 1 : 0);
+  const conditionOf = (name: string): string => {
+    if (name === '') return 'TRUE';
+    if (!name.startsWith('*')) return `{ var(${scope}.name) -m str ${name} }`;
+    return `{ var(${scope}.name) -m reg '^[^.]+${name.slice(1).replaceAll('.', '[.]')}$' }`;
+  };
+  return [...new Set(tenants.flatMap(namesOf))]
+    .sort((one, other) => rank(one) - rank(other))
+    .map((name) => [conditionOf(name), tenants.filter((tenant) => namesOf(tenant).includes(name))]);
+}
+
+const redirects = (tenants: readonly Tenant[]): readonly string[] => [
+  ...byName(tenants, 'txn').map(([named, [first]]) => {
+    const port = first?.contract.listen.port === 443 ? '' : `:${first?.contract.listen.port}`;
+    return `http-request redirect code 308 location https://%[var(txn.name)]${port}%[pathq] if ${named}`;
+  }),
+  'http-request return status 421',
+];
+
+/** The path as the most lenient service would read it. One that cannot be decoded has no reading. */
+const READING = `'path,regsub("%(25)+","%",g),url_dec,regsub("[\\\\\\\\]",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)'`;
+
+/** The name first, then the longest prefix. A path that a service could take for another route's is refused. */
+function choices(site: Site, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
+  const own = (status: number): string => `use_backend idunn:${site.fleet}::${status}`;
+  const rules = byName(tenants, scope).flatMap(([named, sharing]) => {
+    const to = ({ contract }: Tenant): string => `use_backend ${backendOf(site, contract.name)} if ${named}`;
+    const prefixed = sharing
+      .flatMap((tenant) => tenant.place.prefixes.map((prefix) => ({ prefix, tenant })))
+      .sort((one, other) => other.prefix.length - one.prefix.length);
+    const rest = sharing.find(({ place }) => place.prefixes.length === 0);
+    const ambiguous = [
+      '!{ var(txn.reading) -m found }',
+      "{ var(txn.reading) -m reg '/[.][.]?([/#?]|$)' }",
+      "{ path -m reg '^/[/\\\\]' }",
+      ...prefixed.map(({ prefix }) => `${under(prefix, 'var(txn.reading)')} !${under(prefix)}`),
+    ];
+    return [
+      ...(prefixed.length === 0 ? [] : ambiguous.map((condition) => `${own(400)} if ${named} ${condition}`)),
+      ...prefixed.map(({ prefix, tenant }) => `${to(tenant)} ${under(prefix)}`),
+      rest === undefined ? `${own(404)} if ${named}` : to(rest),
+    ];
+  });
+  if (scope === 'sess') return rules;
+  const hasPrefixes = tenants.some(({ place }) => place.prefixes.length > 0);
+  const prepare = [`http-request set-var(txn.reading) ${READING}`, 'http-request del-header x-forwarded-prefix'];
+  return [...(hasPrefixes ? prepare : []), ...rules, own(421)];
+}
+
+/** What a frontend answers by itself. */
+export const ownAnswers = ({ fleet }: Site): readonly (readonly string[])[] =>
+  [400, 404, 421].map((status) => [
+    `backend idunn:${fleet}::${status}`,
+    'mode http',
+    `http-request return status ${status}`,
+  ]);

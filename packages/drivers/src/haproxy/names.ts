@@ -1,0 +1,41 @@
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import type { RouteMember } from '@idunn/authority';
+import type { HaproxySettings, RouteTls } from '@idunn/release';
+
+/** One fleet's share of a HAProxy. Several fleets may use the same. */
+export interface Site extends HaproxySettings {
+  readonly fleet: string;
+}
+
+export const shortDigest = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+
+export const fileOf = ({ directory, fleet }: Site, ending: string): string =>
+  join(directory, `idunn-${fleet}.${ending}`);
+
+/** A link to the certificate. HAProxy looks for the key under the same name with `.key`. */
+export const linkOf = (site: Site, pair: RouteTls['certificates'][number]): string =>
+  fileOf(site, `${shortDigest([pair.certificate, pair.key])}.pem`);
+
+export const backendOf = ({ fleet }: Site, route: string): string => `idunn:${fleet}:${route}`;
+
+/** What the names of the fleet's variables and Lua actions begin with; a variable's name may have no hyphen. */
+export const stemOf = ({ fleet }: Site): string => `idunn_${shortDigest(fleet)}`;
+
+/** What the names of one route's variables begin with. */
+export const variablesOf = ({ fleet }: Site, route: string): string => `proc.idunn_${shortDigest([fleet, route])}`;
+
+/** A server is one activation, and its name says which. So HAProxy itself tells whom it serves. */
+export const serverOf = ({ activation, incarnation }: RouteMember): string =>
+  `${activation}:${incarnation.replace('@', ':')}`;
+
+/** `null` of a server that Idunn did not name. */
+export function launchOf(server: string): Omit<RouteMember, 'backend'> | null {
+  const [, activation, target, hex] = /^([^:]+):([^:]+):sha256:([0-9a-f]{64})$/.exec(server) ?? [];
+  if (activation === undefined) return null;
+  return { incarnation: `${target}@sha256:${hex}` as RouteMember['incarnation'], activation };
+}
+
+/** In the answer to an observation: the server that gave it. */
+export const MEMBER_HEADER = 'idunn-member';

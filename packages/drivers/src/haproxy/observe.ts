@@ -1,0 +1,87 @@
+import { connect } from 'node:net';
+import type { RouteObservation } from '@idunn/authority';
+import { type Evidence, type Outcome, ok, pause, seen, unknown } from '@idunn/kernel';
+import { nameToAsk, reachable, type Snapshot } from '@idunn/router';
+import type { ProxyOptions } from '../proxies/port.ts';
+import { routeStateOf } from '../proxies/records.ts';
+import { requestThroughRoute } from '../router/observe.ts';
+import type { Master } from './master.ts';
+import { launchOf, MEMBER_HEADER, type Site, shortDigest, variablesOf } from './names.ts';
+
+const OBSERVE_MS = 5_000;
+const LOOK_MS = 5;
+
+interface Observed {
+  readonly site: Site;
+  readonly master: Master;
+}
+
+/** Sets one of the route's variables, and answers the worker that has it. */
+async function note({ site, master }: Observed, route: string, name: string, text: string): Promise<Outcome<number>> {
+  const processes = await master.processes();
+  if (!processes.ok) return processes;
+  const told = await master.tell(processes.value.current, `set var ${variablesOf(site, route)}_${name} str(${text})`);
+  return told.ok ? ok(processes.value.current) : told;
+}
+
+/** HAProxy names the server in its answer to the request that has our nonce. */
+export async function observeRequest(
+  { timers, ids, redact }: ProxyOptions,
+  observed: Observed,
+  served: Snapshot,
+  { path, host }: { readonly path: string; readonly host: string | undefined },
+): Promise<Evidence<RouteObservation>> {
+  const nonce = shortDigest(ids.fresh('observe'));
+  const noted = await note(observed, served.contract.name, 'nonce', nonce);
+  if (!noted.ok) return unknown(noted.refusal.reason);
+  const { tls, prefixes: [prefix] = [] } = served.contract;
+  const blank = { names: [], validFromMs: null, expiresAtMs: null, problem: null };
+  const state = routeStateOf(
+    served,
+    tls?.certificates.map(({ certificate }) => ({ ...blank, file: certificate })) ?? [],
+  );
+  // The health path is the one that the service sees, so the backend puts it in place of the prefix that led there.
+  const asked = { path: prefix === undefined ? path : `${prefix}/`, host };
+  const glimpse = await requestThroughRoute(state, asked, nonce + path, OBSERVE_MS, timers);
+  if (glimpse.kind === 'failed') return unknown(glimpse.because);
+  const launch = launchOf(String(glimpse.headers[MEMBER_HEADER]));
+  if (launch === null) return unknown(`no member answered: HAProxy answered ${glimpse.status}`);
+  const body = glimpse.body === null ? null : await redact(launch.activation, glimpse.body);
+  return seen({ incarnation: launch.incarnation, status: glimpse.status, body });
+}
+
+/** HAProxy notes the server of each stream that it has connected. Ours sees to it that there is one. */
+export async function observeStream(
+  { timers }: ProxyOptions,
+  observed: Observed,
+  { contract }: Snapshot,
+): Promise<Evidence<RouteObservation>> {
+  const { site, master } = observed;
+  const reached = `${variablesOf(site, contract.name)}_reached`;
+  const cleared = await note(observed, contract.name, 'reached', 'nobody');
+  if (!cleared.ok) return unknown(cleared.refusal.reason);
+  const place = { host: reachable(contract.listen.host), port: contract.listen.port };
+  const servername = nameToAsk(contract.names) ?? '';
+  const socket =
+    contract.tls === null
+      ? connect(place)
+      : process.getBuiltinModule('node:tls').connect({ ...place, servername, rejectUnauthorized: false });
+  let because = 'no member could be connected to';
+  socket.resume().on('error', (error: Error) => {
+    because = error.message;
+  });
+  try {
+    for (let waitedMs = 0; waitedMs < OBSERVE_MS; waitedMs += LOOK_MS) {
+      const wasOver = socket.destroyed;
+      const noted = await master.variables(cleared.value, reached);
+      if (!noted.ok) return unknown(noted.refusal.reason);
+      const launch = launchOf(noted.value[0] ?? '');
+      if (launch !== null) return seen({ incarnation: launch.incarnation, status: null, body: null });
+      if (wasOver) break;
+      await pause(timers, LOOK_MS);
+    }
+    return unknown(because);
+  } finally {
+    socket.destroy();
+  }
+}

@@ -1,0 +1,67 @@
+import type { RouteMember, RouteState } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { addressText, type Snapshot } from '@idunn/router';
+import { routeStateOf } from '../proxies/records.ts';
+import { certificatesOf } from './certificates.ts';
+import type { Master, StatRow } from './master.ts';
+import { backendOf, fileOf, launchOf, type Site, serverOf, shortDigest, variablesOf } from './names.ts';
+import { fileStanding } from './own-files.ts';
+
+export const isServer = (row: StatRow): boolean => row['svname'] !== 'BACKEND';
+export const takesRequests = (row: StatRow): boolean =>
+  isServer(row) && !/^(?:MAINT|DRAIN|DOWN)/.test(row['status'] ?? '') && row['weight'] !== '0';
+
+/** What the current worker serves. The record gives only the contract, once HAProxy has named its digest. */
+export async function readRoute(site: Site, master: Master, served: Snapshot): Promise<Outcome<RouteState>> {
+  const { contract } = served;
+  const processes = await master.processes();
+  if (!processes.ok) return processes;
+  const { current } = processes.value;
+  const loaded = await master.variables(current, `${variablesOf(site, contract.name)}_contract`);
+  if (!loaded.ok) return loaded;
+  if (loaded.value[0] !== shortDigest(contract)) {
+    const reason = `HAProxy has not loaded route ${contract.name} as ${fileOf(site, 'cfg')} should have it.`;
+    return refused(refusal('haproxy-not-reloaded', reason));
+  }
+  const rows = await master.stat(current, backendOf(site, contract.name));
+  if (!rows.ok) return rows;
+  const certificates = await certificatesOf(site, master, current, [contract]);
+  if (!certificates.ok) return certificates;
+  const serving = rows.value.filter(takesRequests);
+  const members = serving.flatMap(({ svname = '', addr = '' }): RouteMember[] => {
+    const launch = launchOf(svname);
+    const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(addr) ?? [];
+    // At another address, whatever answers is not that member.
+    const known = served.members.find((member) => serverOf(member) === svname);
+    if (launch === null || (known !== undefined && addressText(known.backend) !== addr)) return [];
+    return [{ ...launch, backend: { host, port: Number(port) } }];
+  });
+  const amiss = amissOf(site, served, serving, rows.value);
+  return ok({
+    ...routeStateOf(
+      served,
+      certificates.value.map(({ state }) => state),
+    ),
+    members,
+    ...(amiss === null ? {} : { amiss }),
+  });
+}
+
+function amissOf(
+  site: Site,
+  served: Snapshot,
+  serving: readonly StatRow[],
+  all: readonly StatRow[],
+): NonNullable<RouteState['amiss']> | null {
+  const list = (servers: readonly (readonly [string, string])[]): string =>
+    servers.map(([name, address]) => `${name.split(':')[0]} at ${address}`).join(', ') || 'nobody';
+  const is = list(serving.map(({ svname = '', addr = '' }) => [svname, addr]));
+  const should = list(served.members.map((member) => [serverOf(member), addressText(member.backend)]));
+  if (is !== should) {
+    const wasTold = served.members.every((member) => all.some(({ svname }) => svname === serverOf(member)));
+    return { kind: wasTold ? 'edited' : 'lagging', because: `HAProxy sends requests to ${is}, not to ${should}` };
+  }
+  const standing = fileStanding(site);
+  if (standing === 'own') return null;
+  return { kind: 'edited', because: `${fileOf(site, 'cfg')} was ${standing === 'edited' ? 'edited' : 'deleted'}` };
+}

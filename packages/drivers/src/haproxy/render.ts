@@ -1,0 +1,146 @@
+import type { RouteMember } from '@idunn/authority';
+import type { RouteContract } from '@idunn/release';
+import { addressText, OBSERVE_HEADER, type Snapshot } from '@idunn/router';
+import { frontends, ownAnswers, under } from './frontends.ts';
+import { backendOf, fileOf, MEMBER_HEADER, type Site, serverOf, shortDigest, stemOf, variablesOf } from './names.ts';
+
+export interface Configuration {
+  readonly text: string;
+  /** Digest of all but the servers. HAProxy keeps it in a variable; while it is the same, no reload is needed. */
+  readonly shape: string;
+}
+
+const FIRST_BYTE_MS = 300_000;
+const FORWARDED = ['forwarded', ...['for', 'proto', 'host', 'port'].map((name) => `x-forwarded-${name}`)];
+
+export function render(site: Site, served: readonly Snapshot[]): Configuration {
+  const contracts = served.map(({ contract }) => contract);
+  const sections = (servers: (snapshot: Snapshot) => readonly string[], shape: string) => [
+    [
+      'global',
+      `lua-load '${fileOf(site, 'lua')}'`,
+      `set-var proc.${stemOf(site)}_shape str(${shape})`,
+      `set-var proc.${stemOf(site)}_closing int(0)`,
+      ...contracts.flatMap((contract) => {
+        const variables = variablesOf(site, contract.name);
+        return [`set-var ${variables}_contract str(${shortDigest(contract)})`, `set-var ${variables}_until int(0)`];
+      }),
+    ],
+    // Nothing of the operator's defaults applies: a retry on 503, say, would repeat a write.
+    ['defaults', 'log global', 'option dontlognull', 'timeout connect 5s', 'timeout server 300s'],
+    ...frontends(site, contracts),
+    ...ownAnswers(site),
+    ...served.map((snapshot) => [...backend(site, snapshot.contract), ...servers(snapshot)]),
+  ];
+  const shape = shortDigest([sections(() => [], ''), holdScript(site)]);
+  const servers = ({ contract, members }: Snapshot): readonly string[] =>
+    members.map((member) => `server ${serverLine(contract, member)}`);
+  return {
+    shape,
+    text: sections(servers, shape)
+      .map((lines) => `\n${lines.join('\n  ')}\n`)
+      .join(''),
+  };
+}
+
+/** The same words serve in the file and in `add server`. */
+export const serverLine = ({ serviceProtocol, proxyProtocol, limits }: RouteContract, member: RouteMember): string =>
+  [
+    `${serverOf(member)} ${addressText(member.backend)}`,
+    ...(serviceProtocol === 'h2c' ? ['proto h2'] : []),
+    ...(proxyProtocol ? ['send-proxy-v2'] : []),
+    ...(limits?.connections === undefined ? [] : [`maxconn ${limits.connections}`]),
+  ].join(' ');
+
+function backend(site: Site, contract: RouteContract): readonly string[] {
+  const { name, holdMs, idleMs } = contract;
+  const variables = variablesOf(site, name);
+  // A stream's rule would wait for `date` to change, so it reads the time from a variable.
+  const isHeld = `{ ${contract.protocol === 'tcp' ? 'var(txn.now)' : 'date(0,ms)'},sub(${variables}_until) lt 0 }`;
+  const hold = `lua.${stemOf(site)}_hold ${variables} ${holdMs} ${contract.holdRequests} if ${isHeld}`;
+  const head = [
+    `backend ${backendOf(site, name)}`,
+    `mode ${contract.protocol}`,
+    'balance roundrobin',
+    // A refused connection is tried again each second, so a request outlasts the restart of a member that died.
+    `retries ${Math.ceil(holdMs / 1_000)}`,
+    'option redispatch 1',
+    `timeout queue ${holdMs}`,
+    `timeout tunnel ${idleMs}`,
+  ];
+  if (contract.protocol === 'tcp') {
+    return [
+      ...head,
+      `tcp-request inspect-delay ${holdMs + 1_000}`,
+      'tcp-request content set-var(txn.now) date(0,ms)',
+      `tcp-request content ${hold}`,
+      'tcp-request content reject if { var(txn.full) -m found }',
+      `tcp-response content set-var(${variables}_reached) srv_name`,
+    ];
+  }
+  return [
+    ...head,
+    `timeout server ${contract.limits?.firstByteMs ?? FIRST_BYTE_MS}`,
+    'stick-table type string len 200 size 1k expire 1m store conn_cur',
+    `http-request ${hold}`,
+    'http-request return status 503 hdr retry-after 1 if { var(txn.full) -m found }',
+    `http-request set-var(txn.observed) bool(1) if { req.fhdr(${OBSERVE_HEADER}),bytes(0,16),strcmp(${variables}_nonce) eq 0 }`,
+    ...forwarded(contract),
+    ...stripping(contract),
+    `http-request set-pathq %[req.fhdr(${OBSERVE_HEADER}),bytes(16)] if { var(txn.observed) -m found }`,
+    `http-request del-header ${OBSERVE_HEADER}`,
+    // A hold waits for the requests that have no answer yet, so it must tell these from them.
+    'http-response track-sc2 srv_name if { status 101 } || { res.hdr(content-type) -m beg text/event-stream application/grpc }',
+    `http-response lua.${stemOf(site)}_failed ${variables} if { res.hdr(idunn-rejected) -m found }`,
+    `http-response set-header ${MEMBER_HEADER} %[srv_name] if { var(txn.observed) -m found }`,
+  ];
+}
+
+function forwarded({ trustedProxies = ['127.0.0.0/8', '::1'], tls }: RouteContract): readonly string[] {
+  const values = { proto: tls === null ? 'http' : 'https', host: '%[req.hdr(host)]', port: '%[dst_port]' };
+  return [
+    ...trustedProxies.map((range) => `acl trusted src ${range}`),
+    ...FORWARDED.map((name) => `http-request del-header ${name}${trustedProxies.length > 0 ? ' unless trusted' : ''}`),
+    'option forwardfor',
+    ...Object.entries(values).map(
+      ([name, value]) =>
+        `http-request set-header x-forwarded-${name} ${value} unless { req.hdr(x-forwarded-${name}) -m found }`,
+    ),
+  ];
+}
+
+function stripping({ stripPrefix, prefixes = [] }: RouteContract): readonly string[] {
+  if (stripPrefix !== true) return [];
+  const longestFirst = prefixes.toSorted((one, other) => other.length - one.length);
+  return [
+    ...longestFirst
+      .toReversed()
+      .map((prefix) => `http-request set-header x-forwarded-prefix ${prefix} if ${under(prefix)}`),
+    `http-request replace-path '^(${longestFirst.join('|').replaceAll('.', '[.]')})(/|$)(.*)' '/\\3'`,
+    "http-request return status 400 if { path -m reg '^/[/\\\\]' }",
+  ];
+}
+
+/** HAProxy has no rule that waits for a variable. Lua runs only during a hold, which ends by HAProxy's own clock. */
+export const holdScript = (site: Site): string => `-- Written by Idunn: holds requests while a route switches.
+local function get(txn, name) return txn:get_var(name) or 0 end
+local function add(txn, name, n) txn:set_var(name, get(txn, name) + n) end
+
+core.register_action('${stemOf(site)}_failed', { 'http-res' }, function(txn, route) add(txn, route .. '_failed', 1) end, 1)
+
+core.register_action('${stemOf(site)}_hold', { 'http-req', 'tcp-req' }, function(txn, route, longest, most)
+  if get(txn, route .. '_waiting') >= tonumber(most) then
+    add(txn, route .. '_failed', 1)
+    return txn:set_var('txn.full', true)
+  end
+  add(txn, route .. '_held', 1)
+  add(txn, route .. '_waiting', 1)
+  local from, waited = txn.f:date(0, 'ms'), 0
+  while from + waited < get(txn, route .. '_until') and waited < tonumber(longest) do
+    core.msleep(waited < 200 and 4 or 20)
+    waited = txn.f:date(0, 'ms') - from
+  end
+  add(txn, route .. '_waiting', -1)
+  txn:set_var(route .. '_longest', math.max(waited, get(txn, route .. '_longest')))
+end, 3)
+`;

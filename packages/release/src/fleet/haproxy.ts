@@ -1,0 +1,28 @@
+import { z } from 'zod';
+
+/** Where this machine's HAProxy is. */
+export interface HaproxySettings {
+  /** Its master socket (`-S`). */
+  readonly socket: string;
+  /** A directory that it reads (`-f`), in which Idunn keeps its files. */
+  readonly directory: string;
+  readonly program: string;
+  /** The port on loopback at which it reaches the router, for the routes of a region. */
+  readonly router_port: number;
+}
+
+const path = z
+  .string()
+  .max(4_096)
+  .regex(/^\/[^'"\\;\p{Cc}]*$/u, 'an absolute path without quotes, \\ or ;');
+
+export const haproxyTable = z.strictObject({
+  socket: path.default('/run/haproxy-master.sock'),
+  directory: path.default('/etc/haproxy/idunn'),
+  program: path.default('/usr/sbin/haproxy'),
+  router_port: z.int().min(1).max(65_535).default(18_999),
+});
+
+/** Without a `[haproxy]` table, the places are Debian's. */
+export const haproxyOf = (fleet: { readonly haproxy?: HaproxySettings }): HaproxySettings =>
+  fleet.haproxy ?? haproxyTable.parse({});
