@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { regionJoined, regionMoves, status } from '@idunn/client/schemas';
@@ -16,7 +17,7 @@ const write = (id: string): string =>
 /** Writes through the host's HAProxy while `act` runs. One failed request rejects; every write must be kept. */
 async function whileWriting<T>(host: Host, name: string, act: () => Promise<T>): Promise<T> {
   const loop = `n=0; until [ -e /run/${name} ] || [ $n = 900 ]; do n=$((n+1)); ${write(`${name}$n`)}; sleep 0.05; done`;
-  const acting = act().finally(() => host.sh(`touch /run/${name}`));
+  const acting = act().finally(() => writeFileSync(host.path(`/run/${name}`), ''));
   const [result, ids] = await Promise.all([acting, host.sh(loop)]);
   const stored = await host.sh(`curl -fsS '${EVENTS}?limit=1000'`);
   assert.deepEqual(

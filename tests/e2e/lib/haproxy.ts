@@ -50,7 +50,7 @@ export async function startHaproxy(
   await mkdir(settings.directory);
   const admin = join(directory, 'admin.sock');
   await writeFile(main, `global\n  nbthread ${options.threads ?? 2}\n  maxconn 1000\n  stats socket ${admin}\n`);
-  let master: ChildProcess | null = null;
+  let master: ChildProcess | undefined;
   const haproxy: TestHaproxy = {
     directory,
     main,
@@ -72,7 +72,7 @@ export async function startHaproxy(
       }, Number.isInteger);
     },
     async stop() {
-      if (master === null || master.exitCode !== null || master.signalCode !== null) return;
+      if (master === undefined || master.exitCode !== null || master.signalCode !== null) return;
       master.kill('SIGTERM');
       await once(master, 'exit');
     },

@@ -1,4 +1,4 @@
-import type { RouteMember, RoutePort, Staged } from '@idunn/authority';
+import type { RoutePort, Staged } from '@idunn/authority';
 import { digestJson, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { ListenAddress, RouteContract } from '@idunn/release';
 import { nameToAsk, type Snapshot } from '@idunn/router';
@@ -39,7 +39,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
 
   /** `null`: HAProxy serves it so already. */
   async function stageFront(target: string, contract: RouteContract): Promise<Outcome<Staged | null>> {
-    const incarnation = `${target}@${digestJson('router')}` as RouteMember['incarnation'];
+    const incarnation = `${target}@${digestJson('router')}` as const;
     const isRecorded = shortDigest(servedOf(contract.name)?.contract ?? null) === shortDigest(contract);
     const state = isRecorded ? await haproxy.read(contract.name) : null;
     if (state?.kind === 'seen' && state.value.amiss === undefined) return ok(null);

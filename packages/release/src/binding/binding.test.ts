@@ -175,7 +175,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
     '[endpoint]',
     '[[external_capability]]\nname = "c"\nschema = "c/1"\nendpoint = "e"\n[endpoint]',
   ],
-  'route.driver': ['[route]', '[route]\ndriver = "haproxy"'],
   'route.protocol': ['[route]', '[route]\nprotocol = "tcp"'],
   trust: ['[endpoint]', '[trust]\nanchors = "/a"\n[endpoint]'],
 };

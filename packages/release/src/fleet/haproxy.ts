@@ -24,5 +24,5 @@ export const haproxyTable = z.strictObject({
 });
 
 /** Without a `[haproxy]` table, the places are Debian's. */
-export const haproxyOf = (fleet: { readonly haproxy?: HaproxySettings }): HaproxySettings =>
+export const haproxyOf = (fleet: { readonly haproxy?: HaproxySettings | undefined }): HaproxySettings =>
   fleet.haproxy ?? haproxyTable.parse({});

@@ -1,8 +1,10 @@
-import type { ProxyRules } from './rules.ts';
+import { type ProxyRules, unlessIp } from './rules.ts';
 
 export const haproxyRules: ProxyRules = {
   unmet: (route, said) => ({
     'route.configuration': said('route.configuration') && 'a fleet has one file; name haproxy.directory in fleet.toml',
+    'route.listen.host': unlessIp(route.listen.host),
+    'route.redirect.host': unlessIp(route.redirect?.host),
     'route.tls.acme': route.tls?.acme === true && 'Idunn cannot answer challenges there; name a certificate and key',
     'route.hold_bytes': said('route.hold_bytes') && !said('region') && 'it keeps one buffer for each held request',
     'route.limits.body_bytes':

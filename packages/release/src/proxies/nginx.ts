@@ -1,10 +1,6 @@
-import { z } from 'zod';
 import { isNginxPath, NGINX_PATH } from '../fleet/nginx.ts';
-import type { ProxyRules } from './rules.ts';
+import { type ProxyRules, unlessIp } from './rules.ts';
 
-const ip = z.union([z.ipv4(), z.ipv6()]);
-const unlessIp = (host: string | undefined): string | false =>
-  host !== undefined && !ip.safeParse(host).success && 'it needs an IP address';
 const unlessPlain = (path: string | undefined): string | false =>
   path !== undefined && !isNginxPath(path) && `it needs ${NGINX_PATH}`;
 

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import type { Binding } from '../binding/schema.ts';
 import type { ProxyContract } from '../model/drivers.ts';
 
@@ -14,3 +15,9 @@ export interface ProxyRules {
   /** Asked only for a route of which nothing is unmet. */
   contract(route: BoundRoute): ProxyContract;
 }
+
+const ip = z.union([z.ipv4(), z.ipv6()]);
+
+/** A host goes into the proxy's configuration as it is written. */
+export const unlessIp = (host: string | undefined): string | false =>
+  host !== undefined && !ip.safeParse(host).success && 'it needs an IP address';
