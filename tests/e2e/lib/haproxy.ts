@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -50,7 +50,7 @@ export async function startHaproxy(
   await mkdir(settings.directory);
   const admin = join(directory, 'admin.sock');
   await writeFile(main, `global\n  nbthread ${options.threads ?? 2}\n  maxconn 1000\n  stats socket ${admin}\n`);
-  let master: ChildProcess | undefined;
+  let end = (): Promise<void> => Promise.resolve();
   const haproxy: TestHaproxy = {
     directory,
     main,
@@ -64,18 +64,18 @@ export async function startHaproxy(
       const own = [PROGRAM, '-W', '-S', settings.socket, '-f', main, '-f', settings.directory] as const;
       const [program, ...words] = [...(options.before ?? []), ...own];
       const started = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] });
-      master = started;
+      const exited = once(started, 'exit');
+      end = async () => {
+        started.kill('SIGTERM');
+        await exited;
+      };
       const said = text(started.stderr);
       await until(async () => {
         if (started.exitCode !== null) throw new Error(`HAProxy did not start: ${await said}`);
         return haproxy.worker();
       }, Number.isInteger);
     },
-    async stop() {
-      if (master === undefined || master.exitCode !== null || master.signalCode !== null) return;
-      master.kill('SIGTERM');
-      await once(master, 'exit');
-    },
+    stop: () => end(),
   };
   scope.after(async () => {
     await haproxy.stop();
