@@ -12,7 +12,7 @@ const BINDING = '/etc/idunn/bindings/ghostlight.toml';
 const EVENTS = 'http://127.0.0.1:8090/events';
 
 const write = (id: string): string =>
-  `curl -fsS -o /dev/null -H content-type:application/json -d "{\\"id\\":\\"${id}\\",\\"text\\":\\"t\\"}" ${EVENTS}; echo ${id}`;
+  `curl -fsS -o /dev/null --json "{\\"id\\":\\"${id}\\",\\"text\\":\\"t\\"}" ${EVENTS}; echo ${id}`;
 
 /** Writes through the host's HAProxy while `act` runs. One failed request rejects; every write must be kept. */
 async function whileWriting<T>(host: Host, name: string, act: () => Promise<T>): Promise<T> {

@@ -184,6 +184,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/database-copies/guard/main.ts`, rule: 'write', because: 'tells its starter that it serves' },
   { path: `${drivers}/runner/descriptors.ts`, rule: 'write', because: 'opens /dev/null' },
   { path: `${drivers}/file-copies/mirror.ts`, rule: 'write', because: 'makes the copies of stores of files' },
+  { path: `${drivers}/haproxy/own-files.ts`, rule: 'write', because: 'keeps the files that HAProxy reads' },
   { path: `${drivers}/nginx/holds.ts`, rule: 'write', because: 'marks held routes, and keeps their socket' },
   { path: `${drivers}/nginx/links.ts`, rule: 'write', because: 'keeps the links that nginx resolves' },
   { path: `${drivers}/nginx/program.ts`, rule: 'write', because: 'writes the configuration that nginx tries' },

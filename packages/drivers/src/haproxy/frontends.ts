@@ -41,6 +41,7 @@ function frontend(site: Site, tenants: readonly Tenant[]): readonly string[] {
       ...choices(site, tenants, 'sess'),
     ];
   }
+  const isClosing = `{ date(0,ms),sub(proc.${stemOf(site)}_closing) lt 0 }`;
   return [
     ...head,
     'mode http',
@@ -48,7 +49,7 @@ function frontend(site: Site, tenants: readonly Tenant[]): readonly string[] {
     'timeout client 300s',
     'timeout http-request 30s',
     'timeout http-keep-alive 75s',
-    `http-after-response set-header connection close if { date(0,ms),sub(proc.${stemOf(site)}_closing) lt 0 } !{ status 101 }`,
+    `http-after-response set-header connection close if ${isClosing} !{ status 101 }`,
     'http-request set-var(txn.name) \'req.hdr(host),lower,regsub("[.]?(:[0-9]*)?$",)\'',
     ...(place.kind === 'redirect' ? redirects(tenants) : choices(site, tenants, 'txn')),
   ];

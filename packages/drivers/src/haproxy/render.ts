@@ -11,6 +11,7 @@ export interface Configuration {
 }
 
 const FIRST_BYTE_MS = 300_000;
+const STREAMING_TYPES = 'text/event-stream application/grpc';
 const FORWARDED = ['forwarded', ...['for', 'proto', 'host', 'port'].map((name) => `x-forwarded-${name}`)];
 
 export function render(site: Site, served: readonly Snapshot[]): Configuration {
@@ -78,19 +79,20 @@ function backend(site: Site, contract: RouteContract): readonly string[] {
       `tcp-response content set-var(${variables}_reached) srv_name`,
     ];
   }
+  const isObserved = `{ req.fhdr(${OBSERVE_HEADER}),bytes(0,16),strcmp(${variables}_nonce) eq 0 }`;
   return [
     ...head,
     `timeout server ${contract.limits?.firstByteMs ?? FIRST_BYTE_MS}`,
     'stick-table type string len 200 size 1k expire 1m store conn_cur',
     `http-request ${hold}`,
     'http-request return status 503 hdr retry-after 1 if { var(txn.full) -m found }',
-    `http-request set-var(txn.observed) bool(1) if { req.fhdr(${OBSERVE_HEADER}),bytes(0,16),strcmp(${variables}_nonce) eq 0 }`,
+    `http-request set-var(txn.observed) bool(1) if ${isObserved}`,
     ...forwarded(contract),
     ...stripping(contract),
     `http-request set-pathq %[req.fhdr(${OBSERVE_HEADER}),bytes(16)] if { var(txn.observed) -m found }`,
     `http-request del-header ${OBSERVE_HEADER}`,
     // A hold waits for the requests that have no answer yet, so it must tell these from them.
-    'http-response track-sc2 srv_name if { status 101 } || { res.hdr(content-type) -m beg text/event-stream application/grpc }',
+    `http-response track-sc2 srv_name if { status 101 } || { res.hdr(content-type) -m beg ${STREAMING_TYPES} }`,
     `http-response lua.${stemOf(site)}_failed ${variables} if { res.hdr(idunn-rejected) -m found }`,
     `http-response set-header ${MEMBER_HEADER} %[srv_name] if { var(txn.observed) -m found }`,
   ];
@@ -126,7 +128,9 @@ export const holdScript = (site: Site): string => `-- Written by Idunn: holds re
 local function get(txn, name) return txn:get_var(name) or 0 end
 local function add(txn, name, n) txn:set_var(name, get(txn, name) + n) end
 
-core.register_action('${stemOf(site)}_failed', { 'http-res' }, function(txn, route) add(txn, route .. '_failed', 1) end, 1)
+core.register_action('${stemOf(site)}_failed', { 'http-res' }, function(txn, route)
+  add(txn, route .. '_failed', 1)
+end, 1)
 
 core.register_action('${stemOf(site)}_hold', { 'http-req', 'tcp-req' }, function(txn, route, longest, most)
   if get(txn, route .. '_waiting') >= tonumber(most) then
