@@ -43,7 +43,7 @@ interface Reader {
  * Copies the output of units from the journal to their logs, which are rotated and redacted like all others. A copy is
  * named by the file of its bookmark, so that the next daemon goes on where this one died.
  */
-export class Journal {
+export class JournalCopier {
   readonly #timers: Timers;
   readonly #turns = new Turns();
   /** The copies that are to be followed, and who does so now. */

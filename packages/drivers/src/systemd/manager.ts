@@ -10,7 +10,7 @@ import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor
 import { Turns } from '../turns.ts';
 import { Bus, BusError, SYSTEM_BUS, type UnitProperty } from './bus.ts';
 import { faultOfProcess } from './confinement.ts';
-import { Journal } from './journal.ts';
+import { JournalCopier } from './journal.ts';
 import { dynamicNames, unitName, unitPath } from './names.ts';
 import { environmentText, holderProperties, unitProperties } from './unit.ts';
 import { exitOf, stateOf, type UnitFacts, unitSchema } from './unit-state.ts';
@@ -37,7 +37,7 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
       if (changed === null || changed === path) for (const listener of listeners) listener(name);
     }
   });
-  const journal = new Journal(timers);
+  const journal = new JournalCopier(timers);
   const turns = new Turns();
 
   const filesOf = (name: string) => activationFiles(runtime, name.replace(/\..*/, ''));

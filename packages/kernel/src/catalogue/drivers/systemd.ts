@@ -8,7 +8,7 @@ export const systemdErrors = entries({
     retry: 'final',
   },
   'unit-not-started': {
-    reason: 'systemd refused the unit, or could not set its process up.',
+    reason: 'The unit was refused by systemd, or its process could not be set up.',
     remedy: 'Read journalctl -u UNIT, and check the mounts, devices and user in the binding: docs/systemd.md.',
     blame: 'user',
     retry: 'final',
