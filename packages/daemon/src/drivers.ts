@@ -61,6 +61,7 @@ import {
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
+import { withImages } from './containers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
@@ -221,7 +222,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       },
     ],
   };
-  const local = createLocalReleaseService(releaseOptions);
+  const local = withImages(ground, createLocalReleaseService(releaseOptions));
   const release: ReleasePort = {
     ...local,
     // The files' bytes are what counts, at the very moment of planning.

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { type ManagerContract, nomadSettingsOf } from '@idunn/release';
+import { containersOn } from './containers.ts';
 import type { Ground } from './ground.ts';
 
 /** Both load the driver by `await import`: a fleet that does not use it never has it in memory. */
@@ -22,7 +23,10 @@ export const MANAGERS: Partial<Record<ManagerContract['driver'], ManagerEntry>> 
       }),
     trial: async ({ machine }) => (await import('@idunn/drivers/systemd')).trySystemd(machine.timers),
   },
-  // Containers
+  container: {
+    open: async (ground) => (await containersOn(ground)).manager,
+    trial: async (ground) => (await containersOn(ground)).trial(),
+  },
   // Nomad
   nomad: {
     async open({ fleet, directories: { runtime }, machine: { timers } }) {

@@ -47,7 +47,7 @@ export type * from './model/drivers.ts';
 export { PROTECTIONS } from './model/drivers.ts';
 export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
 export type * from './model/plan.ts';
-export { startKindOf } from './model/plan.ts';
+export { packagedOf, startKindOf } from './model/plan.ts';
 export type * from './model/prebuilt.ts';
 export type * from './model/sealed-release.ts';
 export type * from './model/secret.ts';

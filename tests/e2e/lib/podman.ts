@@ -2,9 +2,12 @@ import { execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
 import type { Scope } from './fleet.ts';
 import { until } from './until.ts';
 
@@ -29,7 +32,7 @@ export interface ImageOptions {
 export interface Podman {
   readonly socket: string;
   /** Runs its command line and answers the output. */
-  podman(...words: readonly string[]): Promise<string>;
+  readonly podman: (...words: readonly string[]) => Promise<string>;
   /** Makes and loads an image. `reference` is `NAME@sha256:…`, and no registry has it. */
   image(options?: ImageOptions): Promise<{ readonly id: string; readonly reference: string }>;
   /** Ends the API service, and leaves the containers running. */
@@ -42,6 +45,8 @@ export async function configurePodman(home: string): Promise<Readonly<Record<str
   const files = {
     CONTAINERS_CONF: `[containers]
 default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+pids_limit = 0
+keyring = false
 netns = "none"
 log_driver = "k8s-file"
 [network]
@@ -109,7 +114,42 @@ export async function startPodman(scope: Pick<Scope, 'after'>): Promise<Podman> 
 
 /** Writes an image as `docker save` does, and answers its id. */
 export async function writeImageArchive(archive: string, options: ImageOptions = {}, tag?: string): Promise<string> {
-  const work = await mkdtemp(`${archive}-`);
+  await using work = await mkdtempDisposable(`${archive}-`);
+  const config = await makeImage(work.path, options);
+  const name = `${sha256(config)}.json`;
+  const manifest = [{ Config: name, RepoTags: tag === undefined ? [] : [tag], Layers: ['layer.tar'] }];
+  await writeFile(join(work.path, name), config);
+  await writeFile(join(work.path, 'manifest.json'), JSON.stringify(manifest));
+  await run('tar', ['-C', work.path, '-cf', archive, 'layer.tar', name, 'manifest.json']);
+  return `sha256:${sha256(config)}`;
+}
+
+/** A registry on loopback that has this one image. Answers `NAME@sha256:…`. */
+export async function serveImage(scope: Pick<Scope, 'after'>, options: ImageOptions): Promise<string> {
+  await using work = await mkdtempDisposable('/tmp/ipod-');
+  const blobs = new Map<string, Uint8Array>();
+  const blob = (kind: string, bytes: Uint8Array) => {
+    const digest = `sha256:${sha256(bytes)}`;
+    blobs.set(digest, bytes);
+    return { mediaType: `application/vnd.docker.${kind}`, size: bytes.length, digest };
+  };
+  const text = (json: string): Uint8Array => new TextEncoder().encode(json);
+  const config = blob('container.image.v1+json', text(await makeImage(work.path, options)));
+  const layer = gzipSync(await readFile(join(work.path, 'layer.tar')), { level: 1 });
+  const layers = [blob('image.rootfs.diff.tar.gzip', layer)];
+  const mediaType = 'application/vnd.docker.distribution.manifest.v2+json';
+  const { digest } = blob('', text(JSON.stringify({ schemaVersion: 2, mediaType, config, layers })));
+  const server = createServer(({ url = '' }, answer) => {
+    const bytes = blobs.get(basename(url));
+    answer.writeHead(bytes === undefined && url !== '/v2/' ? 404 : 200, { 'content-type': mediaType }).end(bytes);
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  scope.after(async () => server.close().closeAllConnections());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}/served@${digest}`;
+}
+
+/** Writes `layer.tar` and answers the image's configuration. */
+async function makeImage(work: string, options: ImageOptions): Promise<string> {
   const root = join(work, 'root');
   await mkdir(root);
   await chmod(root, 0o755);
@@ -121,19 +161,12 @@ export async function writeImageArchive(archive: string, options: ImageOptions =
     await writeFile(join(root, path), text, { mode: 0o755 });
   }
   await run('tar', ['-C', root, '--mtime=@0', '--sort=name', '-cf', join(work, 'layer.tar'), '.']);
-  const config = JSON.stringify({
+  return JSON.stringify({
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
     os: 'linux',
     config: { Env: ['PATH=/usr/local/bin:/usr/bin:/bin'], ...options.config },
     rootfs: { type: 'layers', diff_ids: [`sha256:${sha256(await readFile(join(work, 'layer.tar')))}`] },
   });
-  const name = `${sha256(config)}.json`;
-  const manifest = [{ Config: name, RepoTags: tag === undefined ? [] : [tag], Layers: ['layer.tar'] }];
-  await writeFile(join(work, name), config);
-  await writeFile(join(work, 'manifest.json'), JSON.stringify(manifest));
-  await run('tar', ['-C', work, '-cf', archive, 'layer.tar', name, 'manifest.json']);
-  await rm(work, { recursive: true });
-  return `sha256:${sha256(config)}`;
 }
 
 const sha256 = (bytes: string | Uint8Array): string => createHash('sha256').update(bytes).digest('hex');

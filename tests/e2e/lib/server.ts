@@ -33,6 +33,8 @@ export interface ServerOptions {
   readonly hostname?: string;
   /** `2`, the default, as on today's distributions; `as-here` may be version 1 beside it. */
   readonly controlGroups?: 2 | 'as-here';
+  /** It may run containers of its own. They can have no limits there. */
+  readonly containers?: true;
   /** `false`: without the `idunn` command. */
   readonly idunn?: boolean;
 }
@@ -169,6 +171,8 @@ async function boot(disk: string, options: ServerOptions): Promise<Booted> {
     '--resolv-conf=off',
     // A sandbox of root's brings up a loopback of its own.
     '--capability=CAP_NET_ADMIN',
+    // A runtime filters a container's devices with a program of this call.
+    ...(options.containers ? ['--system-call-filter=bpf'] : []),
     ...(network === 'own' ? ['--private-network'] : []),
     ...(typeof network === 'function' ? [`--network-namespace-path=${await network()}`] : []),
     ...(hostname === undefined ? [] : [`--hostname=${hostname}`]),

@@ -88,6 +88,12 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/process/rehearsal/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
   { path: `${drivers}/user/tree.ts`, rule: 'write', because: 'gives trees that programs wrote to their users' },
   { path: `${drivers}/nomad/starter.ts`, rule: 'write', because: 'takes its orders before it becomes the program' },
+  {
+    path: `${drivers}/process/gate/in-container.ts`,
+    rule: 'write',
+    because: 'opens the log that a program appends to',
+  },
+  { path: `${drivers}/containers/spec.ts`, rule: 'write', because: 'makes the log and the stores that are mounted' },
   { path: `${drivers}/process/launch.ts`, rule: 'write', because: 'opens the log that a program appends to' },
   { path: `${drivers}/activations/log-file.ts`, rule: 'write', because: 'rotates logs' },
   { path: `${drivers}/activations/log-times.ts`, rule: 'write', because: 'notes when logs were written' },

@@ -19,6 +19,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['state', /^managed$/],
   ['state', /^firewall\.json(?:\.new)?$/],
   ['runtime', /^nomad$/],
+  ['state', /^images$/],
   ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
   ['state', /^(?:acme|packages|pushes|proxies|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];

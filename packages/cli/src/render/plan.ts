@@ -139,6 +139,11 @@ export function wordOf(word: Word): string {
 
 function startedBy(program: PlanAnswer['launch']['program']): string {
   if (program.kind === 'artifact') return packaged(program);
+  if (program.kind === 'image') {
+    const { image, entrypoint } = program;
+    const named = typeof image === 'string' ? `image ${image}` : `the image in artifact ${image.artifact}`;
+    return entrypoint === undefined ? named : `${entrypoint.join(' ')} of ${named}`;
+  }
   const { args = [], module } = program;
   const own = [...args, ...(module === undefined ? [] : [{ literal: module }])].map(wordOf);
   return `${[interpreterOf(program), ...own].join(' ')} runs ${packaged(program.entry)}`;

@@ -9,7 +9,14 @@ const systemd = z.object({
   devices: z.array(z.string()),
 });
 
-const container = z.object({ driver: z.literal('container') });
+const container = z.object({
+  driver: z.literal('container'),
+  network: z.string(),
+  mounts: z.array(z.object({ source: z.string(), destination: z.string(), writable: z.boolean() })),
+  devices: z.array(z.string()),
+  scratch: z.array(z.string()),
+  stores: z.array(z.object({ path: z.string(), mount: z.string() })),
+});
 
 const nomad = z.object({ driver: z.literal('nomad') });
 

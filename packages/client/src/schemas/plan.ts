@@ -27,6 +27,11 @@ const interpreted = {
 };
 const program = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('artifact'), ...packaged.shape }),
+  z.object({
+    kind: z.literal('image'),
+    image: z.union([z.string(), z.object({ artifact: z.string() })]),
+    entrypoint: z.exactOptional(z.array(z.string())),
+  }),
   z.discriminatedUnion('origin', [
     z.object({ ...interpreted, origin: z.literal('host'), path: z.string() }),
     z.object({ ...interpreted, origin: z.literal('input'), artifact: z.string() }),

@@ -6,6 +6,7 @@ import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { hasDynamicUser, removeBuilds } from '@idunn/release';
 import { removeCertificates } from '../certificates/removal.ts';
+import { collectImages } from '../containers.ts';
 import type { Drivers } from '../drivers.ts';
 import { DAEMON_KINDS, type Ground } from '../ground.ts';
 import { listRecords } from '../records.ts';
@@ -69,6 +70,7 @@ export async function removeBuildsOf(ground: Ground, { runner }: RemovalDrivers,
   const recorded = new Set((await listRecords(store, 'incarnation', target)).map(({ release }) => release.release));
   const { keyId } = authority.record;
   await removeBuilds({ target, directories, recorded, keyId, inputs, runner, clock: machine.clock });
+  await collectImages(ground);
 }
 
 /** Each user that has read repositories has object caches of its own. */

@@ -1,13 +1,15 @@
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import type {
-  HostInterpreter,
-  LaunchContract,
-  LaunchProgram,
-  LaunchValue,
-  SealedInterpreter,
-  StateContract,
+import {
+  type HostInterpreter,
+  type ImageProgram,
+  type LaunchContract,
+  type LaunchProgram,
+  type LaunchValue,
+  packagedOf,
+  type SealedInterpreter,
+  type StateContract,
 } from '@idunn/release';
 import { endpointSocketIn } from './activation-directory.ts';
 
@@ -42,16 +44,9 @@ export interface LaunchSite {
 
 /** Fills the slots of argv and environment. Pure; refuses a slot that has no value here. */
 export function launchWords(site: LaunchSite): Outcome<LaunchWords> {
-  const { program, becomes, cwd } = site.launch;
-  const file = packagedFile(program, site);
-  const { artifact } = program.kind === 'artifact' ? program : program.entry;
-  const root = site.artifactFile(artifact, cwd?.artifact === artifact ? cwd.path : '');
-  const own = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), site);
-  if (!own.ok) return own;
-  const head: readonly [string, ...string[]] =
-    program.kind === 'artifact'
-      ? [file]
-      : [interpreterFile(program, site.artifactFile), ...own.value, program.module ?? file];
+  const { program, becomes } = site.launch;
+  const head = program.kind === 'image' ? ok(imageHead(program, site)) : packagedHead(program, site);
+  if (!head.ok) return head;
   const tail = fillWords(site.launch.args, site);
   if (!tail.ok) return tail;
   const environment: Record<string, string> = {};
@@ -61,26 +56,48 @@ export function launchWords(site: LaunchSite): Outcome<LaunchWords> {
     environment[name] = word.value;
   }
   return ok({
-    argv: [...head, ...tail.value],
+    argv: [...head.value.argv, ...tail.value],
     environment: {
       ...environment,
       IDUNN_ACTIVATION: site.activation.activation,
       IDUNN_ACTIVATION_DIRECTORY: site.activationDirectory,
     },
-    entry: (becomes ?? program).kind === 'artifact' ? null : packagedFile(becomes ?? program, site),
-    cwd: root === file ? dirname(file) : root,
+    entry: (becomes ?? program).kind === 'interpreter' ? packagedFile(becomes ?? program, site) : null,
+    cwd: head.value.cwd,
     ...(becomes === undefined ? {} : { becomes: becomingWords(becomes, site) }),
   });
 }
 
+type Head = Pick<LaunchWords, 'argv' | 'cwd'>;
+
+/** The first word is the image's name or its archive. Its manager puts the image's own words there. */
+const imageHead = (program: ImageProgram, site: LaunchSite): Head => ({
+  argv: [typeof program.image === 'string' ? program.image : packagedFile(program, site)],
+  cwd: '/',
+});
+
+function packagedHead(program: Exclude<LaunchProgram, ImageProgram>, site: LaunchSite): Outcome<Head> {
+  const { cwd } = site.launch;
+  const file = packagedFile(program, site);
+  const { artifact } = program.kind === 'artifact' ? program : program.entry;
+  const root = site.artifactFile(artifact, cwd?.artifact === artifact ? cwd.path : '');
+  const own = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), site);
+  if (!own.ok) return own;
+  const argv: Head['argv'] =
+    program.kind === 'artifact'
+      ? [file]
+      : [interpreterFile(program, site.artifactFile), ...own.value, program.module ?? file];
+  return ok({ argv, cwd: root === file ? dirname(file) : root });
+}
+
 function packagedFile(program: LaunchProgram, { artifactFile }: LaunchSite): string {
-  const { artifact, path } = program.kind === 'artifact' ? program : program.entry;
+  const { artifact = '', path = '' } = packagedOf(program) ?? {};
   return artifactFile(artifact, path);
 }
 
 function becomingWords(program: LaunchProgram, site: LaunchSite): BecomingWords {
   const file = packagedFile(program, site);
-  if (program.kind === 'artifact') return { program: file, file };
+  if (program.kind !== 'interpreter') return { program: file, file };
   const { module } = program;
   const named = module === undefined ? {} : { module };
   return { program: interpreterFile(program, site.artifactFile), file, ...named };

@@ -1,5 +1,6 @@
-import { createReadStream, existsSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
+import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, readFrames, textOf } from './http.ts';
@@ -55,14 +56,14 @@ export class ContainerEngine {
     return this.#fetch(reference, { method: 'POST', path: '/images/create', query, signal });
   }
 
-  /** Loads an image archive that holds the image `id`. */
-  load(archive: string, id: string, signal: AbortSignal): Promise<Outcome<ContainerImage>> {
-    return this.#fetch(id, { method: 'POST', path: '/images/load', body: createReadStream(archive), signal });
+  /** Loads an image archive that holds an image of this name. */
+  load(archive: Readable, name: string, signal: AbortSignal): Promise<Outcome<ContainerImage>> {
+    return this.#fetch(name, { method: 'POST', path: '/images/load', body: archive, signal });
   }
 
-  /** An image that a container uses stays. */
-  removeImage(id: string): Promise<Outcome<unknown>> {
-    return call(this.socket, { method: 'DELETE', path: `/images/${id}`, allow: [404, 409] }, textOf);
+  /** Removes the name, and the image with its last name. */
+  removeImage(name: string): Promise<Outcome<unknown>> {
+    return call(this.socket, { method: 'DELETE', path: `/images/${name}`, allow: [404] }, textOf);
   }
 
   /** Answers its id. It runs nothing yet. */

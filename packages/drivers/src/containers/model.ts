@@ -17,17 +17,19 @@ export interface ContainerSpec {
 
 const words = z.array(z.string()).nullish();
 
+/** What an image says of its own program. */
+export const imageConfigSchema = z.object({
+  Entrypoint: words,
+  Cmd: words,
+  Env: words,
+  WorkingDir: z.string().nullish(),
+  Volumes: z.record(z.string(), z.unknown()).nullish(),
+});
+
 export const imageSchema = z.object({
-  /** `sha256:` and the digest of its configuration, which names every layer by digest. */
   Id: z.string(),
-  Config: z.object({
-    Entrypoint: words,
-    Cmd: words,
-    Env: words,
-    User: z.string().nullish(),
-    WorkingDir: z.string().nullish(),
-    Volumes: z.record(z.string(), z.unknown()).nullish(),
-  }),
+  Config: imageConfigSchema,
+  RootFS: z.object({ Layers: words }),
 });
 export type ContainerImage = z.infer<typeof imageSchema>;
 

@@ -57,6 +57,13 @@ async function look(
     const before = await gateStateOf(identity.pid, ticket, files);
     if (before.kind !== 'seen') return before;
     const { standing, words } = before.value;
+    if (standing === 'program' && ticket.image !== undefined) {
+      // An image's entrypoint may become any program of it. The manager tells if the container is another.
+      const alive = vital(identity, from);
+      return alive.kind === 'seen'
+        ? seen({ identity, entry: null, executable: ticket.image, argv: ticket.argv })
+        : alive;
+    }
     const entryPath = standing === 'waiting' && ticket.gate !== undefined ? ticket.gate.launcher.entry : ticket.entry;
     const [executable, entry] = await Promise.all([
       digests.of(executablePath),

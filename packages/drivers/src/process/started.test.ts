@@ -140,7 +140,7 @@ for (const { what, program, becomes, args = [], prepare, needs = '/bin/sh' } of 
     assert.equal(observed.value.executable, file(runs.kind === 'artifact' ? bench.file(runs.path) : pathOf(runs)));
     assert.equal(
       observed.value.entry?.digest,
-      runs.kind === 'artifact' ? undefined : file(bench.file(runs.entry.path)),
+      runs.kind === 'interpreter' ? file(bench.file(runs.entry.path)) : undefined,
     );
   });
 }

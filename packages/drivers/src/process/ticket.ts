@@ -36,6 +36,8 @@ const ticketSchema = z.strictObject({
   /** So long is the memory of argv, the end of each word included. */
   argvBytes: z.exactOptional(z.int()),
   entry: z.string().nullable(),
+  /** Of an image: its digest, or that of its archive. */
+  image: z.exactOptional(digest),
   /** Of a script: its own digest, and that of the program that executes it. */
   script: z.exactOptional(z.strictObject({ file: digest, runs: digest })),
   /**

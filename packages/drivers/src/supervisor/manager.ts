@@ -1,5 +1,5 @@
 import type { Exit } from '@idunn/authority';
-import type { Evidence, Outcome } from '@idunn/kernel';
+import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
 import type { LaunchWords } from '../activations/launch-words.ts';
 import type { RunsAs } from '../user/words.ts';
@@ -31,6 +31,18 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Closes the connection. The programs run on. */
   close(): void;
+  /** Only of a manager that runs images. */
+  readonly images?: ImagePrograms<Contract>;
+}
+
+/** Every image is entered through the launcher, on Idunn's own Node, which the manager mounts into it. */
+export interface ImagePrograms<Contract extends ManagerContract> {
+  /** The words that run that Node there, and where `request.log` is there. */
+  readonly inside: { readonly node: readonly [string, ...string[]]; readonly log: string };
+  /** The image's own words and environment under those of the request, and the digest of what they were read from. */
+  program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: { image: Digest } }>>;
+  /** Runs it to its end without a network, with `copy` in the place of the state. The caller removes the name. */
+  rehearse(start: ManagedStart<Contract>, copy: string, signal: AbortSignal): Promise<Outcome<unknown>>;
 }
 
 /** The managers of a machine. */

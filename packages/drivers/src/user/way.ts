@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { packagedOf } from '@idunn/release';
 import type { LaunchSite } from '../activations/launch-words.ts';
 import { makeDirectory } from '../files.ts';
 import { letPass } from './give.ts';
@@ -11,12 +12,12 @@ export async function openWay(site: LaunchSite, runs: RunsAs | null): Promise<Ou
   const { launch, state, activationDirectory } = site;
   if (runs === null) return ok('passable');
   const { program } = launch;
-  const packaged = program.kind === 'artifact' ? program : program.entry;
+  const packaged = packagedOf(program);
   await makeDirectory(dirname(activationDirectory));
   await letPass(dirname(activationDirectory));
   const paths = [
     activationDirectory,
-    site.artifactFile(packaged.artifact, packaged.path),
+    ...(packaged === null ? [] : [site.artifactFile(packaged.artifact, packaged.path)]),
     ...(program.kind === 'interpreter' && program.origin === 'host' ? [program.path] : []),
     ...(state === null ? [] : [state.root]),
   ];

@@ -6,7 +6,7 @@ export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['roots', '*'], feature: 'roots of one target (the directories of fleet.toml hold for all)' },
   { at: ['state', 'transition'], when: isNot('none'), feature: 'state transitions' },
   { at: ['state', 'irreversible_cut'], when: isNot('refuse'), feature: 'irreversible cuts' },
-  { at: ['workload', 'driver'], when: isNot('process', 'systemd', 'nomad'), feature: 'this workload driver' },
+  { at: ['workload', 'driver'], when: (driver) => driver === 'static-release', feature: 'this workload driver' },
   { at: ['workload', 'release_root'], feature: 'static releases' },
   { at: ['workload', 'current_link'], feature: 'static releases' },
   { at: ['workload', 'carry'], feature: 'static releases' },

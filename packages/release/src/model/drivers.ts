@@ -33,6 +33,14 @@ export type Protection = (typeof PROTECTIONS)[number];
 /** A container for each activation. */
 export interface ContainerContract {
   readonly driver: 'container';
+  /** `host`, `none`, or one of the engine's networks. */
+  readonly network: string;
+  readonly mounts: readonly { readonly source: string; readonly destination: string; readonly writable: boolean }[];
+  readonly devices: readonly string[];
+  /** Directories of the image that are writable, empty and in memory. */
+  readonly scratch: readonly string[];
+  /** Directories of the state, by their name in its root, that the image expects at a path of its own. */
+  readonly stores: readonly { readonly path: string; readonly mount: string }[];
 }
 
 /** An allocation for each activation. */

@@ -175,11 +175,26 @@ interface AnyInterpreter {
   readonly module?: string;
 }
 
-/** What is exec'd: a file of an artifact, or an interpreter that runs a packaged entry. */
+/** What is exec'd: a file of an artifact, an interpreter that runs a packaged entry, or an image's own program. */
 export type LaunchProgram =
   | { readonly kind: 'artifact'; readonly artifact: string; readonly path: string }
   | HostInterpreter
-  | SealedInterpreter;
+  | SealedInterpreter
+  | ImageProgram;
+
+export interface ImageProgram {
+  readonly kind: 'image';
+  /** `NAME@sha256:…`, or the artifact that is its archive. */
+  readonly image: string | { readonly artifact: string };
+  /** In place of the image's own entrypoint and command. */
+  readonly entrypoint?: readonly string[];
+}
+
+/** The sealed file that a program is started from; `null` for an image that is named by its digest. */
+export function packagedOf(program: LaunchProgram): { readonly artifact: string; readonly path: string } | null {
+  if (program.kind !== 'image') return program.kind === 'artifact' ? program : program.entry;
+  return typeof program.image === 'string' ? null : { artifact: program.image.artifact, path: '' };
+}
 
 /** The machine's own, which the binding admits by its absolute path. */
 export interface HostInterpreter extends AnyInterpreter {

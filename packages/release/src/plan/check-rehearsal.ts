@@ -12,7 +12,7 @@ export function checkRehearsal(
   state: StateContract | null,
   { unconfined = null }: HostFacts,
 ): readonly ConfigFault[] {
-  if (state === null || unconfined === null) return [];
+  if (state === null || unconfined === null || launch.program.kind === 'image') return [];
   const way = wayToState(launch, state);
   if (way === null) return [];
   const because = unconfined.reason.replace(/\.$/, '');

@@ -169,7 +169,7 @@ function compileState(
     schema: asked.schema,
     accepts: [...new Set([asked.schema, ...asked.accepts])],
     root: granted.root,
-    stores: asked.store,
+    stores: asked.store.map(({ id, kind, path }) => ({ id, kind, path })),
     ...(granted.group === undefined ? {} : { group: granted.group }),
     lease: kept ? 'rows' : 'file',
     // A companion compares no row, even beside a program that does.

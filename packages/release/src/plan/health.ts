@@ -58,7 +58,7 @@ function asThroughRoute(asked: string | undefined, { route }: Binding): { readon
 /** A program of the artifacts, or the interpreter that the binding admitted for the service itself (I11). */
 function compileProgram(word: string | { readonly slot: string }, { program }: LaunchContract): LaunchValue {
   if (typeof word !== 'string') return { slot: word.slot };
-  if (word.includes('/')) {
+  if (word.includes('/') && program.kind !== 'image') {
     const { artifact } = program.kind === 'artifact' ? program : program.entry;
     return { slot: `artifact:${artifact}/${word}` };
   }

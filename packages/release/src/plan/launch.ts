@@ -57,6 +57,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   }));
   return {
     ...command(service),
+    ...compileImage(service),
     ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
     environment: Object.fromEntries(
       Object.entries(withoutSecrets<TemplatePart>(variables)).map(([name, word]) => [name, launchValue(word, binding)]),
@@ -85,6 +86,11 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     ...(companions.length === 0 ? {} : { companions }),
     ...(jobs.length === 0 ? {} : { jobs }),
   };
+}
+
+function compileImage({ image, entrypoint }: NonNullable<Recipe['service']>): { program?: LaunchProgram } {
+  if (image === undefined) return {};
+  return { program: { kind: 'image', image, ...(entrypoint === undefined ? {} : { entrypoint }) } };
 }
 
 type AskedProgram = Pick<

@@ -79,7 +79,7 @@ const limitOf = ({ prebuilt }: Plan): number => prebuilt?.maxBytes ?? 0;
 /** The paths in an artifact that the service, its companions and its jobs are started from. */
 const programsIn = ({ launch }: Plan, id: string): readonly string[] =>
   [launch, ...(launch.companions ?? []), ...(launch.jobs ?? [])]
-    .map(({ program }) => (program.kind === 'artifact' ? program : program.entry))
+    .flatMap(({ program }) => (program.kind === 'image' ? [] : [program.kind === 'artifact' ? program : program.entry]))
     .flatMap(({ artifact, path }) => (artifact === id ? path : []));
 
 /** A download refuses in the words of a pinned input, whose remedies are in the recipe. */

@@ -4,6 +4,7 @@ import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { checkAttended } from './check-attended.ts';
+import { checkImage } from './check-image.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
 /** What must hold between fields. A field that is itself faulty is left out, so nothing is said twice. */
@@ -22,6 +23,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkRunners(document, recipe),
     ...checkSteps(document, recipe),
     ...checkService(document, recipe),
+    ...checkImage(document, recipe),
     ...checkSlots(document, recipe),
     ...checkAttended(document, recipe),
   ];
@@ -115,7 +117,7 @@ function checkService(document: Document, recipe: Sections<RecipeShape>): Config
   if (static_release !== undefined) reference(['static_release', 'artifact'], static_release.artifact);
   if (service === undefined) return faults;
   const packaged = (at: Path, id: string, path: string | undefined): void => {
-    reference([...at, 'artifact'], id);
+    if (id !== '') reference([...at, 'artifact'], id);
     const kind = artifact.find((entry) => entry.id === id)?.kind;
     const name = fieldName([...at, 'path']);
     if (kind === 'directory' && path === undefined) {

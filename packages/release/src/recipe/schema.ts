@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import {
+  absolutePath,
   contractName,
   cronExpression,
   digest,
@@ -63,9 +64,19 @@ const packaged = {
   module: word.min(1).optional(),
 };
 
+const IMAGE_FORMS = 'an image by digest, as NAME@sha256:…, or { artifact = "ID" }; a tag alone can be moved';
+const imageReference = z
+  .string()
+  .max(512)
+  .regex(/^[a-z0-9][\w.:-]*(?:\/[a-z0-9][\w.:-]*)*@sha256:[0-9a-f]{64}$/, IMAGE_FORMS);
+
 /** The launch contract: what is started and with which words; every grant in it comes from the binding. */
 const service = z.strictObject({
-  artifact: id,
+  /** Empty only beside `image`. */
+  artifact: id.default(''),
+  image: z.union([imageReference, z.strictObject({ artifact: id })], IMAGE_FORMS).optional(),
+  entrypoint: z.array(word).min(1).max(1_024).optional(),
+  scratch: z.array(absolutePath).max(64).optional(),
   ...packaged,
   /** The interpreter's own words, before the packaged file. */
   interpreter_args: z.array(launchWord).max(1_024).optional(),
@@ -134,7 +145,14 @@ const state = z.strictObject({
   schema: contractName,
   accepts: list(contractName),
   store: z
-    .array(z.strictObject({ id, kind: z.enum(['sqlite', 'files', 'postgres']), path: relativePath }))
+    .array(
+      z.strictObject({
+        id,
+        kind: z.enum(['sqlite', 'files', 'postgres']),
+        path: relativePath,
+        mount: absolutePath.optional(),
+      }),
+    )
     .min(1)
     .max(64),
 });
@@ -176,7 +194,7 @@ export const recipeShape = {
   runner: z.record(id, runner).default({}),
   step: list(step),
   external_input: list(externalInput),
-  artifact: z.array(artifact).min(1).max(LIST_LIMIT),
+  artifact: list(artifact),
   service: service.optional(),
   process: z.array(companion).max(COMPANION_LIMIT).optional(),
   job: z.array(job).max(JOB_LIMIT).optional(),

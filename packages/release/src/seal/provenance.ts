@@ -26,6 +26,12 @@ const REUSED = 'reused result of step ';
 
 const hex = (digest: string): string => digest.slice('sha256:'.length);
 
+function namedImage({ launch: { program } }: Plan): { name: string; digest: { sha256: string } }[] {
+  if (program.kind !== 'image' || typeof program.image !== 'string') return [];
+  const [name = '', digest = ''] = program.image.split('@');
+  return [{ name, digest: { sha256: hex(digest) } }];
+}
+
 /**
  * An in-toto Statement (v1) with SLSA provenance (v1). Each sealed file is a subject, so that `sha256sum` is enough
  * to check one. It holds no time: the same plan and bytes give the same statement.
@@ -43,13 +49,15 @@ export function provenanceStatement(
   const interpreters = programsOf(launch).filter((program) => program.kind === 'interpreter');
   return {
     _type: 'https://in-toto.io/Statement/v1',
-    subject: artifacts.flatMap(({ id, files }) =>
-      files.flatMap((file) =>
-        file.link === undefined
-          ? [{ name: file.path === '' ? id : `${id}/${file.path}`, digest: { sha256: hex(file.digest) } }]
-          : [],
-      ),
-    ),
+    subject: artifacts
+      .flatMap(({ id, files }) =>
+        files.flatMap((file) =>
+          file.link === undefined
+            ? [{ name: file.path === '' ? id : `${id}/${file.path}`, digest: { sha256: hex(file.digest) } }]
+            : [],
+        ),
+      )
+      .concat(namedImage(plan)),
     predicateType: 'https://slsa.dev/provenance/v1',
     predicate: {
       buildDefinition: {

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type Digest, digestBytes, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { companionLaunch } from '../model/companion.ts';
-import type { LaunchProgram, Plan } from '../model/plan.ts';
+import { type ImageProgram, type LaunchProgram, type Plan } from '../model/plan.ts';
 import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { planDigest } from '../plan/compile.ts';
 
@@ -92,6 +92,7 @@ function programAmong(
   program: LaunchProgram,
   artifacts: readonly SealedArtifact[],
 ): Outcome<SealedProgram> {
+  if (program.kind === 'image') return imageAmong(program, artifacts);
   const { artifact, path } = program.kind === 'artifact' ? program : program.entry;
   const file = regularFile(artifacts.find(({ id }) => id === artifact)?.files ?? [], path);
   const name = path === '' ? artifact : `${artifact}/${path}`;
@@ -107,6 +108,13 @@ function programAmong(
   }
   if (!file.executable) return refused(refusal('entry-missing', `The program ${name} is not executable.`));
   return ok({ executableDigest: file.digest, entry: null });
+}
+
+/** An image is what executes: its own digest, or that of its archive. */
+function imageAmong({ image }: ImageProgram, artifacts: readonly SealedArtifact[]): Outcome<SealedProgram> {
+  const digest = typeof image === 'string' ? (image.split('@')[1] as Digest) : sealedDigest(artifacts, image.artifact);
+  if (digest !== undefined) return ok({ executableDigest: digest, entry: null });
+  return refused(refusal('entry-missing', 'The archive of the image is not among the sealed artifacts.'));
 }
 
 /** A file by its path, through the links that may lead to it: what npm names in `node_modules/.bin` is one. */

@@ -1,9 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ManagerContract } from '@idunn/release';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import { placePrivate } from '../../files.ts';
 import { leaseFileOf } from '../../sqlite-lease/lease-carriers.ts';
+import type { ImagePrograms } from '../../supervisor/manager.ts';
 import type { RunsAs } from '../../user/words.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
@@ -33,24 +35,34 @@ export async function orderLauncher(
   wrapper: readonly string[],
   files: ProcessFiles,
   runs: RunsAs | null,
+  inside?: ImagePrograms<ManagerContract>['inside'],
 ): Promise<Outcome<LauncherBirth>> {
   const { memoryBytes, processes } = request.launch.limits;
   if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
   if ((processes ?? LEAST.processes) < LEAST.processes) return tooLittle('processes', LEAST.processes);
-  if (request.state?.lease !== 'file') throw new TypeError('a gated start has its lease in a file');
+  const state = request.start === 'gated' ? request.state : null;
+  if (request.start === 'gated' && state?.lease !== 'file')
+    throw new TypeError('a gated start has its lease in a file');
   const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
   const orders: GateOrders = {
     schema: 'idunn.gate-orders/v1',
     activation: request.activation.activation,
-    stateId: request.state.stateId,
+    stateId: state?.stateId ?? '',
     socket: files.gate,
     opened: files.opened,
-    lease: leaseFileOf(request.state),
+    lease: state === null ? null : leaseFileOf(state),
+    ...(inside === undefined ? {} : { log: inside.log }),
     argv: [program, ...args],
     environment: words.environment,
   };
   await placePrivate(files.orders, `${JSON.stringify(orders)}\n`, runs ?? undefined);
-  const argv = [process.execPath, '--no-warnings', '--v8-pool-size=0', LAUNCHER, files.orders] as const;
+  const argv = [
+    ...(inside?.node ?? ([process.execPath] as const)),
+    '--no-warnings',
+    '--v8-pool-size=0',
+    LAUNCHER,
+    files.orders,
+  ] as const;
   const environment = { IDUNN_ACTIVATION: orders.activation, IDUNN_ACTIVATION_DIRECTORY: files.directory };
   return ok({
     words: { argv, environment, entry: LAUNCHER, cwd: words.cwd },

@@ -3,6 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { READ_ROW } from '../../sqlite-lease/tables.ts';
+import { enterContainer } from './in-container.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateOpened, type GateOrders, type GateRefusal } from './orders.ts';
 
 /**
@@ -13,6 +14,7 @@ import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateOpened, type GateOrders
 const [, , ordersFile] = process.argv;
 if (ordersFile === undefined) throw new Error('the launcher is told where its orders are');
 const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as GateOrders;
+const program = orders.log === undefined ? orders.argv[0] : enterContainer(orders, orders.log);
 
 /** How long the lease row is tried for while its database recovers, in milliseconds. */
 const PATIENCE_MS = 2_000;
@@ -33,6 +35,7 @@ const server = createServer((socket) => {
   });
 });
 server.maxConnections = CONNECTION_LIMIT;
+if (orders.lease === null) throw new Error(takeGate(0) ?? becomeProgram());
 server.listen(orders.socket);
 
 /** Becomes the program, or says why not and goes on waiting. */
@@ -43,7 +46,7 @@ function answer(socket: Socket, line: string): void {
 
 /** Returns only where a process cannot become another program. */
 function becomeProgram(): string {
-  process.execve?.(orders.argv[0], [...orders.argv], { ...orders.environment });
+  process.execve?.(program, [...orders.argv], { ...orders.environment });
   return 'this Node cannot become another program';
 }
 
@@ -60,7 +63,7 @@ function whyNot(line: string): string | null {
 
 /** The row decides, not whoever reached the socket (I1, I5). */
 function namedByRow(epoch: number): string | null {
-  const url = pathToFileURL(orders.lease);
+  const url = pathToFileURL(orders.lease ?? '');
   url.searchParams.set('mode', 'rw');
   const database = new DatabaseSync(url, { timeout: PATIENCE_MS });
   try {

@@ -7,8 +7,10 @@ export interface GateOrders {
   readonly socket: string;
   /** Created exclusively by the launcher before it becomes the program: a gate opens once (I1). */
   readonly opened: string;
-  /** The lease file; its row is read again at the gate. */
-  readonly lease: string;
+  /** The lease file; its row is read again at the gate. `null`: nothing is waited for. */
+  readonly lease: string | null;
+  /** In a container: the file that takes the output. */
+  readonly log?: string;
   /** The program, with what holds its limits before it. */
   readonly argv: readonly [string, ...string[]];
   readonly environment: Readonly<Record<string, string>>;

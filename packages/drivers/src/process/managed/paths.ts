@@ -9,7 +9,7 @@ import type { ManagedStart } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessFiles } from '../process-files.ts';
 
-const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
+export const packageOf = (file: string): string => dirname(findPackageJSON(pathToFileURL(file)) ?? file);
 
 /**
  * What one process needs beyond the system's own directories. It is never the authority's part of the activation, nor
@@ -25,12 +25,11 @@ export function pathsOf(
   const release = options.artifactFile(request.release, '', '');
   // The whole directory, because each observer makes a new socket.
   const observer = speaksForItself(files) ? options.observerEndpoint(request.target) : null;
+  const programs = [argv[0], request.command.argv[0], becomes?.program, launcher?.argv[0]];
   const outside = [
-    argv[0],
-    request.command.argv[0],
-    ...(becomes === undefined ? [] : [becomes.program]),
+    ...(request.launch.program.kind === 'image' ? [] : programs.filter((path) => path !== undefined)),
     ...(observer === null ? [] : [dirname(observer.socket)]),
-    ...(launcher?.entry ? [launcher.argv[0], packageOf(launcher.entry)] : []),
+    ...(launcher?.entry ? [packageOf(launcher.entry)] : []),
   ].filter((path) => !path.startsWith(`${release}/`));
   return {
     read: [...new Set([release, ...outside])],

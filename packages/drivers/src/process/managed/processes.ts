@@ -12,6 +12,7 @@ import type { ProcessFiles } from '../process-files.ts';
 import { notStartable } from '../program-file.ts';
 import { stopGroup } from '../stop.ts';
 import { readProcess, recordProcess, type Ticket } from '../ticket.ts';
+import { isDeaf } from './deaf.ts';
 import { type IdentitySite, identifyManaged } from './identify.ts';
 import { type ManagedNames, unreachable } from './names.ts';
 
@@ -149,7 +150,8 @@ export class ManagedProcesses {
     const directory = this.#directory(identity);
     if (directory === null) return NO_HIERARCHY;
     // Where the daemon may not signal the processes, the manager ends them.
-    const stopped = await stopGroup(directory, graceMs, this.#site).catch(() => null);
+    const waitMs = isDeaf(identity.pid, directory) ? 0 : graceMs;
+    const stopped = await stopGroup(directory, waitMs, this.#site).catch(() => null);
     await beforeRemoval?.();
     const removed = await this.#remove(name);
     if (removed.kind !== 'gone') return removed;

@@ -23,14 +23,22 @@ export async function startManaged(
   if (taken !== null) {
     return earlierStart(request, await processes.find({ name, files, ticket: taken, contract }), files) ?? spent(name);
   }
-  const program = await executed(request.command, digests);
+  const manager = await processes.names.manager(contract.driver);
+  if (!manager.ok) return manager;
+  const { images } = manager.value;
+  const program = await (images?.program(request) ?? executed(request.command, digests));
   if (!program.ok) return program;
   const { words, marks } = program.value;
   const runs = await runsAs(request, files);
-  const ordered = request.start === 'gated' ? await orderLauncher(request, words, [], files, runs) : ok(null);
+  const isGated = request.start === 'gated';
+  const ordered = isGated || images ? await orderLauncher(request, words, [], files, runs, images?.inside) : ok(null);
   if (!ordered.ok) return ordered;
   const launcher = ordered.value;
-  const ticket = { ...ticketFor(request, words, machine.from, null, launcher, runs), ...marks, manager: contract };
+  const ticket = {
+    ...ticketFor(request, words, machine.from, null, isGated ? launcher : null, runs),
+    ...marks,
+    manager: contract,
+  };
   const paths = pathsOf(request, words, launcher?.words ?? null, files, options);
   const started = await processes.start(
     { name, files, ticket, contract },
@@ -39,6 +47,6 @@ export async function startManaged(
   );
   if (!started.ok) return started;
   const handle = handleOf(request.target, name, started.value, files);
-  if (launcher !== null) await whenGateStateKnown(handle, { files, from: machine.from, timers: options.timers });
+  if (isGated) await whenGateStateKnown(handle, { files, from: machine.from, timers: options.timers });
   return ok(handle);
 }

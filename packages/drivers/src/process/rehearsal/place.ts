@@ -15,6 +15,8 @@ export interface RehearsalPaths {
   readonly copy: string;
   readonly log: string;
   readonly files: ProcessFiles;
+  /** The manager's contract, from before a container of the rehearsal is made. */
+  readonly contract: string;
   /** Written by the rehearser. */
   readonly result: string;
 }
@@ -36,7 +38,15 @@ export class RehearsalDirectories {
     const directory = join(this.#directory, id);
     const files = processFiles(this.#runtime, id);
     const result = join(files.own, 'result.json');
-    return { id, directory, copy: join(this.#copies, id, 'state'), log: join(directory, 'program.log'), files, result };
+    return {
+      id,
+      directory,
+      copy: join(this.#copies, id, 'state'),
+      log: join(directory, 'program.log'),
+      files,
+      result,
+      contract: join(directory, 'contract.json'),
+    };
   }
 
   async begin({ directory }: RehearsalPaths): Promise<void> {

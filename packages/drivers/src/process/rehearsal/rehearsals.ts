@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { longestSettleMs } from '@idunn/release';
@@ -80,8 +80,8 @@ export class Rehearsals {
 
   async #onCopy(request: RehearsalRequest, place: RehearsalPaths, signal: AbortSignal): Promise<Outcome<'passed'>> {
     const { target, rehearsal } = request;
-    const sandbox = await this.#findSandbox();
-    // No manager confines a rehearsal, so it is never without the sandbox.
+    const sandbox = request.launch.program.kind === 'image' ? ok(null) : await this.#findSandbox();
+    // Only a container confines its own rehearsal. Under any other manager it is never without the sandbox.
     if (!sandbox.ok && request.launch.manager !== undefined) return sandbox;
     const secrets = await gatherSecrets(request.launch.secrets, this.#site.options);
     if (!secrets.ok) return secrets;
@@ -136,6 +136,12 @@ export class Rehearsals {
     const { launch, dress } = staged.value;
     const start = await prepareStart(options, launch, place.log);
     if (!start.ok) return start;
+    if (launch.launch.program.kind === 'image') {
+      const { rehearseImage } = await import('./image.ts');
+      const ended = await rehearseImage(start.value, staged.value.looking, { place, options, logs: this.logs, signal });
+      if (signal.aborted) return failed(request, WITHDRAWN);
+      return ended.ok ? this.#verdict(request, { ...place, result: ended.value }) : ended;
+    }
     const over = Promise.withResolvers<void>();
     const finish = (): void => over.resolve();
     const settleMs = longestSettleMs(request.launch.companions);
@@ -174,6 +180,8 @@ export class Rehearsals {
     const { from } = machine;
     const { killMs = KILL_MS, timers, fleet } = options;
     const { id, files } = place;
+    const kept = existsSync(place.contract) ? await (await import('./image.ts')).removeContainer(place, options) : null;
+    if (kept?.ok === false) return `rehearsal ${id} cannot be ended: ${kept.refusal.reason}`;
     const group = groupOf(machine, id);
     const unified = machine.room?.hierarchy ?? null;
     const found = await findProcess({ activation: id, files, from, unified, expectedGroup: group });

@@ -38,6 +38,8 @@ export interface StagedRehearsal {
   readonly launch: LaunchRequest;
   /** Puts the rehearser, and the sandbox around both, in the program's place. */
   readonly dress: (words: LaunchWords) => Promise<LaunchWords>;
+  /** What the rehearser is told, but for the program's words. */
+  readonly looking: Omit<RehearsalOrders, 'argv' | 'environment' | 'cwd'>;
 }
 
 /**
@@ -50,7 +52,8 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const wrapper = openFilesWords(launch.limits, staging.prlimit);
   if (!wrapper.ok) return wrapper;
   const activation = activationOf(staging);
-  const state = sandbox === null ? { ...request.state, root: place.copy } : request.state;
+  const state =
+    sandbox === null && launch.program.kind !== 'image' ? { ...request.state, root: place.copy } : request.state;
   const { artifactFile } = staging;
   const runs = chooseUser(launch, request.state, []);
   const site = { launch, state, activation, activationDirectory: place.files.directory, artifactFile, runs };
@@ -77,6 +80,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const withRoom = { ...launch, limits: withRehearser(launch.limits) };
   return ok({
     launch: { requestId: place.id, target, activation, release, launch: withRoom, state, start: 'embedded' },
+    looking,
     dress: ({ argv, environment, cwd }) =>
       dressed(staging, { ...looking, argv: [...userWords(runs), ...wrapper.value, ...argv], environment, cwd }),
   });

@@ -14,6 +14,18 @@ export const containersErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'image-unusable': {
+    reason: 'The release holds no image that could be run.',
+    remedy: 'Make the artifact of one image, with podman save or docker save. Name its program in service.entrypoint.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'image-volume-unplaced': {
+    reason: 'The image declares a volume, and its data would be lost with each container.',
+    remedy: 'Keep it with mount = "PATH" in a [[state.store]] of kind "files", or list it in service.scratch.',
+    blame: 'user',
+    retry: 'final',
+  },
   'image-unavailable': {
     reason: 'The container engine does not have the image and could not get it.',
     remedy: 'Check the name and the digest. Pull an image of a private registry yourself, by the same digest.',

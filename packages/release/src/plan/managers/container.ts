@@ -1,7 +1,32 @@
+import { digestJson } from '@idunn/kernel';
+import { faultAt } from '../../configuration/document.ts';
+import type { ConfigFault } from '../../configuration/fault.ts';
 import type { ContainerContract } from '../../model/drivers.ts';
 import type { ManagerPlanning } from './planning.ts';
 
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
   runsFurther: false,
-  compile: () => ({ driver: 'container' }),
+  check({ asked, bound: { binding, document } }): readonly ConfigFault[] {
+    const { service } = asked.recipe;
+    if (service?.image === undefined) {
+      const message = 'service.image is missing: the driver "container" runs images';
+      return [faultAt(asked.document, ['service'], 'missing-field', message, document.place(['workload', 'driver']))];
+    }
+    const { network = 'host' } = binding.workload;
+    if (network === 'host' || service.protocol === undefined || service.socket === true) return [];
+    const message = 'workload.network: a service with a port needs "host"; in another network it needs service.socket';
+    return [faultAt(document, ['workload', 'network'], 'invalid-value', message)];
+  },
+  compile: ({ asked: { recipe }, bound: { binding } }) => ({
+    driver: 'container',
+    network: binding.workload.network ?? 'host',
+    mounts: binding.workload.mount,
+    devices: binding.workload.devices,
+    scratch: recipe.service?.scratch ?? [],
+    stores: recipe.state?.store.flatMap(({ path, mount }) => (mount === undefined ? [] : { path, mount })) ?? [],
+  }),
+  isGranted: ({ network, mounts, devices }, { workload }) =>
+    network === (workload.network ?? 'host') &&
+    mounts.every((mount) => workload.mount.some((granted) => digestJson(granted) === digestJson(mount))) &&
+    devices.every((device) => workload.devices.includes(device)),
 };

@@ -22,6 +22,10 @@ export function checkManager(inputs: ManagerInputs): readonly ConfigFault[] {
   const { asked, bound } = inputs;
   const { driver } = bound.binding.workload;
   const planning = PLANNINGS[driver];
+  if (asked.recipe.service?.image !== undefined && driver !== 'container') {
+    const message = 'an image needs driver = "container" in [workload] of the binding';
+    return [faultAt(asked.document, ['service', 'image'], 'not-admitted', message, bound.document.place(['workload']))];
+  }
   if (planning === undefined) return [];
   const own = planning.check?.(inputs) ?? [];
   const at = programsAsked(asked.recipe)[1]?.at;

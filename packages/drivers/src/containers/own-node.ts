@@ -1,0 +1,29 @@
+import { realpathSync } from 'node:fs';
+import { basename } from 'node:path';
+import type { ContainerGrants } from './confined.ts';
+
+/** Where Idunn's own files are in a container. */
+export const INSIDE = '/.idunn';
+
+export interface OwnNode {
+  readonly words: readonly [string, ...string[]];
+  readonly mounts: ContainerGrants['mounts'];
+}
+
+/** This Node with its loader and libraries, so that it runs in any image: also in an empty one, or one with musl. */
+export function ownNode(): OwnNode {
+  // With its network, a report asks for the name of every open socket's address.
+  Object.assign(process.report, { excludeNetwork: true });
+  const { sharedObjects } = process.report.getReport() as { sharedObjects: readonly string[] };
+  const libraries = sharedObjects.filter((file) => file.startsWith('/') && file.includes('.so'));
+  const loader = libraries.map((file) => basename(file)).find((name) => name.startsWith('ld-'));
+  const node = [`${INSIDE}/${basename(process.execPath)}`, '--openssl-config=/dev/null'] as const;
+  return {
+    words: loader === undefined ? node : [`${INSIDE}/${loader}`, '--library-path', INSIDE, ...node],
+    mounts: [process.execPath, ...libraries].map((file) => ({
+      source: realpathSync(file),
+      destination: `${INSIDE}/${basename(file)}`,
+      writable: false,
+    })),
+  };
+}

@@ -1,0 +1,31 @@
+import { accessSync, closeSync, constants, openSync, statSync, writeSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { GateOrders } from './orders.ts';
+
+/** As a shell ends when it finds no program. */
+const NOT_FOUND = 127;
+
+/** What a launcher does first in a container. Answers the file of the image that the program is. */
+export function enterContainer({ argv: [name], environment }: GateOrders, log: string): string {
+  // The program writes its log itself, so no line is lost while the daemon or the engine is away.
+  for (const descriptor of [1, 2]) {
+    closeSync(descriptor);
+    if (openSync(log, 'a') !== descriptor) throw new Error('the log did not take the place of the output');
+  }
+  // The first process of a container gets only the signals that it catches.
+  process.on('SIGTERM', () => process.exit(0));
+  const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
+  const found = places.map((place) => resolve(place, name)).find(isExecutable);
+  if (found !== undefined) return found;
+  writeSync(2, `idunn: the image has no program ${name} that user ${process.getuid?.()} may execute\n`);
+  return process.exit(NOT_FOUND);
+}
+
+function isExecutable(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return statSync(file).isFile();
+  } catch {
+    return false;
+  }
+}

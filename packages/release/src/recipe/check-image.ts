@@ -1,0 +1,44 @@
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import { fieldName, type Path } from '../configuration/path.ts';
+import type { Sections } from '../configuration/sections.ts';
+import type { RecipeShape } from './schema.ts';
+
+const OF_PACKAGED = ['artifact', 'path', 'interpreter', 'becomes', 'cwd'] as const;
+
+/** A service is a packaged program or an image, and has only the fields of the one that it is. */
+export function checkImage(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
+  const { service, artifact, state, health } = recipe;
+  if (service === undefined) return [];
+  const faults: ConfigFault[] = [];
+  const not = (path: Path, why: string, code: ConfigFault['code'] = 'invalid-value'): void =>
+    void faults.push(faultAt(document, path, code, `${fieldName(path)}${why}`));
+  const { image } = service;
+  state?.store.forEach(({ kind, path, mount }, index) => {
+    const at = ['state', 'store', index, 'mount'];
+    if (mount === undefined) return;
+    if (image === undefined) not(at, ': only a service with an image has it');
+    else if (kind !== 'files' || path.includes('/'))
+      not(at, ': only a store of kind "files" without a slash in its path');
+  });
+  if (image === undefined) {
+    if (service.artifact === '') not(['service', 'artifact'], ' is missing', 'missing-field');
+    for (const field of ['entrypoint', 'scratch'] as const) {
+      if (service[field] !== undefined) not(['service', field], ': only a service with an image has it');
+    }
+    return faults;
+  }
+  for (const field of OF_PACKAGED) {
+    if (service[field])
+      not(['service', field], ': an image brings its own program; entrypoint and args choose another');
+  }
+  if (
+    typeof image !== 'string' &&
+    artifact?.some(({ id, kind }) => id === image.artifact && kind === 'file') === false
+  ) {
+    not(['service', 'image'], `: no [[artifact]] of kind "file" has the id "${image.artifact}"`, 'undefined-reference');
+  }
+  if (health?.kind === 'command')
+    not(['health', 'kind'], ': a command would run outside the image; use "http" or "tcp"');
+  return faults;
+}
