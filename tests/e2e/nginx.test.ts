@@ -13,7 +13,7 @@ const FRAGMENT = '/etc/nginx/conf.d/idunn-main.conf';
 test('Debian’s nginx.service carries a route, as docs/nginx.md sets it up', { skip }, async (t) => {
   const server = await bootServer(t, { network: 'own' });
   const sh = (lines: string) => server.sh(lines, { directory: '/opt/src/almanac' });
-  const get = () => sh('curl --silent --fail --max-time 30 --header "Host: shop.example.org" http://127.0.0.1/ || :');
+  const get = () => sh('curl --silent --fail --max-time 30 --header "Host: shop.example.org" 127.0.0.1/version');
   const status = async () => (await server.run(['idunn', 'status'])).out;
   const workers = () => sh('pgrep --newest --parent "$(cat /run/nginx.pid)"');
   await makeRepositories(server.path('/opt/src'));

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import type { CertificateState, RouteCapabilities } from '@idunn/authority';
-import { absent, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import type { CertificateState, RouteCapabilities, RouteState, Staged } from '@idunn/authority';
+import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { type ListenAddress, type NginxSettings, syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
 import { messageOf } from '../errors.ts';
@@ -48,6 +48,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   const certificates = new Map<string, { stage: string; atMs: number; states: readonly CertificateState[] }>();
   let book = readBook(bookFile);
   let mendAtMs = 0;
+  let publishing: Promise<unknown> = Promise.resolve();
 
   const servedOf = (route: string): Snapshot | null => (book.ok ? (recordOf(book.value, route)?.served ?? null) : null);
   const rendered = (of: RouteBook): Rendered =>
@@ -96,24 +97,50 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return states;
   }
 
+  async function read(route: string): Promise<Evidence<RouteState>> {
+    if (!book.ok) return unknown(book.refusal.reason);
+    const served = servedOf(route);
+    if (served === null) return absent;
+    const state = await readRoute(places, served);
+    const edited = fragments.edited();
+    const lags = state.kind === 'seen' && state.value.amiss !== undefined;
+    // A publication that overtook the question is no lag.
+    if (lags) await publishing;
+    if (servedOf(route)?.stage !== served.stage) return read(route);
+    if (edited === null && (lags || fragments.areMissing(served.contract))) mendSoon();
+    if (state.kind !== 'seen') return state;
+    const amiss = edited === null ? {} : { amiss: { kind: 'edited', because: edited.reason } as const };
+    return seen({ ...state.value, ...amiss, certificates: lags ? [] : await certificatesOf(served) });
+  }
+
+  async function publish(now: RouteBook, staged: Staged): Promise<Outcome<'published'>> {
+    const published = withPublished(now, staged);
+    if (!published.ok) return published;
+    const { book: next, snapshot } = published.value;
+    const route = snapshot.contract.name;
+    const [before, after] = [servedOf(route), rendered(next)];
+    const adopted = fragments.areInPlace(after) ? ok('adopted') : await fragments.adopt(after);
+    const kept = adopted.ok ? await keep(next) : adopted;
+    if (!kept.ok) {
+      // What nginx did not take up, such as a taken address, would also keep it from starting.
+      if (fragments.edited() === null) await fragments.place(rendered(now));
+      return kept;
+    }
+    left.set(route, [...(before?.members ?? []), ...(left.get(route) ?? [])].slice(0, REMEMBERED));
+    pointAtMember(places, snapshot);
+    holds.end(route);
+    await syncPath(places.links);
+    return ok('published');
+  }
+
   if (book.ok && book.value.routes.length > 0) mendSoon();
+  // That was not for a lag, and delays no mending of one.
   mendAtMs = 0;
   return {
     capabilities: NGINX_HTTP,
     capabilitiesOf: ({ protocol }) => (protocol === 'http' ? NGINX_HTTP : NGINX_STREAM),
     routes: () => Promise.resolve(book.ok ? book.value.routes.map(({ route }) => route) : []),
-    async read(route) {
-      if (!book.ok) return unknown(book.refusal.reason);
-      const served = servedOf(route);
-      if (served === null) return absent;
-      const state = await readRoute(places, served);
-      const edited = fragments.edited();
-      const lags = state.kind === 'seen' && state.value.amiss !== undefined;
-      if (edited === null && (lags || fragments.areMissing(served.contract))) mendSoon();
-      if (state.kind !== 'seen') return state;
-      const amiss = edited === null ? {} : { amiss: { kind: 'edited', because: edited.reason } as const };
-      return seen({ ...state.value, ...amiss, certificates: lags ? [] : await certificatesOf(served) });
-    },
+    read,
     stage: (target, contract, members) =>
       change(async (now) => {
         const staged = withStaged(now, { target, contract, members });
@@ -143,26 +170,11 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
       holds.takeTally(route);
       return Promise.resolve(ok('released'));
     },
-    publish: (staged) =>
-      change(async (now) => {
-        const published = withPublished(now, staged);
-        if (!published.ok) return published;
-        const { book: next, snapshot } = published.value;
-        const route = snapshot.contract.name;
-        const [before, after] = [servedOf(route), rendered(next)];
-        const adopted = fragments.areInPlace(after) ? ok('adopted') : await fragments.adopt(after);
-        const kept = adopted.ok ? await keep(next) : adopted;
-        if (!kept.ok) {
-          // What nginx did not take up, such as a taken address, would also keep it from starting.
-          if (fragments.edited() === null) await fragments.place(rendered(now));
-          return kept;
-        }
-        left.set(route, [...(before?.members ?? []), ...(left.get(route) ?? [])].slice(0, REMEMBERED));
-        pointAtMember(places, snapshot);
-        holds.end(route);
-        await syncPath(places.links);
-        return ok('published');
-      }),
+    publish(staged) {
+      const published = change((now) => publish(now, staged));
+      publishing = Promise.allSettled([published]);
+      return published;
+    },
     observe(route, path, host) {
       const served = servedOf(route);
       return served === null ? Promise.resolve(absent) : observeRoute(served, { path, host, token }, options);

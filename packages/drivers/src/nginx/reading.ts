@@ -20,7 +20,8 @@ export async function readRoute(places: NginxPlaces, served: Snapshot): Promise<
   const isCurrent = digest === shortDigest(served.contract);
   if (isCurrent && backend === backendOf(served)) return seen(state);
   const because = isCurrent ? `nginx sends to ${backend || 'nobody'}.` : 'nginx has not taken up the route.';
-  return seen({ ...state, members: [], amiss: { kind: 'lagging', because } });
+  const members = backend === backendOf(served) ? state.members : [];
+  return seen({ ...state, members, amiss: { kind: 'lagging', because } });
 }
 
 /** One request, or with `path: null` one connection, through the stable address. */
