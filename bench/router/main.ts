@@ -7,7 +7,7 @@ import { NO_RELEASE, RELEASE, releasedRouter } from '../../tests/e2e/lib/release
 import { LOADS, type LoadName } from './loads.ts';
 import { type Contender, type Cost, costsOf, type Switching, switchingOf } from './measure.ts';
 import { isInstalled, ON_LOAD_CORE, residentMib, run } from './programs.ts';
-import { haproxy, idunn, kamalProxy, nginx, nginxDriver, type Starter } from './proxies.ts';
+import { haproxy, haproxyDriver, idunn, kamalProxy, nginx, nginxDriver, type Starter } from './proxies.ts';
 import { startServices } from './services.ts';
 import { tablesOf } from './tables.ts';
 
@@ -15,6 +15,7 @@ const PEERS: Readonly<Record<string, Starter>> = {
   nginx,
   'nginx-driver': nginxDriver,
   haproxy,
+  'haproxy-driver': haproxyDriver,
   'kamal-proxy': kamalProxy,
   [RELEASE]: idunn(releasedRouter),
 };

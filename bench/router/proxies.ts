@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { RoutePort } from '@idunn/authority';
 import { contractOf, memberAt } from '@idunn/router/testing';
 import { FOR_A, pairIn } from '../../tests/router/lib/certificates.ts';
+import { haproxyRig } from '../../tests/router/lib/haproxy.ts';
 import { nginxRig } from '../../tests/router/lib/nginx.ts';
 import { eventually, rig, value } from '../../tests/router/lib/rig.ts';
 import { listening, ON_PROXY_CORE, run, start } from './programs.ts';
@@ -56,6 +57,14 @@ export const nginxDriver: Starter = async (directory, port) => {
   chmodSync(tmpdir(), 0o711);
   const own = await nginxRig(FOR_EVER, { before: ON_PROXY_CORE, workers: 1, http: 'keepalive_requests 100000000;' });
   return { pid: own.nginx.pid(), switchTo: await driven(own.driver, directory, port) };
+};
+
+/** One thread, with the file that the driver writes. */
+export const haproxyDriver: Starter = async (directory, port) => {
+  const own = await haproxyRig(FOR_EVER, { before: ON_PROXY_CORE, threads: 1 });
+  const switchTo = await driven(own.driver, directory, port);
+  // A new route is a reload, and so another worker.
+  return { pid: await own.haproxy.worker(), switchTo };
 };
 
 /** One worker, kept connections, bodies streamed, no log. A switch is a reload. */
