@@ -107,7 +107,7 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
 
     await nginx.stop();
     assert.equal((await driver.read('web')).kind, 'unknown');
-    assert.equal(codeOf(await driver.stage('web', web, [])), 'nginx-unreachable');
+    assert.equal(codeOf(await driver.stage('web', web, [])), 'proxy-unreachable');
     await nginx.start();
     assert.equal((await ask(port)).body, 'b');
     await serve(web, []);
@@ -251,7 +251,7 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
     const taker = createServer().listen(listen);
     t.after(() => taker.close());
     const staged = value(await driver.stage('web', { ...web, listen }, [b.member]));
-    assert.equal(codeOf(await driver.publish(staged)), 'nginx-lagging');
+    assert.equal(codeOf(await driver.publish(staged)), 'proxy-lagging');
     await nginx.stop();
     await nginx.start();
     assert.equal((await ask(port)).body, 'a');
@@ -264,7 +264,7 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
     const { driver, web, b, fragment } = await serving(t);
     appendFileSync(fragment, '# mine\n');
     assert.equal((await stateOf(driver)).amiss?.kind, 'edited');
-    assert.equal(codeOf(await driver.stage('web', web, [b.member])), 'nginx-fragment-edited');
+    assert.equal(codeOf(await driver.stage('web', web, [b.member])), 'proxy-edited');
     assert.match(readFileSync(fragment, 'utf8'), /# mine/);
     rmSync(fragment);
     assert.equal((await stateOf(driver)).amiss, undefined);

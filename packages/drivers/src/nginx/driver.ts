@@ -192,7 +192,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         const next = withoutRoute(now, route);
         const adopted = await fragments.adopt(rendered(next));
         // An nginx that is down starts without it.
-        if (!adopted.ok && adopted.refusal.code !== 'nginx-unreachable') return adopted;
+        if (!adopted.ok && adopted.refusal.code !== 'proxy-unreachable') return adopted;
         holds.end(route);
         await unlinkIfThere(places.memberLink(route));
         if (next.routes.length === 0) {

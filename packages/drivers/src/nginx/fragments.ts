@@ -29,7 +29,9 @@ export class Fragments {
   edited(): Refusal | null {
     const files = CONTEXTS.map((context) => this.#places.fragment(context));
     const file = files.find((one) => existsSync(one) && !isAsWritten(readOwnIfThere(one) ?? ''));
-    return file === undefined ? null : refusal('nginx-fragment-edited', `${file} was edited; delete it to go on.`);
+    return file === undefined
+      ? null
+      : refusal('proxy-edited', `${file} was edited. Delete it, and Idunn writes it again.`);
   }
 
   areMissing({ protocol }: RouteContract): boolean {
@@ -69,7 +71,7 @@ export class Fragments {
     const { settings } = this.#places;
     const told = await runNginx(settings, '-s', 'reload', '-c', settings.configuration);
     if (!told.ok) {
-      const code = /\[emerg\]/.test(told.said) ? 'nginx-configuration-refused' : 'nginx-unreachable';
+      const code = /\[emerg\]/.test(told.said) ? 'nginx-configuration-refused' : 'proxy-unreachable';
       return refused(refusal(code, `nginx could not be reloaded: ${told.said}`));
     }
     const time = { isUp: false };
@@ -81,7 +83,9 @@ export class Fragments {
       isAdopted = wasSeen && (await this.#serves(rendered));
     }
     withdraw();
-    return isAdopted ? ok('adopted') : refused(refusal('nginx-lagging', 'nginx keeps its old configuration.'));
+    return isAdopted
+      ? ok('adopted')
+      : refused(refusal('proxy-lagging', 'nginx keeps its old configuration; its error log says why.'));
   }
 
   async #serves({ digest, http }: Rendered): Promise<boolean> {
