@@ -34,9 +34,13 @@ export function tablesOf({ proxies, costs, residentMib, switching }: Results): s
   ];
   const ratios = switching.map(({ medianMs }) => (medianMs / (switching[0]?.medianMs ?? medianMs)).toFixed(2));
   return [
-    table('µs of CPU a request (router ÷ this)', cpu),
-    table('requests a second', rates),
-    table('µs of added latency', latencies),
+    ...(cpu.length === 0
+      ? []
+      : [
+          table('µs of CPU a request (router ÷ this)', cpu),
+          table('requests a second', rates),
+          table('µs of added latency', latencies),
+        ]),
     table('memory', [['MiB resident after the loads', ...residentMib.map(shown)]]),
     table('switches', [
       ofSwitch('ms to the new member, median', 'medianMs'),
