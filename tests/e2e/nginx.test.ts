@@ -37,6 +37,6 @@ idunn up almanac`);
   await sh(`rm ${FRAGMENT}`);
   await until(status, () => existsSync(server.path(FRAGMENT)));
 
-  await sh('idunn down almanac; idunn remove almanac --yes');
+  await sh('idunn remove almanac --confirm almanac');
   assert.equal(await sh('find /etc/nginx/conf.d /var/lib/idunn-nginx -mindepth 1'), '');
 });
