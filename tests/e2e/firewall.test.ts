@@ -76,6 +76,7 @@ test('route.firewall lets real packets through a firewall that drops the rest, w
   assert.match((await fleet.idunn('doctor')).out, /good +driver nginx +carries ghostlight; version/);
   await nginx.stop();
   assert.match((await fleet.idunn('status')).out, /proxy-unreachable/);
+  assert.match((await fleet.idunn('doctor')).out, /bad +route ghostlight +nginx does not answer/);
   await nginx.start();
   const removed = await fleet.idunn('fleet', 'remove', '--confirm', fleet.id);
   assert.equal(removed.code, 0, removed.err);

@@ -26,7 +26,7 @@ import { readerCheck } from './reader-check.ts';
 import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
-import { driverChecks } from './trials.ts';
+import { driverChecks, proxyChecks } from './trials.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
@@ -153,6 +153,7 @@ export function apiParts(
     doctor: async () => [
       ...(await doctorChecks(ground, drivers)),
       ...(await driverChecks(ground)),
+      ...(await proxyChecks(ground, drivers.routes)),
       ...(await drivers.routes.allowChecks()),
       ...(await certificates.doctor()),
     ],

@@ -1,6 +1,8 @@
+import type { RoutePort } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { carrierFor, type DriverTrial } from '@idunn/drivers';
-import { compileRoute, type ManagerContract, type RouteContract } from '@idunn/release';
+import { catalogue } from '@idunn/kernel';
+import { compileRoute, type ManagerContract, type RouteContract, routeName } from '@idunn/release';
 import type { Ground } from './ground.ts';
 import { MANAGERS } from './managers.ts';
 import { PROXIES } from './routes/proxies.ts';
@@ -63,4 +65,20 @@ export async function driverChecks(ground: Ground): Promise<readonly DoctorCheck
       ? [{ check, verdict: 'good', detail: `${does}; version ${trial.version}; proves ${trial.proves}`, remedy: null }]
       : [{ check, verdict: 'bad', detail: `${does}; ${trial.because}`, remedy: trial.remedy }];
   });
+}
+
+/** A proxy passes its trial also while it is down, so each of its routes is read as well. */
+export async function proxyChecks({ fleet }: Ground, routes: Pick<RoutePort, 'read'>): Promise<readonly DoctorCheck[]> {
+  const checks: DoctorCheck[] = [];
+  for (const bound of fleet.last.fleet.bindings.values()) {
+    const name = routeName(bound);
+    if (name === null || bound.binding.route?.driver === 'router') continue;
+    const served = await routes.read(name);
+    if (served.kind === 'absent') continue;
+    const amiss = served.kind === 'seen' ? served.value.amiss : ({ ...served, kind: 'unreachable' } as const);
+    if (amiss === undefined) continue;
+    const { remedy } = catalogue[`proxy-${amiss.kind}`];
+    checks.push({ check: `route ${name}`, verdict: 'bad', detail: amiss.because, remedy });
+  }
+  return checks;
 }

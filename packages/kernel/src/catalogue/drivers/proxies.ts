@@ -21,7 +21,7 @@ export const proxiesErrors = entries({
   },
   'proxy-unreachable': {
     reason: 'The proxy that carries the route is down, or does not answer Idunn.',
-    remedy: 'Start the proxy; idunn doctor says what Idunn cannot reach. Waiting work then resumes.',
+    remedy: 'Start the proxy, or check its table in fleet.toml. Waiting work then resumes.',
     blame: 'system',
     retry: 'retryable',
   },
