@@ -2,7 +2,7 @@ import { entries } from '../entry.ts';
 
 export const nginxErrors = entries({
   'nginx-configuration-refused': {
-    reason: 'nginx refuses its configuration with this route; what it serves is unchanged.',
+    reason: 'With this route, nginx refuses its configuration; what it serves is unchanged.',
     remedy: 'Mend what the message names, in the binding or in nginx’s own files, and run the command again.',
     blame: 'user',
     retry: 'final',
