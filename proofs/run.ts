@@ -33,6 +33,8 @@ const DEAREST_FIRST = [
   'restart',
   'readopt',
   'upgrade',
+  'systemd-haproxy',
+  'systemd-nginx',
   'nomad',
   'guard',
   'wire',
