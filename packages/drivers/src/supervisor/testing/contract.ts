@@ -267,7 +267,9 @@ export function supervisorContract<Handle extends DriverHandle>(
       const { harness, driver, handle } = await started(t, 'forking');
       const answer = await driver.stop(handle, 20);
       if (driver.capabilities.provesAllProcessesGone || more.manager !== undefined) {
-        assert.deepEqual(answer, { kind: 'gone', proof: 'tree-empty', forced: true });
+        // Nomad kills what is left once the main process has exited, and may do so before the grace ends.
+        const forced = more.manager?.driver === 'nomad' ? {} : { forced: true };
+        assert.partialDeepStrictEqual(answer, { kind: 'gone', proof: 'tree-empty', ...forced });
         assert.equal(harness.lives(handle), false);
       } else {
         assert.deepEqual(answer, { kind: 'parent-gone' });
