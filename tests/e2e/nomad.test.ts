@@ -111,8 +111,7 @@ test('an unmodified program with state runs under Nomad', { skip: NO_SERVER || N
 
   await t.test('a job that is changed by hand is a disagreement', async () => {
     const id = jobOf(await admitted());
-    const edit =
-      'import json,sys; job = json.load(sys.stdin); job["Priority"] = 60; print(json.dumps({"Job": job}))';
+    const edit = 'import json,sys; job = json.load(sys.stdin); job["Priority"] = 60; print(json.dumps({"Job": job}))';
     await nomad(`${api(`job/${id}`)} | python3 -c '${edit}' | ${api('jobs')} --data @-`);
     await until(status, (now) => JSON.stringify(now).includes('its job was changed'));
   });
