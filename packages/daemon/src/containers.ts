@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DriverTrial, ProcessManager } from '@idunn/drivers';
-import type { Images } from '@idunn/drivers/containers';
+import type { ReleaseImages } from '@idunn/drivers/containers';
 import type { Digest } from '@idunn/kernel';
 import { type ReleasePort, releaseDirectory } from '@idunn/release';
 import type { Ground } from './ground.ts';
 
 interface ContainerParts {
-  readonly images: Images;
+  readonly images: ReleaseImages;
   readonly manager: ProcessManager;
   trial(): Promise<DriverTrial>;
 }
@@ -29,7 +29,7 @@ async function open(ground: Ground): Promise<ContainerParts> {
   const { id: fleet, containers } = ground.fleet.last.fleet;
   const socket = driver.engineSocket(containers?.socket, machine.account.environment['XDG_RUNTIME_DIR']);
   const engine = new driver.ContainerEngine(socket);
-  const images = new driver.Images({
+  const images = new driver.ReleaseImages({
     engine,
     fleet,
     directory: imagesDirectory(ground),

@@ -28,7 +28,7 @@ export interface SealedImage extends Pick<ContainerImage, 'Id' | 'Config'> {
 }
 
 /** The images of releases, as the engine has them. */
-export class Images {
+export class ReleaseImages {
   readonly #options: ImagesOptions;
   /** A release never changes, and its archive may be large. */
   readonly #archives = new Map<Digest, ImageArchive>();

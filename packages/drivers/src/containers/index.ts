@@ -1,6 +1,6 @@
 export { type ContainerGrants, confined } from './confined.ts';
 export { ContainerEngine, engineSocket } from './engine.ts';
-export { Images } from './images.ts';
+export { ReleaseImages } from './images.ts';
 export { createContainerManager } from './manager.ts';
 export type { Container, ContainerImage, ContainerSpec } from './model.ts';
 export { tryContainers } from './try.ts';

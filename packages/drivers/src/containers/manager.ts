@@ -9,7 +9,7 @@ import { notStartable } from '../process/program-file.ts';
 import type { ImagePrograms, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
 import type { StartRequest } from '../supervisor/start-request.ts';
 import type { ContainerEngine } from './engine.ts';
-import type { Images } from './images.ts';
+import type { ReleaseImages } from './images.ts';
 import type { Container } from './model.ts';
 import { ownNode } from './own-node.ts';
 import { changeOf, LOG_INSIDE, specOf, variablesOf } from './spec.ts';
@@ -22,7 +22,7 @@ const USUAL = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/
 
 export interface ContainerManagerOptions {
   readonly engine: ContainerEngine;
-  readonly images: Images;
+  readonly images: ReleaseImages;
   readonly fleet: string;
   readonly runtime: string;
   readonly timers: Timers;

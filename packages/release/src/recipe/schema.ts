@@ -73,7 +73,7 @@ const imageReference = z
 /** The launch contract: what is started and with which words; every grant in it comes from the binding. */
 const service = z.strictObject({
   /** Empty only beside `image`. */
-  artifact: id.default(''),
+  artifact: id.optional().transform((name) => name ?? ''),
   image: z.union([imageReference, z.strictObject({ artifact: id })], IMAGE_FORMS).optional(),
   entrypoint: z.array(word).min(1).max(1_024).optional(),
   scratch: z.array(absolutePath).max(64).optional(),
