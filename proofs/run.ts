@@ -17,6 +17,7 @@ const DEAREST_FIRST = [
   'region-drain',
   'region-kill',
   'adopt',
+  'hostile',
   'own-server',
   'reboot',
   'systemd-crash',
