@@ -15,7 +15,9 @@ export async function boundInterpreters(fleet: string, target: string): Promise<
   return Object.entries(tableOf(interpreter)).flatMap(([name, admitted]) => {
     const path = tableOf(admitted)['path'];
     if (typeof path !== 'string') return [];
-    const steps = Object.entries(tableOf(runner)).map(([profile, grant]) => {
+    // A container's programs are no files of this machine.
+    const onHost = Object.entries(tableOf(runner)).filter(([, grant]) => tableOf(grant)['kind'] !== 'container');
+    const steps = onHost.map(([profile, grant]) => {
       const { allowed_programs: programs, environment } = tableOf(grant);
       const [file, search] = [tableOf(programs)[name], tableOf(environment)['PATH']];
       const directories = typeof search === 'string' ? search.split(':') : [];
