@@ -1,13 +1,14 @@
 import { join, relative } from 'node:path';
 import type { ContainerGrant } from '@idunn/release';
+import { egressShown, throughEgress } from '../bubblewrap/egress/inside.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import { PLACES } from '../bubblewrap/places.ts';
 import { covers, type Shown } from '../bubblewrap/view.ts';
 import { type ContainerSpec, confined } from '../containers/index.ts';
+import { ownNode } from '../containers/own-node.ts';
 import { environmentInside, limitsBeside } from '../runner/confined.ts';
 import type { StepSite } from '../runner/confinement.ts';
 import { groupsOf } from '../runner/devices.ts';
-import { forwarderIn } from './forwarder.ts';
 import { makeRecord } from './record.ts';
 
 interface Surroundings extends Pick<ContainerSpec, 'Image' | 'User' | 'Labels'> {
@@ -51,4 +52,11 @@ export async function specOf(site: StepSite<ContainerGrant>, surroundings: Surro
       LogConfig: { Type: 'none' },
     },
   };
+}
+
+/** The sandbox's forwarder, without its Node: an image may lack the libraries for that one. */
+function forwarderIn(socket: string): { readonly shown: readonly Shown[]; readonly words: readonly string[] } {
+  const { words, mounts } = ownNode();
+  const node = mounts.map(({ source, destination }): Shown => ({ kind: 'read-only', source, destination }));
+  return { shown: [...node, ...egressShown(socket).slice(1)], words: [...words, ...throughEgress.slice(1)] };
 }
