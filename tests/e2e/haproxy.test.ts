@@ -71,8 +71,8 @@ test('Debian’s haproxy.service on two machines', { skip: NO_REGION || NO_HAPRO
     await appendFile(web1.path(BINDING), '[region]\n');
     await whileWriting(web1, 'enter', () => web1.sh('idunn up ghostlight'));
     await until(
-      () => web2.client().status(),
-      (answer) => answer.ok && status.parse(answer.value).region?.services[0]?.copies[0]?.state === 'warm',
+      async () => status.parse(JSON.parse((await web2.run(['idunn', 'status', '--json'])).out)).region?.services[0],
+      (service) => service?.copies.some(({ state }) => state === 'warm') === true,
     );
     await until(
       () => web2.run(['sh', '-ec', write('far')]),

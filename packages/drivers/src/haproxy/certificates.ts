@@ -4,7 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import { readPair } from '@idunn/router';
 import type { Master } from './master.ts';
-import { linkOf, type Site } from './names.ts';
+import { type HaproxySite, linkOf } from './names.ts';
 
 export interface LoadedCertificate {
   readonly state: CertificateState;
@@ -14,7 +14,7 @@ export interface LoadedCertificate {
 
 /** The certificates in a worker's memory, beside what their files hold now. */
 export async function certificatesOf(
-  site: Site,
+  site: HaproxySite,
   master: Master,
   worker: number,
   contracts: readonly RouteContract[],

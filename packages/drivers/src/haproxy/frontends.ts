@@ -1,6 +1,6 @@
 import type { RouteContract } from '@idunn/release';
 import { addressText, placesOf, type RouteAddress } from '@idunn/router';
-import { backendOf, linkOf, type Site, stemOf } from './names.ts';
+import { backendOf, type HaproxySite, linkOf, stemOf } from './names.ts';
 
 interface Tenant {
   readonly contract: RouteContract;
@@ -11,12 +11,12 @@ interface Tenant {
 export const under = (prefix: string, path = 'path'): string => `{ ${path},concat(/) -m beg ${prefix}/ }`;
 
 /** One frontend for each address, which the routes on it share. */
-export function frontends(site: Site, contracts: readonly RouteContract[]): readonly (readonly string[])[] {
+export function frontends(site: HaproxySite, contracts: readonly RouteContract[]): readonly (readonly string[])[] {
   const tenants = contracts.flatMap((contract) => placesOf(contract).map((place) => ({ contract, place })));
   return [...Map.groupBy(tenants, ({ place }) => place.text).values()].map((shared) => frontend(site, shared));
 }
 
-function frontend(site: Site, tenants: readonly Tenant[]): readonly string[] {
+function frontend(site: HaproxySite, tenants: readonly Tenant[]): readonly string[] {
   const [{ place, contract }] = tenants as [Tenant];
   const { host, port } = place.address;
   const isStream = place.kind === 'tcp' || place.kind === 'tls';
@@ -81,7 +81,7 @@ const redirects = (tenants: readonly Tenant[]): readonly string[] => [
 const READING = `'path,regsub("%(25)+","%",g),url_dec,regsub("[\\\\\\\\]",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)'`;
 
 /** The name first, then the longest prefix. A path that a service could take for another route's is refused. */
-function choices(site: Site, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
+function choices(site: HaproxySite, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
   const own = (status: number): string => `use_backend idunn:${site.fleet}::${status}`;
   const rules = byName(tenants, scope).flatMap(([named, sharing]) => {
     const to = ({ contract }: Tenant): string => `use_backend ${backendOf(site, contract.name)} if ${named}`;
@@ -108,7 +108,7 @@ function choices(site: Site, tenants: readonly Tenant[], scope: 'sess' | 'txn'):
 }
 
 /** What a frontend answers by itself. */
-export const ownAnswers = ({ fleet }: Site): readonly (readonly string[])[] =>
+export const ownAnswers = ({ fleet }: HaproxySite): readonly (readonly string[])[] =>
   [400, 404, 421].map((status) => [
     `backend idunn:${fleet}::${status}`,
     'mode http',

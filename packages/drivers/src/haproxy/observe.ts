@@ -6,13 +6,13 @@ import type { ProxyOptions } from '../proxies/port.ts';
 import { routeStateOf } from '../proxies/records.ts';
 import { requestThroughRoute } from '../router/observe.ts';
 import type { Master } from './master.ts';
-import { launchOf, MEMBER_HEADER, type Site, shortDigest, variablesOf } from './names.ts';
+import { type HaproxySite, launchOf, MEMBER_HEADER, shortDigest, variablesOf } from './names.ts';
 
 const OBSERVE_MS = 5_000;
 const LOOK_MS = 5;
 
 interface Observed {
-  readonly site: Site;
+  readonly site: HaproxySite;
   readonly master: Master;
 }
 

@@ -8,7 +8,7 @@ import type { Snapshot } from '@idunn/router';
 import { messageOf } from '../errors.ts';
 import { namesIn, readOwnIfThere, unlinkIfThere } from '../files.ts';
 import type { RouteBook } from '../proxies/records.ts';
-import { fileOf, linkOf, type Site, shortDigest } from './names.ts';
+import { fileOf, type HaproxySite, linkOf, shortDigest } from './names.ts';
 import { holdScript, render } from './render.ts';
 
 const PROGRAM_MS = 30_000;
@@ -16,7 +16,7 @@ const PROGRAM_MS = 30_000;
 /** The first line vouches for the rest, which tells an edit from a file that a dead daemon did not get to replace. */
 const sealed = (text: string): string => `# Written by Idunn; do not edit. ${shortDigest(text)}\n${text}`;
 
-export function fileStanding(site: Site): 'own' | 'edited' | 'missing' {
+export function fileStanding(site: HaproxySite): 'own' | 'edited' | 'missing' {
   try {
     const text = readOwnIfThere(fileOf(site, 'cfg'));
     if (text === null) return 'missing';
@@ -29,7 +29,7 @@ export function fileStanding(site: Site): 'own' | 'edited' | 'missing' {
 export const servedIn = (book: RouteBook): readonly Snapshot[] => book.routes.flatMap(({ served }) => served ?? []);
 
 /** Makes the directory say what the book serves. What the file names is there before it, and goes after it. */
-export function writeFiles(site: Site, book: RouteBook): Promise<Outcome<'written'>> {
+export function writeFiles(site: HaproxySite, book: RouteBook): Promise<Outcome<'written'>> {
   return writing(site, async () => {
     const served = servedIn(book);
     const file = fileOf(site, 'cfg');
@@ -51,7 +51,7 @@ export function writeFiles(site: Site, book: RouteBook): Promise<Outcome<'writte
 }
 
 /** Lets HAProxy's own program judge what the book would serve. It reads only `*.cfg`, so it never loads the draft. */
-export async function validate(site: Site, book: RouteBook): Promise<Outcome<'written'>> {
+export async function validate(site: HaproxySite, book: RouteBook): Promise<Outcome<'written'>> {
   const served = servedIn(book);
   const draft = fileOf(site, 'draft');
   const written = await writing(site, async () => {
@@ -72,7 +72,7 @@ export async function validate(site: Site, book: RouteBook): Promise<Outcome<'wr
 }
 
 export const runProgram = (
-  site: Pick<Site, 'program'>,
+  site: Pick<HaproxySite, 'program'>,
   ...words: string[]
 ): Promise<{ failure: string | null; said: string }> =>
   new Promise((resolve) => {
@@ -82,7 +82,10 @@ export const runProgram = (
   });
 
 /** The script, and links to the certificates: no key is copied. Answers the links. */
-async function writeNamed(site: Site, contracts: readonly RouteContract[]): Promise<ReadonlyMap<string, string>> {
+async function writeNamed(
+  site: HaproxySite,
+  contracts: readonly RouteContract[],
+): Promise<ReadonlyMap<string, string>> {
   const script = fileOf(site, 'lua');
   if (readOwnIfThere(script) !== holdScript(site)) await writeDurably(script, holdScript(site), 0o644);
   const links = new Map<string, string>();
@@ -93,7 +96,7 @@ async function writeNamed(site: Site, contracts: readonly RouteContract[]): Prom
   return links;
 }
 
-const writing = ({ directory }: Site, write: () => Promise<void>): Promise<Outcome<'written'>> =>
+const writing = ({ directory }: HaproxySite, write: () => Promise<void>): Promise<Outcome<'written'>> =>
   write().then(
     () => ok('written'),
     (error) => refused(refusal('haproxy-files-not-written', `${directory} cannot be written: ${messageOf(error)}.`)),

@@ -4,7 +4,7 @@ import { addressText, type Snapshot } from '@idunn/router';
 import { routeStateOf } from '../proxies/records.ts';
 import { certificatesOf } from './certificates.ts';
 import type { Master, StatRow } from './master.ts';
-import { backendOf, fileOf, launchOf, type Site, serverOf, shortDigest, variablesOf } from './names.ts';
+import { backendOf, fileOf, type HaproxySite, launchOf, serverOf, shortDigest, variablesOf } from './names.ts';
 import { fileStanding } from './own-files.ts';
 
 export const isServer = (row: StatRow): boolean => row['svname'] !== 'BACKEND';
@@ -12,7 +12,7 @@ export const takesRequests = (row: StatRow): boolean =>
   isServer(row) && !/^(?:MAINT|DRAIN|DOWN)/.test(row['status'] ?? '') && row['weight'] !== '0';
 
 /** What the current worker serves. The record gives only the contract, once HAProxy has named its digest. */
-export async function readRoute(site: Site, master: Master, served: Snapshot): Promise<Outcome<RouteState>> {
+export async function readRoute(site: HaproxySite, master: Master, served: Snapshot): Promise<Outcome<RouteState>> {
   const { contract } = served;
   const processes = await master.processes();
   if (!processes.ok) return processes;
@@ -48,7 +48,7 @@ export async function readRoute(site: Site, master: Master, served: Snapshot): P
 }
 
 function amissOf(
-  site: Site,
+  site: HaproxySite,
   served: Snapshot,
   serving: readonly StatRow[],
   all: readonly StatRow[],

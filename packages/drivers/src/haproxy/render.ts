@@ -2,7 +2,16 @@ import type { RouteMember } from '@idunn/authority';
 import type { RouteContract } from '@idunn/release';
 import { addressText, OBSERVE_HEADER, type Snapshot } from '@idunn/router';
 import { frontends, ownAnswers, under } from './frontends.ts';
-import { backendOf, fileOf, MEMBER_HEADER, type Site, serverOf, shortDigest, stemOf, variablesOf } from './names.ts';
+import {
+  backendOf,
+  fileOf,
+  type HaproxySite,
+  MEMBER_HEADER,
+  serverOf,
+  shortDigest,
+  stemOf,
+  variablesOf,
+} from './names.ts';
 
 export interface Configuration {
   readonly text: string;
@@ -14,7 +23,7 @@ const FIRST_BYTE_MS = 300_000;
 const STREAMING_TYPES = 'text/event-stream application/grpc';
 const FORWARDED = ['forwarded', ...['for', 'proto', 'host', 'port'].map((name) => `x-forwarded-${name}`)];
 
-export function render(site: Site, served: readonly Snapshot[]): Configuration {
+export function render(site: HaproxySite, served: readonly Snapshot[]): Configuration {
   const contracts = served.map(({ contract }) => contract);
   const sections = (servers: (snapshot: Snapshot) => readonly string[], shape: string) => [
     [
@@ -53,7 +62,7 @@ export const serverLine = ({ serviceProtocol, proxyProtocol, limits }: RouteCont
     ...(limits?.connections === undefined ? [] : [`maxconn ${limits.connections}`]),
   ].join(' ');
 
-function backend(site: Site, contract: RouteContract): readonly string[] {
+function backend(site: HaproxySite, contract: RouteContract): readonly string[] {
   const { name, holdMs, idleMs } = contract;
   const variables = variablesOf(site, name);
   // A stream's rule would wait for `date` to change, so it reads the time from a variable.
@@ -124,7 +133,7 @@ function stripping({ stripPrefix, prefixes = [] }: RouteContract): readonly stri
 }
 
 /** HAProxy has no rule that waits for a variable. Lua runs only during a hold, which ends by HAProxy's own clock. */
-export const holdScript = (site: Site): string => `-- Written by Idunn: holds requests while a route switches.
+export const holdScript = (site: HaproxySite): string => `-- Written by Idunn: holds requests while a route switches.
 local function get(txn, name) return txn:get_var(name) or 0 end
 local function add(txn, name, n) txn:set_var(name, get(txn, name) + n) end
 

@@ -2,7 +2,7 @@ import type { RoutePort } from '@idunn/authority';
 import { type Clock, type Outcome, ok, pause, seen, type Timers, unknown } from '@idunn/kernel';
 import type { Snapshot } from '@idunn/router';
 import type { Master, StatRow } from './master.ts';
-import { backendOf, type Site, serverOf, variablesOf } from './names.ts';
+import { backendOf, type HaproxySite, serverOf, variablesOf } from './names.ts';
 import { isServer, takesRequests } from './reading.ts';
 import { serverLine } from './render.ts';
 
@@ -24,7 +24,7 @@ const faultsIn = (rows: readonly StatRow[]): number =>
 
 /** Holds, flips and counts in the running worker. Nothing here needs a reload. */
 export class Switches {
-  readonly #site: Site;
+  readonly #site: HaproxySite;
   readonly #master: Master;
   readonly #time: { readonly clock: Clock; readonly timers: Timers };
   /** By route: when its hold ends by itself. */
@@ -32,7 +32,7 @@ export class Switches {
   /** By route: the worker that counts its switch, and that worker's faults before it. */
   readonly #counted = new Map<string, { readonly worker: number; readonly faults: number }>();
 
-  constructor(site: Site, master: Master, time: { readonly clock: Clock; readonly timers: Timers }) {
+  constructor(site: HaproxySite, master: Master, time: { readonly clock: Clock; readonly timers: Timers }) {
     this.#site = site;
     this.#master = master;
     this.#time = time;
