@@ -9,7 +9,8 @@ export async function barFor(
   address: ListenAddress,
 ): Promise<Bar | null> {
   const bound = bindings.get(target);
-  const driver = bound?.binding.route?.driver ?? 'router';
+  // A service of the region has no binding on a machine that is not its home.
+  const driver = bound?.binding.route?.driver ?? (routes.region.has(target) ? 'haproxy' : 'router');
   const name = bound === undefined ? null : routeName(bound);
   const carriers = new Set([driver === 'router' ? driver : carrierFor({ proxy: { driver } })]);
   if (name !== null && !carriers.has(routes.carrierOf(name)) && (await routes.read(name)).kind !== 'absent') {

@@ -55,6 +55,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
       const published = staged.ok && staged.value !== null ? await haproxy.publish(staged.value) : staged;
       return published.ok ? ok(inner(contract)) : published;
     },
+    has: (service) => haproxy.records().some(({ target, route }) => target === service && isBehind(route)),
     async close(service) {
       edges.delete(service);
       const route = haproxy.records().find(({ target, route }) => target === service && isBehind(route))?.route;

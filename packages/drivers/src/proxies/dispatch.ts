@@ -72,6 +72,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
       const closed = await region.close(service);
       return closed.ok ? ok(contract) : closed;
     },
+    has: (service) => opened.get('haproxy')?.region?.has(service) === true,
     close: async (service) => (await opened.get('haproxy')?.region?.close(service)) ?? ok('removed'),
   };
 

@@ -33,5 +33,7 @@ export interface ProxyDriver extends RoutePort {
 export interface RegionFront {
   /** Serves the service's route on this machine; answers the contract by which the router takes its requests. */
   open(service: string, contract: RouteContract): Promise<Outcome<RouteContract>>;
+  /** Whether the proxy has the service's route on record. */
+  has(service: string): boolean;
   close(service: string): Promise<Outcome<'removed'>>;
 }
