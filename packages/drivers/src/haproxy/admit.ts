@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ListenAddress, RouteContract } from '@idunn/release';
-import { placesOf, readPair } from '@idunn/router';
+import { placesOf, readPair, type Snapshot } from '@idunn/router';
 import { isErrno } from '../errors.ts';
 
 /**
@@ -10,13 +10,13 @@ import { isErrno } from '../errors.ts';
  */
 export async function admitContract(
   contract: RouteContract,
-  served: readonly RouteContract[],
+  served: readonly Snapshot[],
 ): Promise<Outcome<'admitted'>> {
   for (const files of contract.tls?.certificates ?? []) {
     const pair = await readPair(files);
     if (!pair.ok) return pair;
   }
-  const own = new Set(served.flatMap(placesOf).map(({ address }) => address.port));
+  const own = new Set(served.flatMap((one) => placesOf(one.contract)).map(({ address }) => address.port));
   for (const { address, text } of placesOf(contract)) {
     const fault = own.has(address.port) ? null : await tryListening(address);
     // HAProxy may bind a low port that this user may not.

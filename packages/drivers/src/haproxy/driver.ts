@@ -8,6 +8,7 @@ import {
   type RouteBook,
   readBook,
   recordOf,
+  servedIn,
   withoutRoute,
   withPublished,
   withStaged,
@@ -19,7 +20,7 @@ import { certificatesOf } from './certificates.ts';
 import { Master, type Processes } from './master.ts';
 import { backendOf, fileOf, launchOf, serverOf, shortDigest, stemOf } from './names.ts';
 import { observeRequest, observeStream } from './observe.ts';
-import { fileStanding, servedIn, validate, writeFiles } from './own-files.ts';
+import { fileStanding, validate, writeFiles } from './own-files.ts';
 import { readRoute } from './reading.ts';
 import { render } from './render.ts';
 import { openTowards, Switches } from './switches.ts';
@@ -217,10 +218,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         if (!processes.ok) return processes;
         if (earlier?.stage === snapshot.stage) return ok(staged);
         if (shortDigest(contract) !== shortDigest(served?.contract ?? null)) {
-          const admitted = await admitContract(
-            contract,
-            servedIn(before).map((one) => one.contract),
-          );
+          const admitted = await admitContract(contract, servedIn(before));
           const coming = admitted.ok ? withPublished(book, staged) : admitted;
           const valid = coming.ok ? await validate(site, coming.value.book) : coming;
           if (!valid.ok) return valid;

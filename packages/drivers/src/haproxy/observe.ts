@@ -3,7 +3,6 @@ import type { RouteObservation } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, pause, seen, unknown } from '@idunn/kernel';
 import { nameToAsk, reachable, type Snapshot } from '@idunn/router';
 import type { ProxyOptions } from '../proxies/port.ts';
-import { routeStateOf } from '../proxies/records.ts';
 import { requestThroughRoute } from '../router/observe.ts';
 import type { Master } from './master.ts';
 import { type HaproxySite, launchOf, MEMBER_HEADER, shortDigest, variablesOf } from './names.ts';
@@ -35,14 +34,10 @@ export async function observeRequest(
   const noted = await note(observed, served.contract.name, 'nonce', nonce);
   if (!noted.ok) return unknown(noted.refusal.reason);
   const { tls, prefixes: [prefix] = [] } = served.contract;
-  const blank = { names: [], validFromMs: null, expiresAtMs: null, problem: null };
-  const state = routeStateOf(
-    served,
-    tls?.certificates.map(({ certificate }) => ({ ...blank, file: certificate })) ?? [],
-  );
+  const route = { ...served.contract, certificates: tls?.certificates ?? [] };
   // The health path is the one that the service sees, so the backend puts it in place of the prefix that led there.
   const asked = { path: prefix === undefined ? path : `${prefix}/`, host };
-  const glimpse = await requestThroughRoute(state, asked, nonce + path, OBSERVE_MS, timers);
+  const glimpse = await requestThroughRoute(route, asked, nonce + path, OBSERVE_MS, timers);
   if (glimpse.kind === 'failed') return unknown(glimpse.because);
   const launch = launchOf(String(glimpse.headers[MEMBER_HEADER]));
   if (launch === null) return unknown(`no member answered: HAProxy answered ${glimpse.status}`);

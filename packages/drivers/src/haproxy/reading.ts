@@ -37,14 +37,8 @@ export async function readRoute(site: HaproxySite, master: Master, served: Snaps
     return [{ ...launch, backend: { host, port: Number(port) } }];
   });
   const amiss = amissOf(site, served, serving, rows.value);
-  return ok({
-    ...routeStateOf(
-      served,
-      certificates.value.map(({ state }) => state),
-    ),
-    members,
-    ...(amiss === null ? {} : { amiss }),
-  });
+  const states = certificates.value.map(({ state }) => state);
+  return ok({ ...routeStateOf(served, states), members, ...(amiss === null ? {} : { amiss }) });
 }
 
 function amissOf(

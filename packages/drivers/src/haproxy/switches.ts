@@ -15,12 +15,8 @@ const COUNTS = ['held', 'failed', 'longest', 'waiting'] as const;
 
 const total = (rows: readonly StatRow[], ...columns: readonly string[]): number =>
   rows.reduce((sum, row) => columns.reduce((more, column) => more + Number(row[column] ?? 0), sum), 0);
-const faultsIn = (rows: readonly StatRow[]): number =>
-  total(
-    rows.filter((row) => !isServer(row)),
-    'econ',
-    'eresp',
-  );
+const backendIn = (rows: readonly StatRow[]): readonly StatRow[] => rows.filter((row) => !isServer(row));
+const faultsIn = (rows: readonly StatRow[]): number => total(backendIn(rows), 'econ', 'eresp');
 
 /** Holds, flips and counts in the running worker. Nothing here needs a reload. */
 export class Switches {
@@ -62,12 +58,7 @@ export class Switches {
     while (clock.monotonicMs() < untilMs) {
       const rows = await this.#stat(worker, route);
       if (!rows.ok) return;
-      const open =
-        total(rows.value.filter(takesRequests), 'scur') +
-        total(
-          rows.value.filter((row) => !isServer(row)),
-          'qcur',
-        );
+      const open = total(rows.value.filter(takesRequests), 'scur') + total(backendIn(rows.value), 'qcur');
       const table = open === 0 ? null : await this.#master.tell(worker, `show table ${backendOf(this.#site, route)}`);
       if (table?.ok !== true) return;
       const streams = [...table.value.matchAll(/ key=(\S+) .* conn_cur=(\d+)/g)]

@@ -1,21 +1,22 @@
-import { constants } from 'node:fs';
+import { constants, existsSync } from 'node:fs';
 import { access, readFile, realpath } from 'node:fs/promises';
 import type { Timers } from '@idunn/kernel';
 import type { HaproxySettings } from '@idunn/release';
+import { runProxy } from '../proxies/program.ts';
 import type { DriverTrial } from '../trial.ts';
 import { Master } from './master.ts';
-import { runProgram } from './own-files.ts';
 
 const PROVES = 'which member it serves and which one answered; it holds requests, and counts the open ones';
 
 export async function tryHaproxy(settings: HaproxySettings, timers: Timers): Promise<DriverTrial> {
   const { program, socket, directory } = settings;
   const unusable = (because: string, remedy: string): DriverTrial => ({ kind: 'unusable', because, remedy });
-  const { failure, said } = await runProgram(settings, '-vv');
-  if (failure !== null) {
+  if (!existsSync(program)) {
     const remedy = 'Install HAProxy (apt install haproxy), or name its program as haproxy.program in fleet.toml.';
-    return { kind: 'missing', because: `${program} cannot be run.`, remedy };
+    return { kind: 'missing', because: `${program} is not there.`, remedy };
   }
+  const { ok, said } = await runProxy(settings, '-vv');
+  if (!ok) return unusable(`${said}.`, 'Set haproxy.program in fleet.toml to a HAProxy that only root can change.');
   const [, major = 0, minor = 0] = /version (\d+)\.(\d+)/.exec(said)?.map(Number) ?? [];
   if (major * 100 + minor < 206 || !said.includes('+LUA')) {
     return unusable(

@@ -10,6 +10,7 @@ import {
   type RouteBook,
   readBook,
   recordOf,
+  servedIn,
   withoutRoute,
   withPublished,
   withStaged,
@@ -32,8 +33,6 @@ const AGAIN_MS = 10_000;
 /** Members that left, for each route, whose requests can still be counted. */
 const REMEMBERED = 32;
 const NO_FRAGMENTS: Rendered = { digest: '', http: null, stream: null };
-
-const servedIn = ({ routes }: RouteBook): Snapshot[] => routes.flatMap(({ served }) => served ?? []);
 
 /** The book of routes says what is published. Links and fragments follow it, after any death. */
 export async function createNginxDriver(options: ProxyOptions, settings: NginxSettings): Promise<ProxyDriver> {

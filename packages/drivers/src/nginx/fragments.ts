@@ -2,10 +2,12 @@ import { existsSync } from 'node:fs';
 import { type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { type RouteContract, writeDurably } from '@idunn/release';
 import { readOwnIfThere, unlinkIfThere } from '../files.ts';
+import { isAsWritten } from '../proxies/heading.ts';
+import { runProxy } from '../proxies/program.ts';
 import { askNginx, pause } from './ask.ts';
 import type { NginxPlaces } from './places.ts';
-import { CONTEXTS, runNginx, validate } from './program.ts';
-import { isAsWritten, type Rendered } from './render.ts';
+import { CONTEXTS, validate } from './program.ts';
+import type { Rendered } from './render.ts';
 
 /** nginx tries a taken address for 2.5 s before it gives a reload up. */
 const ADOPT_MS = 5_000;
@@ -69,7 +71,7 @@ export class Fragments {
     if (await this.#serves(rendered)) return ok('adopted');
     this.#valid = null;
     const { settings } = this.#places;
-    const told = await runNginx(settings, '-s', 'reload', '-c', settings.configuration);
+    const told = await runProxy(settings, '-s', 'reload', '-c', settings.configuration);
     if (!told.ok) {
       const code = /\[emerg\]/.test(told.said) ? 'nginx-configuration-refused' : 'proxy-unreachable';
       return refused(refusal(code, `nginx could not be reloaded: ${told.said}`));

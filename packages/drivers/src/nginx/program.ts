@@ -1,28 +1,15 @@
-import { execFile } from 'node:child_process';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { PathTrust } from '@idunn/kernel/ownership';
 import type { NginxSettings } from '@idunn/release';
 import { namesIn } from '../files.ts';
+import { runProxy } from '../proxies/program.ts';
 import type { NginxContext, NginxPlaces } from './places.ts';
 import type { Rendered } from './render.ts';
 import { quoted } from './words.ts';
 
-const RUN_MS = 30_000;
 const INCLUDE = /#.*|\binclude\s+(?:"([^"]+)"|'([^']+)'|([^\s;]+))\s*;/g;
 export const CONTEXTS: readonly NginxContext[] = ['stream', 'http'];
-
-export async function runNginx(settings: NginxSettings, ...words: string[]): Promise<{ ok: boolean; said: string }> {
-  const { program } = settings;
-  const untrusted = await new PathTrust().check(program);
-  if (untrusted !== null) return { ok: false, said: `${program} is not run, because ${untrusted.because}` };
-  return new Promise((done) => {
-    execFile(program, words, { cwd: '/', env: { LC_ALL: 'C' }, timeout: RUN_MS }, (error, _out, said) =>
-      done({ ok: error === null, said: said.trim().replaceAll('\n', '; ') || (error?.message ?? '') }),
-    );
-  });
-}
 
 /** The main file with its include of a context's fragments replaced; `null` when it has no such line. */
 export function withInclude(text: string, settings: NginxSettings, context: NginxContext, by: string): string | null {
@@ -59,7 +46,7 @@ export async function validate(places: NginxPlaces, rendered: Rendered): Promise
       main = replaced ?? main;
     }
     await writeFile(trial('main'), main, { mode: 0o600 });
-    const tried = await runNginx(settings, '-t', '-c', trial('main'));
+    const tried = await runProxy(settings, '-t', '-c', trial('main'));
     // nginx only warns of a name that two servers have, and ignores the second.
     const heads = (rendered.http ?? '').match(/listen .*\n.*/g) ?? [];
     const twice = [...tried.said.matchAll(/conflicting server name "([^"]+)" on \S+:(\d+)[^;]*/g)].find(

@@ -38,9 +38,8 @@ export async function observeRoute(
     const isReached = await streamReaches(contract.listen, backend, timers);
     return isReached ? seen({ incarnation, status: null, body: null }) : unknown('nginx connected to no member');
   }
-  const secure = { file: '', names: [], validFromMs: null, expiresAtMs: null, problem: null };
-  const state = routeStateOf(served, contract.tls === null ? [] : [secure]);
-  const glimpse = await requestThroughRoute(state, { path, host }, `${token} ${contract.name}`, OBSERVE_MS, timers);
+  const route = { ...contract, certificates: contract.tls?.certificates ?? [] };
+  const glimpse = await requestThroughRoute(route, { path, host }, `${token} ${contract.name}`, OBSERVE_MS, timers);
   if (glimpse.kind === 'failed') return unknown(glimpse.because);
   const { status, headers, body } = glimpse;
   const [used, tookS = '-'] = String(headers[MEMBER_HEADER] ?? '').split(' ');

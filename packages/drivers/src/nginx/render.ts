@@ -1,5 +1,6 @@
 import type { RouteContract } from '@idunn/release';
 import { placesOf, type RouteAddress, type Snapshot } from '@idunn/router';
+import { withHeading } from '../proxies/heading.ts';
 import { locationsOf, variablesOf } from './locations.ts';
 import type { NginxContext, NginxPlaces } from './places.ts';
 import { address, backendOf, block, pattern, quoted, shortDigest, word } from './words.ts';
@@ -43,10 +44,6 @@ export function render(places: NginxPlaces, snapshots: readonly Snapshot[], toke
 export const statusName = ({ name }: NginxPlaces): string => `idunn-${shortDigest(name).slice(0, 12)}`;
 
 const signed = (lines: readonly string[]): string => withHeading(`${lines.join('\n')}\n`);
-const withHeading = (text: string): string => `# Written by Idunn; do not edit. ${shortDigest(text)}\n${text}`;
-
-/** Tells an edit from a fragment that is merely out of date. */
-export const isAsWritten = (text: string): boolean => text === withHeading(text.slice(text.indexOf('\n') + 1));
 
 function sitesOf(contracts: readonly RouteContract[]): Site[] {
   const sites = new Map<string, Site>();

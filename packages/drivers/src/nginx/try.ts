@@ -2,9 +2,10 @@ import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { NginxSettings } from '@idunn/release';
 import { messageOf } from '../errors.ts';
+import { runProxy } from '../proxies/program.ts';
 import type { DriverTrial } from '../trial.ts';
 import type { NginxContext } from './places.ts';
-import { includeRemedy, runNginx, withInclude } from './program.ts';
+import { includeRemedy, withInclude } from './program.ts';
 
 const PROVES = 'which member nginx serves, by asking it; HTTP switches without a reload, and is held meanwhile';
 
@@ -16,7 +17,7 @@ export async function tryNginx(settings: NginxSettings, context: NginxContext = 
     const remedy = 'Install nginx (apt-get install nginx), or set nginx.program in fleet.toml.';
     return { kind: 'missing', because: `${program} is not there.`, remedy };
   }
-  const { ok, said } = await runNginx(settings, '-V');
+  const { ok, said } = await runProxy(settings, '-V');
   const version = ok ? /nginx version: \S+\/(\S+?);/.exec(said)?.[1] : undefined;
   if (version === undefined)
     return unusable(`${said}.`, 'Set nginx.program in fleet.toml to an nginx that only root can change.');

@@ -67,6 +67,8 @@ const unusable = (file: string, because: string): Outcome<never> =>
 export const recordOf = (book: RouteBook, route: string): RouteRecord | undefined =>
   book.routes.find((record) => record.route === route);
 
+export const servedIn = ({ routes }: RouteBook): readonly Snapshot[] => routes.flatMap(({ served }) => served ?? []);
+
 /** Refuses another target's route and an address that cannot be shared. The same request gives the same snapshot. */
 export function withStaged(book: RouteBook, request: StageRequest): Outcome<BookChange> {
   const staged = decideStage(new Map(book.routes.map((record) => [record.route, record])), book.floor, request);

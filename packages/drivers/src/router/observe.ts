@@ -19,7 +19,7 @@ export type Glimpse =
 
 /** One real request through the stable endpoint, on a connection of its own. */
 export function requestThroughRoute(
-  { listen, names, certificates }: RouteState,
+  { listen, names, certificates }: Pick<RouteState, 'listen' | 'names'> & { readonly certificates: readonly unknown[] },
   { path, host }: { readonly path: string; readonly host: string | undefined },
   nonce: string,
   withinMs: number,

@@ -22,8 +22,8 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   const me = { member, run: clock.bootId };
   const actors = new Map<string, ServiceActor>();
   const hearers = { events: [] as ((event: MoveEvent) => void)[], standings: [] as ((service: string) => void)[] };
-  /** Targets without an actor that were told `unknown`. */
   const cutWaiters = new Set<() => void>();
+  /** Targets without an actor that were told `unknown`. */
   const waiting = new Set<string>();
   let life: 'new' | 'running' | 'stopped' = 'new';
   let claims: readonly Claim[] = [];
