@@ -141,6 +141,30 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
     assert.equal((await ask(port, { method: 'POST', body: 'abc' })).body, '3');
   });
 
+  test('a request that passed before the hold counts, though its body or its connection comes later', async (t) => {
+    const { driver: first, another, port, a } = await serving(t);
+    first.close();
+    const due: (() => void)[] = [];
+    const after = (ms: number, fire: () => void): (() => void) => {
+      if (ms !== 20) return systemTimers.after(ms, fire);
+      due.push(fire);
+      return () => undefined;
+    };
+    const driver = await another({ ...systemTimers, after });
+    const slow = await wire(port);
+    t.after(() => slow.socket.destroy());
+    slow.write('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\n');
+    await once(a.server, 'request');
+    value(await driver.hold('web', 60_000));
+    const counted = driver.open('web', a.member.incarnation);
+    await stateOf(driver);
+    // In the place of a worker that lost the CPU.
+    const late = await wire(a.member.backend.port);
+    t.after(() => late.socket.destroy());
+    for (const fire of due) fire();
+    assert.deepEqual(await counted, seen(2));
+  });
+
   test('names, prefixes, limits, forwarded headers and WebSockets', async (t) => {
     const { serve, driver, web, port, a, b } = await serving(t, { names: ['a.test', '*.b.test'], trustedProxies: [] });
     const api = { ...web, name: 'api', names: ['a.test'], prefixes: ['/api'], trustedProxies: ['127.0.0.0/8'] };

@@ -30,6 +30,12 @@ for (const declared of [true, false]) {
     assert.deepEqual([open.mock.callCount() > 1, drain.mock.callCount() > 1], [!declared, !declared]);
   });
 
+  test(`protectsOpenRequests ${declared}: without it open requests are awaited, and not for ever`, async (t) => {
+    const [open, drain] = [t.mock.fn(async () => seen(1)), async () => seen(0)];
+    assert.equal(await behind({ protectsOpenRequests: declared }, { open, drain }), 'admitted,admitted');
+    assert.equal(open.mock.callCount() > 0, !declared);
+  });
+
   test(`identifiesMember ${declared}: the member counts only if the proxy can see it`, async () => {
     const observe = async () => seen({ ...ELSEWHERE, status: 200, body: null });
     assert.equal((await behind({ identifiesMember: declared }, { observe })).includes('admitted'), !declared);

@@ -16,6 +16,7 @@ function lacking(capability: keyof RouteCapabilities, onHold: () => never): Brok
     ({
       holdsRequests: { hold: onHold },
       countsOpenRequests: { open: async () => seen(0), drain: async () => seen(0) },
+      protectsOpenRequests: {},
       identifiesMember: {
         async observe(...asked: Parameters<RoutePort['observe']>) {
           const observed = await route.observe(...asked);
@@ -31,6 +32,7 @@ for (const [capability, shape, behaviour, outcome] of [
   ['holdsRequests', EMBEDDED, 'good', 'admitted'],
   ['countsOpenRequests', GATED, 'good', 'admitted'],
   ['identifiesMember', EMBEDDED, 'good', 'admitted'],
+  ['protectsOpenRequests', EMBEDDED, 'good', 'admitted'],
   ['holdsRequests', EMBEDDED, 'says-failed', 'rolled-back'],
 ] as const) {
   test(`I6: a route without ${capability} ends ${outcome} after a death at every step`, async (t) => {

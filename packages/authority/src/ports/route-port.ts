@@ -80,6 +80,11 @@ export interface RouteCapabilities {
   readonly countsOpenRequests: boolean;
   /** `observe` sees which member answered. Without it, the engine ignores `incarnation` there and relies on `read`. */
   readonly identifiesMember: boolean;
+  /**
+   * The fence fails no request that was open at the hold: the proxy sends a rejected one again, or `hold` waits for
+   * it. Without it, the engine lets open requests finish before the incumbent stops writing. Left out: it does.
+   */
+  readonly protectsOpenRequests?: boolean;
 }
 
 export const ROUTE_DEFAULTS: RouteCapabilities = {

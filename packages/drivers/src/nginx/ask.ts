@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import { connect } from 'node:net';
 import { connect as connectSecurely } from 'node:tls';
 import type { CertificateState } from '@idunn/authority';
-import { type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
+import { type Evidence, pause, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ListenAddress, RouteContract } from '@idunn/release';
 import { nameToAsk, reachable } from '@idunn/router';
 import { messageOf } from '../errors.ts';
@@ -12,8 +12,6 @@ import { statusName } from './render.ts';
 
 const ANSWER_MS = 2_000;
 const LOOK_MS = 20;
-
-export const pause = (timers: Timers, ms: number): Promise<void> => new Promise((done) => void timers.after(ms, done));
 
 /** What the running nginx says of a route, or with `''` of the fragments. A new connection reaches a new worker. */
 export function askNginx(places: NginxPlaces, route: string): Promise<Evidence<string>> {

@@ -25,7 +25,12 @@ import { nginxPlaces } from './places.ts';
 import { observeRoute, readRoute } from './reading.ts';
 import { type Rendered, render } from './render.ts';
 
-export const NGINX_HTTP: RouteCapabilities = { holdsRequests: true, countsOpenRequests: true, identifiesMember: true };
+export const NGINX_HTTP: RouteCapabilities = {
+  holdsRequests: true,
+  countsOpenRequests: true,
+  identifiesMember: true,
+  protectsOpenRequests: false,
+};
 export const NGINX_STREAM: RouteCapabilities = { ...NGINX_HTTP, holdsRequests: false, identifiesMember: false };
 
 /** Between two reloads of an nginx that lags, and two handshakes for a certificate. */
@@ -181,9 +186,9 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     async open(route, incarnation) {
       const known = [...(servedOf(route)?.members ?? []), ...(left.get(route) ?? [])];
       const member = known.find((one) => one.incarnation === incarnation);
-      return member === undefined
-        ? unknown('it left before this daemon began')
-        : seen(await connectionsTo(member.backend));
+      if (member === undefined) return unknown('it left before this daemon began');
+      await holds.settled(route);
+      return seen(await connectionsTo(member.backend));
     },
     remove: (route) =>
       change(async (now) => {

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
-import { type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { type RouteContract, writeDurably } from '@idunn/release';
 import { readOwnIfThere, unlinkIfThere } from '../files.ts';
 import { isAsWritten } from '../proxies/heading.ts';
 import { runProxy } from '../proxies/program.ts';
-import { askNginx, pause } from './ask.ts';
+import { askNginx } from './ask.ts';
 import type { NginxPlaces } from './places.ts';
 import { CONTEXTS, validate } from './program.ts';
 import type { Rendered } from './render.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type ServerResponse } from 'node:http';
-import type { Clock, Timers } from '@idunn/kernel';
+import { type Clock, pause, type Timers } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import { TURNED_AWAY } from './locations.ts';
 import type { NginxPlaces } from './places.ts';
@@ -11,7 +11,14 @@ interface Hold {
   /** Each lets one request go on. */
   readonly waiting: Set<() => void>;
   readonly withdraw: () => void;
+  readonly settled: Promise<void>;
 }
+
+/**
+ * A worker that found no mark connects to the member without waiting for any event, but it may lose the CPU in
+ * between. Until it connects, nothing shows its request.
+ */
+const SETTLE_MS = 20;
 
 export interface HoldTally {
   held: number;
@@ -52,7 +59,8 @@ export class Holds {
     const earlier = this.#holds.get(name);
     earlier?.withdraw();
     const withdraw = this.#time.timers.after(termMs, () => this.end(name));
-    this.#holds.set(name, { contract, waiting: earlier?.waiting ?? new Set(), withdraw });
+    const settled = earlier?.settled ?? pause(this.#time.timers, SETTLE_MS);
+    this.#holds.set(name, { contract, waiting: earlier?.waiting ?? new Set(), withdraw, settled });
     if (!this.#tallies.has(name)) this.#tallies.set(name, noTally());
   }
 
@@ -62,6 +70,11 @@ export class Holds {
     hold?.withdraw();
     for (const letGo of hold?.waiting ?? []) letGo();
     rmSync(this.#places.holdMark(route), { force: true });
+  }
+
+  /** Ends when the requests that came just before the hold have had time to reach the member. */
+  async settled(route: string): Promise<void> {
+    await this.#holds.get(route)?.settled;
   }
 
   isHeld(route: string): boolean {

@@ -1,12 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answered, HANDOVER, INCUMBENT, NEW, transaction } from '../../testing/samples.ts';
+import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
+import { answered, HANDOVER, INCUMBENT, laterBy, NEW, OLD, transaction } from '../../testing/samples.ts';
 import type { Effect } from '../steps/effects.ts';
 import { effectOf, hold, polite, relinquish, step } from '../testing/handover.ts';
 
 test('without an answer in time the move is made all the same', () => {
   const silent = answered([hold, 'held'], [relinquish, { kind: 'silent', because: 'no answer' }]);
   assert.equal(effectOf({ answers: silent }), 'swap');
+});
+
+test('I12: where the proxy does not protect open requests, they get a moment before the writes stop', () => {
+  const capabilities = { ...DEFAULT_CAPABILITIES, protectsOpenRequests: false };
+  const count: Effect = { kind: 'in-flight', route: 'app', incarnation: OLD.subject.incarnation };
+  const held = answered([hold, 'held']);
+  const open = (requests: number) => ({ capabilities, answers: { ...held, ...answered([count, requests]) } });
+  assert.equal(effectOf({ answers: held }), 'relinquish', 'the router waits for nothing');
+  assert.equal(effectOf({ capabilities, answers: held }), 'in-flight');
+  assert.equal(effectOf(open(2)), 'wait');
+  assert.equal(effectOf(open(0)), 'relinquish');
+  assert.equal(effectOf({ ...open(2), now: laterBy(250) }), 'relinquish', 'half of the hold is left for the switch');
+  assert.equal(effectOf({ capabilities, answers: polite }), 'swap', 'nobody waits once the writes have stopped');
 });
 
 for (const missing of ['act-old', 'act-new']) {

@@ -6,7 +6,7 @@ import { otherThanLaunched } from '../checks/sealed.ts';
 import { handoverEndsFirst, speaksLease } from '../checks/strategy.ts';
 import type { Decision } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { isGone, planOf } from '../steps/evidence.ts';
+import { answerTo, can, isGone, isRunning, planOf } from '../steps/evidence.ts';
 import {
   bestEffort,
   type Fallible,
@@ -81,7 +81,11 @@ function* relinquish(h: HandoverContext, activation: string): Steps {
   if (move === null || isGone(h.e, activation) || predecessor(h, activation) === undefined) return;
   const termMs = h.plan.deadlines.relinquishMs;
   const request = { activation, requestId, epoch: move.from.epoch, termMs, withinMs: Math.ceil(termMs / 2) };
-  yield* bestEffort(h.e, { kind: 'relinquish', ...request }, `${activation} to finish its writes`, 1);
+  const effect = { kind: 'relinquish', ...request } as const;
+  const isAsked = isRunning(h.e, effect) || answerTo(h.e, effect) !== undefined;
+  // From here on the holder rejects writes, and such a proxy passes the rejection to its client.
+  if (can(h.e).protectsOpenRequests === false && !isAsked) yield* letFinish(h);
+  yield* bestEffort(h.e, effect, `${activation} to finish its writes`, 1);
 }
 
 /** The epoch fences only if both sides echoed the nonce. For a dead holder, the echo at its own grant counts. */
