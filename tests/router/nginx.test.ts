@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { get } from 'node:https';
 import { createServer } from 'node:net';
@@ -284,15 +284,28 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
     assert.equal((await ask(listen.port)).body, 'b');
   });
 
-  test('an edited fragment is shown and waited on; a deleted one is written again', async (t) => {
-    const { driver, web, b, fragment } = await serving(t);
-    appendFileSync(fragment, '# mine\n');
+  test('an edited fragment stops a new build; once deleted it is written and loaded again', async (t) => {
+    const { nginx, driver, web, port, b, fragment } = await serving(t);
+    writeFileSync(fragment, readFileSync(fragment, 'utf8').replace('location / {', '$& return 418;'));
+    process.kill(nginx.pid(), 'SIGHUP');
+    await eventually('the edit is loaded', async () => (await ask(port)).status === 418);
     assert.equal((await stateOf(driver)).amiss?.kind, 'edited');
     assert.equal(codeOf(await driver.stage('web', web, [b.member])), 'proxy-edited');
-    assert.match(readFileSync(fragment, 'utf8'), /# mine/);
+    assert.match(readFileSync(fragment, 'utf8'), /418/);
     rmSync(fragment);
     assert.equal((await stateOf(driver)).amiss, undefined);
-    await eventually('it is written again', () => existsSync(fragment));
+    await eventually('the edit is gone', async () => (await ask(port)).status === 200);
+    // Waits for the mending's turn to end.
+    value(await driver.remove('none'));
+  });
+
+  test('I9: a restart does not wait for an edited fragment, and keeps the edit beside it', async (t) => {
+    const { serve, driver, web, port, a, b, fragment } = await serving(t);
+    appendFileSync(fragment, '# mine\n');
+    await serve(web, [{ ...b.member, incarnation: a.member.incarnation }]);
+    assert.equal((await ask(port)).body, 'b');
+    assert.equal((await stateOf(driver)).amiss, undefined);
+    assert.match(readFileSync(fragment.replace(/conf$/, 'edited'), 'utf8'), /# mine/);
   });
 
   test('I6: after a death at any step of a publication, nginx comes to serve what is on record', async (t) => {

@@ -75,11 +75,18 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return written;
   }
 
-  /** Makes nginx serve what is published. */
-  async function follow(now: RouteBook): Promise<Outcome<'adopted'>> {
+  /** Makes nginx serve what is published. Only a publication replaces an edited fragment. */
+  async function follow(now: RouteBook): Promise<Outcome<'adopted' | 'edited'>> {
     const moved = servedIn(now).filter((snapshot) => pointAtMember(places, snapshot));
     if (moved.length > 0) await syncPath(places.links);
-    return fragments.adopt(rendered(now));
+    return fragments.edited() === null ? fragments.adopt(rendered(now)) : ok('edited');
+  }
+
+  /** Only a new build waits for a person: a service is always brought back, or taken down (I9). */
+  function bringsNewBuild(now: RouteBook, { contract, members }: Snapshot): boolean {
+    const { served, staged } = recordOf(now, contract.name) ?? {};
+    const known = [...(served?.members ?? []), ...(staged?.members ?? []), ...(left.get(contract.name) ?? [])];
+    return members.some(({ incarnation }) => !known.some((one) => one.incarnation === incarnation));
   }
 
   async function mend(): Promise<void> {
@@ -150,6 +157,8 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         const staged = withStaged(now, { target, contract, members });
         if (!staged.ok) return staged;
         const { book: next, snapshot } = staged.value;
+        const edited = bringsNewBuild(now, snapshot) ? fragments.edited() : null;
+        if (edited !== null) return refused(edited);
         const published = withPublished(next, snapshot);
         const valid = published.ok ? await fragments.validate(rendered(published.value.book)) : published;
         if (!valid.ok) return valid;

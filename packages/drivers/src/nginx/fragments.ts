@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
 import { type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { type RouteContract, writeDurably } from '@idunn/release';
 import { readOwnIfThere, unlinkIfThere } from '../files.ts';
@@ -15,6 +16,11 @@ const ADOPT_MS = 5_000;
 const STEADY_MS = 150;
 const LOOK_MS = 10;
 
+function isEdited(file: string): boolean {
+  const text = readOwnIfThere(file);
+  return text !== null && !isAsWritten(text);
+}
+
 /** The fleet's files in nginx's configuration. One caller at a time. */
 export class Fragments {
   readonly #places: NginxPlaces;
@@ -27,10 +33,8 @@ export class Fragments {
     this.#timers = timers;
   }
 
-  /** An edited fragment is never overwritten: somebody meant something by it. */
   edited(): Refusal | null {
-    const files = CONTEXTS.map((context) => this.#places.fragment(context));
-    const file = files.find((one) => existsSync(one) && !isAsWritten(readOwnIfThere(one) ?? ''));
+    const file = CONTEXTS.map((context) => this.#places.fragment(context)).find(isEdited);
     return file === undefined
       ? null
       : refusal('proxy-edited', `${file} was edited. Delete it, and Idunn writes it again.`);
@@ -57,18 +61,19 @@ export class Fragments {
   async place(rendered: Rendered): Promise<void> {
     for (const context of CONTEXTS) {
       const [file, text] = [this.#places.fragment(context), rendered[context]];
+      // Somebody meant something by it.
+      if (isEdited(file)) await copyFile(file, file.replace(/conf$/, 'edited'));
       if (text !== readOwnIfThere(file)) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
     }
   }
 
-  /** Ends when nginx itself says that it serves these. It is reloaded only if it serves others. */
+  /** Ends when nginx itself says that it serves these. It is reloaded only if it may serve others. */
   async adopt(rendered: Rendered): Promise<Outcome<'adopted'>> {
-    const edited = this.edited();
-    if (edited !== null) return refused(edited);
     const valid = await this.validate(rendered);
     if (!valid.ok) return valid;
+    // An edit that nginx has loaded leaves the digest as it was.
+    if (this.areInPlace(rendered) && (await this.#serves(rendered))) return ok('adopted');
     await this.place(rendered);
-    if (await this.#serves(rendered)) return ok('adopted');
     this.#valid = null;
     const { settings } = this.#places;
     const told = await runProxy(settings, '-s', 'reload', '-c', settings.configuration);
