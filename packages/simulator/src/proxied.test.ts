@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RouteCapabilities, RoutePort, RouteState } from '@idunn/authority';
-import { seen, unknown } from '@idunn/kernel';
-import { CALM, GATED, twoDeploys } from './scenario.ts';
+import { refusal, refused, seen, unknown } from '@idunn/kernel';
+import { run } from './run.ts';
+import { ALONE, CALM, GATED, twoDeploys } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
 import { ELSEWHERE, refOf } from './world/sources.ts';
@@ -33,6 +34,7 @@ for (const [capability, shape, behaviour, outcome] of [
   ['countsOpenRequests', GATED, 'good', 'admitted'],
   ['identifiesMember', EMBEDDED, 'good', 'admitted'],
   ['protectsOpenRequests', EMBEDDED, 'good', 'admitted'],
+  ['protectsOpenRequests', ALONE, 'good', 'admitted'],
   ['holdsRequests', EMBEDDED, 'says-failed', 'rolled-back'],
 ] as const) {
   test(`I6: a route without ${capability} ends ${outcome} after a death at every step`, async (t) => {
@@ -40,6 +42,43 @@ for (const [capability, shape, behaviour, outcome] of [
     const swept = await sweep(twoDeploys(behaviour, { ...shape, proxied: true }), lacking(capability, hold));
     assert.deepEqual(swept.failing.map(({ report }) => report.violations).slice(0, 1), []);
     assert.deepEqual([[...swept.outcomes], hold.mock.callCount()], [[outcome], 0]);
+  });
+}
+
+test('I3: what cannot overlap is not given the port that a proxy still sends to', async () => {
+  const spared: boolean[] = [];
+  const { results } = await run(twoDeploys('good', { ...ALONE, proxied: true }), {
+    ports(ports) {
+      const mint: typeof ports.workload.mint = async (request) => {
+        const served = await ports.route.read('app');
+        const members = served.kind === 'seen' ? served.value.members : [];
+        spared.push(...members.map(({ backend }) => request.takenPorts.includes(backend.port)));
+        return ports.workload.mint(request);
+      };
+      return { ...ports, workload: { ...ports.workload, mint } };
+    },
+  });
+  assert.deepEqual([results[1]?.outcome, [...new Set(spared)]], ['admitted', [true]]);
+});
+
+for (const code of ['nginx-configuration-refused', 'proxy-edited'] as const) {
+  test(`I7: what cannot overlap is not stopped for a route that meets ${code}`, async () => {
+    const { results, world } = await run(twoDeploys('good', { ...ALONE, proxied: true }), {
+      ports(ports) {
+        const stage: RoutePort['stage'] = async (target, contract, members) => {
+          const served = await ports.route.read('app');
+          const serving = served.kind === 'seen' ? served.value.members[0]?.incarnation : undefined;
+          const isNew = serving !== undefined && members.some(({ incarnation }) => incarnation !== serving);
+          return isNew ? refused(refusal(code, 'No.')) : ports.route.stage(target, contract, members);
+        };
+        return { ...ports, route: { ...ports.route, stage } };
+      },
+    });
+    assert.equal(results[1]?.refusal?.code, code);
+    assert.deepEqual(
+      [...world.processes.values()].map(({ alive }) => alive),
+      [true],
+    );
   });
 }
 

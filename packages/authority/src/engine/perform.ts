@@ -1,5 +1,5 @@
 import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { startKindOf } from '@idunn/release';
+import { type Plan, startKindOf } from '@idunn/release';
 import { standsAlone } from '../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../decisions/steps/effects.ts';
 import type { ChannelPort } from '../ports/channel-port.ts';
@@ -184,8 +184,7 @@ async function handle(
         health: plan.health,
         start: startKindOf(plan),
         ...(effect.ahead === true ? { ahead: true } : {}),
-        // Where one is stopped before the next starts, its port is free again.
-        takenPorts: plan.launch.endpoint === null ? [] : context.takenPorts(standsAlone(plan) ? target : null),
+        takenPorts: plan.launch.endpoint === null ? [] : await takenPortsFor(context, plan),
       });
     }
     case 'start': {
@@ -274,3 +273,15 @@ const seenOr = <T, D>(evidence: Evidence<T>, otherwise: D): Outcome<T | D> => {
   if (evidence.kind === 'seen') return ok(evidence.value);
   return evidence.kind === 'absent' ? ok(otherwise) : refused(refusal('evidence-unknown', evidence.because));
 };
+
+/**
+ * Where one is stopped before the next starts, its port is free again. But an operator's proxy sends to whoever
+ * listens on its member's port, so a launch there would serve before it is proven (I3).
+ */
+async function takenPortsFor({ ports, target, takenPorts }: Performing, plan: Plan): Promise<readonly number[]> {
+  if (!standsAlone(plan)) return takenPorts(null);
+  if (plan.route?.proxy === undefined) return takenPorts(target);
+  const served = await ports.route.read(plan.route.name);
+  if (served.kind !== 'seen' || served.value.amiss !== undefined) return takenPorts(null);
+  return [...takenPorts(target), ...served.value.members.map(({ backend }) => backend.port)];
+}

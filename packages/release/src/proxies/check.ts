@@ -11,11 +11,17 @@ export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
   ({ router: null, haproxy: haproxyRules, nginx: nginxRules, 'nginx-stream': nginxRules })[driver];
 
 /** A field that the route's driver cannot honour is refused, never ignored. */
-export function checkProxy(document: Document, { route }: Sections<BindingShape>): readonly ConfigFault[] {
+export function checkProxy(document: Document, { route, rollout, endpoint }: Sections<BindingShape>): readonly ConfigFault[] {
   if (route === undefined) return [];
   const said = (field: string): boolean =>
     field.split('.').reduce<unknown>((table, key) => Object(table)[key], document.value) !== undefined;
+  const { from_port: from = 0, to_port: to = Number.POSITIVE_INFINITY } = endpoint ?? {};
   const unmet = {
+    'endpoint.to_port':
+      route.driver !== 'router' &&
+      rollout?.strategy === 'stop-then-start' &&
+      to - from < 2 &&
+      "it sends to whoever has the old build's port, so the range needs three: for that, the next build and a restart",
     'route.configuration': route.driver === 'router' && said('route.configuration') && 'it has no such file',
     'route.protocol':
       (route.driver === 'nginx' && route.protocol === 'tcp' && 'it carries http; "nginx-stream" carries tcp') ||

@@ -41,6 +41,17 @@ test('what nginx cannot honour is refused by its name', () => {
   }
 });
 
+test('what cannot overlap needs more than one port behind a proxy', () => {
+  const faults = (last: number): string => {
+    const alone = bound(HTTP).replace(/^\[rollout\]\n(?:.+\n)+/m, '');
+    const text = `${change(alone, '21_009', String(last))}[rollout]\nstrategy = "stop-then-start"\nreason = "a lock"\n`;
+    const parsed = parseBinding(text, 'b.toml');
+    return parsed.ok ? '' : faultLines(parsed).join();
+  };
+  assert.match(faults(21_001), /route-driver-unable endpoint\.to_port/);
+  assert.equal(faults(21_002), '');
+});
+
 test('a service needs a port', () => {
   const recipe = change(docsExample('recipe'), '"--port", { slot = "endpoint-port" }, ', '');
   assert.deepEqual(valueOf(planOf(recipe)).route?.proxy, { driver: 'nginx' });

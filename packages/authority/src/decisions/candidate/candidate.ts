@@ -12,7 +12,7 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps, together } from '../steps/steps.ts';
 import { type CandidateContext, candidateContext } from './intent.ts';
 import { advanceLaunch, issuedBy, neverWarmed } from './launch.ts';
-import { prepareStop, stopsFirst } from './stopping.ts';
+import { prepareStop, stopsFirst, TRIAL } from './stopping.ts';
 
 /** `expected-published`: the observer acknowledges the candidate's Expected beside the incumbent's (I4). */
 export function* publishExpected(
@@ -83,6 +83,7 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const held = heldBySomebody(tx, e, plan, id) ?? apart ?? observerAway(e, id);
   if (held !== null) return held;
   const steps = [
+    `stage-route ${TRIAL}`,
     'prepare-lease',
     'announce',
     `mint ${id}`,

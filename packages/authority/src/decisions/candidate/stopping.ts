@@ -5,7 +5,7 @@ import { passFreeze } from '../operator/freeze.ts';
 import { announce } from '../region/announce.ts';
 import type { Decision } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, failOn } from '../steps/steps.ts';
+import { attempt, type Fallible, failOn } from '../steps/steps.ts';
 import {
   awaitLease,
   awaitObserver,
@@ -31,6 +31,7 @@ export function* prepareStop(at: CandidateContext): Fallible<Decision> {
   yield* awaitObserver(at);
   yield* awaitRestart(at);
   yield* blockedBy(at, untakeable(tx, e, at.plan));
+  yield* tryRoute(at);
   yield* prepareLease(e, at.subject, at.untilMs);
   const lease = yield* awaitLease(at);
   yield* blockedBy(at, runsBeside(e), heldApart(e));
@@ -38,4 +39,16 @@ export function* prepareStop(at: CandidateContext): Fallible<Decision> {
   yield* announce(at);
   yield* writeClaim(at, lease);
   return { ...recordIntent(at, lease, []), freeze };
+}
+
+/** The id under which a route is staged only to be checked. It is never published. */
+export const TRIAL = 'trial';
+
+/** An operator's proxy may be down, edited or refuse the route. That is found out while the incumbent serves (I7). */
+function* tryRoute({ e, subject, plan: { route, launch }, untilMs }: CandidateContext): Fallible {
+  if (route?.proxy === undefined || launch.endpoint === null) return;
+  const backend = { host: launch.endpoint.host, port: launch.endpoint.fromPort };
+  const members = [{ incarnation: subject.incarnation, activation: TRIAL, backend }];
+  const what = 'the proxy to validate the proposed route';
+  yield* attempt(e, { kind: 'stage-route', plan: subject.plan, members }, { what, untilMs });
 }
