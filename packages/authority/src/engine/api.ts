@@ -211,7 +211,7 @@ export interface TargetView {
   /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
   readonly drivers?: {
     readonly workload: { readonly name: string; readonly provesAllProcessesGone: boolean };
-    readonly route: ({ readonly name: string } & RouteCapabilities) | null;
+    readonly route: ({ readonly name: string } & Omit<RouteCapabilities, 'protectsOpenRequests'>) | null;
     readonly firewall: boolean;
   };
   readonly route: {

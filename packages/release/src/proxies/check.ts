@@ -11,7 +11,10 @@ export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
   ({ router: null, haproxy: haproxyRules, nginx: nginxRules, 'nginx-stream': nginxRules })[driver];
 
 /** A field that the route's driver cannot honour is refused, never ignored. */
-export function checkProxy(document: Document, { route, rollout, endpoint }: Sections<BindingShape>): readonly ConfigFault[] {
+export function checkProxy(
+  document: Document,
+  { route, rollout, endpoint }: Sections<BindingShape>,
+): readonly ConfigFault[] {
   if (route === undefined) return [];
   const said = (field: string): boolean =>
     field.split('.').reduce<unknown>((table, key) => Object(table)[key], document.value) !== undefined;

@@ -99,8 +99,7 @@ const WORKER_ARTIFACT: SealedRelease['artifacts'][number] = {
 };
 
 function compiled(target: string, ref: string, shape: TargetShape, schema: string): Plan {
-  const hasOnePort = shape.alone === true && shape.proxied === undefined;
-  const ports = hasOnePort ? { fromPort: 19_000, toPort: 19_000 } : { fromPort: 20_000, toPort: 29_999 };
+  const ports = shape.alone === true ? { fromPort: 19_000, toPort: 19_000 } : { fromPort: 20_000, toPort: 29_999 };
   return {
     schema: 'idunn.plan/v1',
     fleet: shape.fleet ?? OUR_FLEET,
