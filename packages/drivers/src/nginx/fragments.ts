@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
 import { type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { type RouteContract, writeDurably } from '@idunn/release';
 import { readOwnIfThere, unlinkIfThere } from '../files.ts';
@@ -61,9 +60,10 @@ export class Fragments {
   async place(rendered: Rendered): Promise<void> {
     for (const context of CONTEXTS) {
       const [file, text] = [this.#places.fragment(context), rendered[context]];
-      // Somebody meant something by it.
-      if (isEdited(file)) await copyFile(file, file.replace(/conf$/, 'edited'));
-      if (text !== readOwnIfThere(file)) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
+      const found = readOwnIfThere(file);
+      // Somebody meant something by an edit.
+      if (found !== null && !isAsWritten(found)) await writeDurably(file.replace(/conf$/, 'edited'), found, 0o600);
+      if (text !== found) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
     }
   }
 
