@@ -131,6 +131,7 @@ export function createProcessSupervisor(
       ticket?.manager === undefined
         ? await findProcess({ activation, files, from, unified, expectedGroup: groupOf(machine, activation) })
         : await (await managed()).find(ticket, ticket.manager);
+    if (found.kind === 'absent' && ticket === null && usesManagers()) return (await managed()).findByName(activation);
     return found.kind === 'seen' ? seen(handleOf(target, activation, found.value.identity, files)) : found;
   }
 

@@ -60,4 +60,6 @@ export interface ObservedRuntime<Identity = RuntimeIdentity> {
   readonly gate?: 'waiting';
   /** How its manager's definition of it differs from what Idunn gave. Such a process is never admitted. */
   readonly changed?: string;
+  /** Why its manager could not be asked for that. */
+  readonly unanswered?: string;
 }

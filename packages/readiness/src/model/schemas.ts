@@ -57,6 +57,7 @@ export const observedRuntimeSchema = z.strictObject({
   entry: z.strictObject({ device: z.string().max(64), inode: z.string().max(64), digest }).nullable(),
   gate: z.exactOptional(z.literal('waiting')),
   changed: z.exactOptional(z.string()),
+  unanswered: z.exactOptional(z.string()),
 }) satisfies z.ZodType<ObservedRuntime>;
 
 export const presenceState = z.enum(['warming', 'active', 'degraded', 'failed']);

@@ -10,7 +10,7 @@ import { type Decision, enter, type Persist, wait } from '../steps/decision.ts';
 import { effectKey, publicationKey } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps, together } from '../steps/steps.ts';
-import { type CandidateContext, candidateContext } from './intent.ts';
+import { type CandidateContext, candidateContext, managerAway } from './intent.ts';
 import { advanceLaunch, issuedBy, neverWarmed } from './launch.ts';
 import { prepareStop, stopsFirst, TRIAL } from './stopping.ts';
 
@@ -80,7 +80,8 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const { id } = state.launch;
   const plan = planOf(e, state.subject.plan);
   const apart = standsAlone(plan) && state.phase === 'activation-issued' ? keptApart(e) : null;
-  const held = heldBySomebody(tx, e, plan, id) ?? apart ?? observerAway(e, id);
+  const silent = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;
+  const held = heldBySomebody(tx, e, plan, id) ?? apart ?? silent ?? observerAway(e, id);
   if (held !== null) return held;
   const steps = [
     `stage-route ${TRIAL}`,

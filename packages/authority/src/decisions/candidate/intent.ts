@@ -1,3 +1,4 @@
+import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { Handover } from '../../records/handover.ts';
 import type { Deployable, Launch } from '../../records/replica.ts';
@@ -10,7 +11,7 @@ import { endsFirst } from '../checks/strategy.ts';
 import { isRestart, passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { type DeployEvidence, planOf, slotOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
 
 /** What the steps that lead to the handover's intent know. */
@@ -47,6 +48,23 @@ export function* blockedBy(at: CandidateContext, what: string | null, blocker?: 
 export function* awaitObserver(at: CandidateContext): Steps {
   yield* blockedBy(at, observerAway(at.e, at.launch.id)?.reason ?? null);
   yield* awaitDisclosure(at.e, at.untilMs);
+}
+
+/**
+ * A silent manager has not said that the candidate is unchanged (I10). Nor could it confirm the end of an incumbent
+ * that has to end first, and then nobody would serve (I7). A restart has no incumbent to spare.
+ */
+export function managerAway({ tx, e, plan, launch }: CandidateContext): Refusal | null {
+  if (tx.request.kind === 'continuity') return null;
+  const incumbents = incumbentsOf(e);
+  const ending = endsFirst(e, plan, incumbents) ? incumbents.map(({ document }) => document.activation) : [];
+  for (const id of [launch.id, ...ending]) {
+    const { process } = slotOf(e, id);
+    if (process.kind === 'seen' && process.value.unanswered !== undefined) {
+      return refusal('manager-unreachable', `The manager of ${id} does not answer (${process.value.unanswered}).`);
+    }
+  }
+  return null;
 }
 
 /** Another restart owns the target. With `endsFirst`, an aborted one also counts until it is cleared away (I1). */

@@ -45,6 +45,13 @@ test('what cannot overlap is taken on leaving activation-issued, before anything
   assert.equal(decision.freeze?.phase, 'activation-issued');
 });
 
+test('I7: an incumbent is not stopped while its manager could not confirm the end', () => {
+  const old = launchOf(OLD, 'act-old', 11);
+  const process = seen({ ...old.observed, unanswered: 'systemd: no bus' });
+  const decision = step({ ...ready, slots: { 'act-old': alive(old, { process }) } });
+  assert.ok(decision.kind === 'wait' && /no bus/.test(decision.what));
+});
+
 test('I8: a freeze holds it there, and the incumbent is not asked to end', () => {
   const freeze = { by: 'ada', reason: 'audit', since: '', record: NEW.release.release, clearedBy: '' };
   const decision = step({ ...ready, freeze: seen(freeze) });

@@ -12,6 +12,7 @@ import {
   awaitRestart,
   blockedBy,
   type CandidateContext,
+  managerAway,
   recordIntent,
   writeClaim,
 } from './intent.ts';
@@ -28,6 +29,7 @@ const isHeldBySomebody = ({ rows }: DeployEvidence): boolean =>
 export function* prepareStop(at: CandidateContext): Fallible<Decision> {
   const { tx, e } = at;
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
+  yield* blockedBy(at, managerAway(at)?.reason ?? null);
   yield* awaitObserver(at);
   yield* awaitRestart(at);
   yield* blockedBy(at, untakeable(tx, e, at.plan));

@@ -44,6 +44,14 @@ test('I10: a candidate that cannot be seen is neither promoted nor given up', ()
   assert.equal(step({ slots }).kind, 'wait');
 });
 
+test('I10: a candidate whose manager is silent waits, and is given up at the deadline', () => {
+  const process = seen({ ...CANDIDATE.observed, unanswered: 'systemd: no bus' });
+  const slots = { 'act-old': alive(old), 'act-new': alive(CANDIDATE, { process, word: seen(word(NEW, 'act-new')) }) };
+  const decision = step({ slots });
+  assert.ok(decision.kind === 'wait' && /no bus/.test(decision.what));
+  assert.equal(givenUp({ slots, now: laterBy(3_600_000) }), 'manager-unreachable');
+});
+
 test('after a reboot the activation is void and a new one is minted for the same release', () => {
   const decision = step({ now: { ...NOW, bootId: 'boot-2' } });
   assert.ok(decision.kind === 'persist' && decision.state.phase === 'activation-issued');

@@ -34,6 +34,7 @@ import {
   directionOf,
   type FreeLease,
   lookAgain,
+  managerAway,
   recordIntent,
   writeClaim,
 } from './intent.ts';
@@ -52,6 +53,7 @@ export function* prepareHandover(
   const at = { ...candidateContext(tx, e, state), launch };
   if (isPast(e, at.untilMs)) yield fail(lateness(at));
   yield* checkCandidate(at);
+  yield* blockedBy(at, managerAway(at)?.reason ?? null);
   if (tx.request.kind !== 'continuity') yield* awaitObserver(at);
   yield* awaitRestart(at);
   const lease = yield* awaitLease(at);
@@ -68,12 +70,14 @@ export function* prepareHandover(
 }
 
 /** Explains a missed deadline by what blocked the handover. */
-function lateness({ tx, e, plan, launch: { id } }: Warming) {
+function lateness(at: Warming) {
+  const { tx, e, plan } = at;
+  const { id } = at.launch;
   if (e.holder.issued && e.holder.found.kind === 'unknown' && e.holder.found.because !== 'not read') {
     return refusal('fence-not-proven', `An earlier launch still holds the lease row: ${e.holder.found.because}.`);
   }
   const apart = isOlderThanClaim(e) ? keptApart(e) : null;
-  const held = heldBySomebody(tx, e, plan, id) ?? apart ?? observerAway(e, id);
+  const held = heldBySomebody(tx, e, plan, id) ?? apart ?? managerAway(at) ?? observerAway(e, id);
   if (held !== null) return held;
   if (e.rows.kind === 'absent') return refusal('lease-row-unreadable', 'The stores of the state carry no row.');
   const nonces = Object.keys(e.answers).filter((key) => key.startsWith('write-nonce '));

@@ -8,11 +8,16 @@ const FRESH_MS = 1_000;
 /** Neither a status nor a handover waits longer for a manager, in milliseconds. */
 const PATIENCE_MS = 1_000;
 
+interface Answered {
+  untilMs: number;
+  answer: Evidence<string>;
+}
+
 /** Holds what a manager has under an activation's name against what Idunn started there (I4). */
 export class Disagreements {
   readonly #names: ManagedNames;
   readonly #time: { readonly clock: Clock; readonly timers: Timers };
-  readonly #last = new Map<string, { readonly untilMs: number; readonly answer: Evidence<string> }>();
+  readonly #last = new Map<string, Answered>();
 
   constructor(names: ManagedNames, time: { readonly clock: Clock; readonly timers: Timers }) {
     this.#names = names;
@@ -23,14 +28,19 @@ export class Disagreements {
     const record = this.#names.read(name);
     if (record === null) return absent;
     const { clock, timers } = this.#time;
-    const late = Promise.withResolvers<Evidence<ManagedState>>();
-    const withdraw = timers.after(PATIENCE_MS, () => late.resolve(unknown('it does not answer in time')));
-    const state = await Promise.race([this.#names.ask(name, record.contract), late.promise]).finally(withdraw);
-    const answer = judge(state, identity);
-    // A manager that is away costs the wait only now and then.
-    const untilMs = clock.monotonicMs() + FRESH_MS * (state.kind === 'unknown' ? 10 : 1);
-    this.#last.set(name, { untilMs, answer });
-    return answer;
+    const entry: Answered = {
+      untilMs: Number.POSITIVE_INFINITY,
+      answer: judge(unknown('no answer in time'), identity),
+    };
+    const late = Promise.withResolvers<void>();
+    const withdraw = timers.after(PATIENCE_MS, () => late.resolve());
+    // A question that is still open stands for silence, so a manager that hangs costs the wait once.
+    const take = (state: Evidence<ManagedState>): void => {
+      Object.assign(entry, { untilMs: clock.monotonicMs() + FRESH_MS, answer: judge(state, identity) });
+    };
+    await Promise.race([this.#names.ask(name, record.contract).then(take), late.promise]).finally(withdraw);
+    this.#last.set(name, entry);
+    return entry.answer;
   }
 
   async lately(name: string, identity: ProcessIdentity): Promise<Evidence<string>> {

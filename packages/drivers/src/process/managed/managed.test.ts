@@ -118,7 +118,7 @@ describe('a manager that fails', GROUPS, () => {
     const driver = next();
     const events = eventsOf(driver);
     driver.watch(handle);
-    assert.equal(mustSee(await driver.observe(handle, RELEASE)).changed, undefined);
+    assert.match(mustSee(await driver.observe(handle, RELEASE)).unanswered ?? '', /is away/);
     assert.equal((await driver.disagreement?.(handle))?.kind, 'unknown');
     process.kill(handle.identity.pid, 'SIGKILL');
     await events.until(({ kind }) => kind === 'died');
@@ -191,6 +191,29 @@ describe('what is left in a manager', GROUPS, () => {
   });
 });
 
+describe('a ticket that is lost', GROUPS, () => {
+  test('I1: the end of an activation is still that of its further processes', LIMIT, async (t) => {
+    const { manager, bench, launch, next, names } = site(t);
+    const handle = await bench.start(launch);
+    const activation = must(await bench.driver.activation(handle.activation));
+    must(await bench.driver.join({ target: 'game', activation, release: RELEASE, launch, state: null, name: 'w' }));
+    bench.driver.close();
+    rmSync(bench.options.roots.runtime, { recursive: true });
+    assert.equal((await next().stop(handle, 0)).kind, 'gone');
+    assert.deepEqual([manager.units.size, names()], [0, []]);
+  });
+
+  test('I10: a program that has overwritten its environment is not called absent', LIMIT, async (t) => {
+    const { manager, bench, launch, next, kill } = site(t);
+    manager.wrapper = ['/usr/bin/env', '-i'];
+    const handle = await bench.start(launch);
+    rmSync(bench.options.roots.runtime, { recursive: true });
+    assert.equal((await next().find('game', handle.activation)).kind, 'unknown');
+    await kill(handle);
+    assert.deepEqual(await next().find('game', handle.activation), absent);
+  });
+});
+
 describe('what a manager runs', GROUPS, () => {
   test('a wrapper is waited out', LIMIT, async (t) => {
     const { manager, bench, launch } = site(t);
@@ -230,7 +253,7 @@ describe('what a manager runs', GROUPS, () => {
     const handle = await bench.startGated(launch);
     assert.equal(mustSee(await bench.driver.observe(handle, RELEASE)).gate, 'waiting');
     assert.deepEqual(manager.units.get(handle.activation)?.start.paths, {
-      read: [join(bench.root, 'release'), '/run', process.execPath, dirname(join(import.meta.dirname, '../..'))],
+      read: [join(bench.root, 'release'), process.execPath, '/run', dirname(join(import.meta.dirname, '../..'))],
       write: [files(handle.activation).directory, bench.state.root],
     });
     await bench.grant(handle, 1);

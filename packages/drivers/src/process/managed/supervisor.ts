@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
-import { type Evidence, type Outcome, ok, seen } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { ManagerContract, WorkloadIdentity } from '@idunn/release';
 import type { Joining } from '../../supervisor/joining.ts';
@@ -61,9 +61,22 @@ export class ManagedSupervisor {
     return joined.kind === 'seen' ? seen({ identity, main: 'ended' }) : joined;
   }
 
+  /** Of an activation without a ticket, that the machine shows nothing of: a manager may still run it (I10). */
+  async findByName(activation: string): Promise<Evidence<never>> {
+    if (existsSync(this.#files(activation).gone)) return absent;
+    for (const { name, contract } of await this.#namesOf(activation)) {
+      const state = await this.#names.ask(name, contract);
+      if (state.kind === 'unknown') return state;
+      if (state.kind === 'seen' && state.value.kind !== 'ended')
+        return unknown(`${contract.driver} still runs ${name}`);
+    }
+    return absent;
+  }
+
   async withChange({ activation, identity }: ProcessHandle, observed: Evidence<ObservedRuntime>) {
     if (observed.kind !== 'seen') return observed;
     const changed = await this.disagreements.lately(activation, identity);
+    if (changed.kind === 'unknown') return seen({ ...observed.value, unanswered: changed.because });
     return changed.kind === 'seen' ? seen({ ...observed.value, changed: changed.value }) : observed;
   }
 
@@ -73,7 +86,13 @@ export class ManagedSupervisor {
       this.processes.stop(handle.activation, handle.identity, graceMs),
       joins.withoutJoined(handle.activation, graceMs, async () => null),
     ]);
-    return further.kind === 'unknown' ? further : main;
+    if (further.kind === 'unknown') return further;
+    // The names outlive a runtime directory that was lost with the tickets.
+    for (const { name } of main.kind === 'gone' ? await this.#namesOf(handle.activation) : []) {
+      const left = await this.processes.stop(name, null, 0);
+      if (left.kind !== 'gone') return left;
+    }
+    return main;
   }
 
   async lastExit(ticket: Ticket, contract: ManagerContract): Promise<Exit | null> {
@@ -133,6 +152,11 @@ export class ManagedSupervisor {
     if (bootId !== from.bootId) return true;
     const { ticket, gone } = this.#files(activation);
     return !existsSync(ticket) && (existsSync(gone) || (await carriersOf(activation, from)).length === 0);
+  }
+
+  async #namesOf(activation: string): Promise<readonly ManagedName[]> {
+    const { bootId } = this.#site.machine.from;
+    return (await this.#names.all()).filter((one) => one.activation === activation && one.bootId === bootId);
   }
 
   #files(activation: string) {
