@@ -13,7 +13,7 @@ import { legacyGroups } from '../limits.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { processFiles } from '../process-files.ts';
 import { groupOf, legacyName, type ProcessHost, prepareGroups } from '../start.ts';
-import { readTicket } from '../ticket.ts';
+import { readProcess, readTicket, type Ticket } from '../ticket.ts';
 import { commandWords } from './command.ts';
 import { type KeeperOrders, startKeeper } from './keeping.ts';
 import { readOnlyWords, type SpawnedCommand, spawnReadOnly, statePaths } from './read-only.ts';
@@ -41,6 +41,18 @@ export function groupsOf({ options, machine }: ExecSite, run: string, activation
   };
 }
 
+/** Only a job ends before the lease moves, so only that is offered for writing (I1). */
+function insteadOfExec({ target, manager, runs }: Ticket, process: ReturnType<typeof readProcess>): string {
+  const write =
+    manager?.driver === 'systemd'
+      ? `To write its state, declare a [[job]] and run idunn job run ${target} JOB.`
+      : `To write its state, run idunn down ${target} first.`;
+  if (process === null || process === 'damaged') return write;
+  const user = runs === undefined ? '' : ` --setuid ${runs.uid} --setgid ${runs.gid}`;
+  const shell = `sudo nsenter --target ${process.pid} --mount --root --wd${user} sh`;
+  return `${write} To look at its files, without lease or limits: ${shell}`;
+}
+
 /** Starts a command under its keeper. `undo` collects what has to be undone afterwards, however it went. */
 export async function startCommand(
   request: ExecOrders,
@@ -56,7 +68,7 @@ export async function startCommand(
   if (main === null || main === 'damaged' || statusOf(main, files, machine.from) !== 'running') return notServing;
   if (main.manager !== undefined) {
     const reason = `${target} runs under the driver "${main.manager.driver}", and a command would run outside it.`;
-    return refused(refusal('join-unsupported', reason, { remedy: 'Run the command as a [[job]], or by hand.' }));
+    return refused(refusal('join-unsupported', reason, { remedy: insteadOfExec(main, readProcess(files)) }));
   }
   const runs = main.runs ?? null;
   const log = logPathIn(options.roots.logs, target, activation);
