@@ -22,17 +22,18 @@ async function crash(scope: Scope, { quick, note }: ProofRun): ReturnType<Proof[
   const writers = startWriters(scope, stage.server, { port: PORT, clients: 10, restMs: 100, name: 'light' });
   const phases = PHASES.filter((phase) => phase !== 'complete' && (!quick || QUICK.includes(phase)));
   const [outcomes, holders, recoveries]: [string[], string[], number[]] = [[], [await stage.settled()], []];
+  const diedIn: string[] = [];
   for (const phase of phases) {
     await writers.moreAcked(10);
     await stage.change();
     const at = { pid: await stage.daemonPid(), target: 'ghostlight', phase, operation: `killed-in-${phase}` };
-    const transaction = await killIn({ client: stage.client() }, at);
+    const transaction = await killIn({ client: stage.client() }, at, (last) => diedIn.push(last));
     const killedMs = performance.now();
     const outcome = await stage.outcomeOf(transaction);
     recoveries.push(performance.now() - killedMs);
     outcomes.push(outcome);
     holders.push(await stage.settled());
-    note(`killed in ${phase}: ${outcome}`);
+    note(`killed at ${phase}, last told ${diedIn.at(-1)}: ${outcome}`);
   }
 
   await writers.moreAcked(10);
@@ -44,11 +45,10 @@ async function crash(scope: Scope, { quick, note }: ProofRun): ReturnType<Proof[
   const written = await writers.stop();
   const { report, verdict } = written;
   const admitted = outcomes.filter((outcome) => outcome === 'admitted').length;
-  // A request that is held while no daemon finishes the handover is turned away when its hold ends.
-  const turnedAway = report.failures.filter((failure) => / 503 /.test(failure)).length;
   return {
     figures: {
       kills: phases.length,
+      killsInTheirPhase: phases.filter((phase, at) => phase === diedIn[at]).length,
       admitted,
       killToOutcomeMs: spread(recoveries),
       requests: report.requests,
@@ -61,7 +61,7 @@ async function crash(scope: Scope, { quick, note }: ProofRun): ReturnType<Proof[
       claim('the next daemon admitted every deployment', admitted === phases.length),
       claim('after each, one unit was left: the new lease holder', new Set(holders).size === phases.length + 1),
       claim('killing and restarting an idle daemon touched no unit', kept === holders.at(-1)),
-      claim('a request failed only with 503', turnedAway === report.failures.length),
+      claim('no request failed', report.failures.length === 0),
       ...journalClaims(written),
     ],
   };

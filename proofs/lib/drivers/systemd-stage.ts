@@ -7,11 +7,15 @@ import { type Claim, claim } from '../proof.ts';
 import { setStage } from './stage.ts';
 import type { Written } from './writers.ts';
 
-/** Ghostlight as a unit with dynamic users. The deadlines leave room for the death of a daemon. */
+/** Ghostlight as a unit with dynamic users. The deadlines and the hold leave room for the death of a daemon. */
 export async function systemdStage(scope: Pick<Scope, 'after'>, options: ServerOptions = {}) {
   const stage = await setStage(scope, {
     server: options,
-    tables: { workload: 'driver = "systemd"', deadlines: 'handover_ms = 30000\nroute_ms = 30000' },
+    tables: {
+      workload: 'driver = "systemd"',
+      deadlines: 'handover_ms = 30000\nroute_ms = 30000',
+      route: 'hold_ms = 30000',
+    },
     binding: (text) => text.replaceAll(/^(?:alternate_)?user = .*\n/gm, ''),
   });
   const { server } = stage;
