@@ -75,5 +75,7 @@ export async function orderLauncher(
 
 const tooLittle = (limit: keyof typeof LEAST, least: number): Outcome<never> =>
   refused(
-    refusal('limit-not-enforceable', `The limit ${limit} is below ${least}: the launcher of a gated start needs it.`),
+    refusal('limit-not-enforceable', `The limit ${limit} is below ${least}: the launcher of a gated start needs it.`, {
+      remedy: 'Raise it under [limits] in the binding, or take it out.',
+    }),
   );
