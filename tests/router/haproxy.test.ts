@@ -201,10 +201,24 @@ describe('HAProxy', { skip: NO_HAPROXY }, () => {
     assert.equal(codeOf(await driver.stage('web', web, [next])), 'haproxy-file-edited');
     await serve(web, [{ ...old, activation: 'restarted' }]);
     assert.match(await readFile(file.replace(/cfg$/, 'edited'), 'utf8'), /http-request deny/);
+  });
+
+  test('a deleted file is written again, also when HAProxy has started without it', async (t) => {
+    const { driver, haproxy, file, backend, serve } = await haproxyRig(t);
+    const web = await contractOf();
+    await serve(web, [(await backend('old')).member]);
+    const isWell = async (): Promise<boolean> => {
+      const read = await driver.read('web');
+      return read.kind === 'seen' && read.value.amiss === undefined;
+    };
     await rm(file);
     assert.match((await stateOf(driver)).amiss?.because ?? '', /was deleted/);
-    await serve(web, [next]);
-    assert.equal((await stateOf(driver)).amiss, undefined);
+    await eventually('it is written', isWell);
+    await haproxy.stop();
+    await rm(file);
+    await haproxy.start();
+    await eventually('it is loaded', isWell);
+    assert.equal((await ask(web.listen.port)).body, 'old');
   });
 
   test('I6: after a death behind each step of a publication, a restart serves and a repeat finishes', async (t) => {

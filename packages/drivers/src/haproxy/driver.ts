@@ -38,6 +38,8 @@ const CLOSING_MS = 100;
 /** How long a reload waits for the hold of another route, before it is asked for again. */
 const CALM = { withinMs: 2_000, everyMs: 20 };
 const RENEW_MS = 60_000;
+/** After a mending that failed. Each one may reload all of the operator's HAProxy. */
+const MEND_AGAIN_MS = 30_000;
 
 const evidence = <T>(outcome: Outcome<T>): Evidence<T> =>
   outcome.ok ? seen(outcome.value) : unknown(outcome.refusal.reason);
@@ -52,6 +54,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   /** By route and incarnation: withdraws the cut at the end of its drain. */
   const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
   let kept = readBook(file);
+  let mendAtMs = 0;
   let withdrawRenewal = timers.after(RENEW_MS, renewForEver);
 
   /** One at a time, so that nobody meets a reload or half a switch of ours. */
@@ -164,7 +167,26 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   }
 
   const read: RoutePort['read'] = (route) =>
-    turns.take('', () => withServed(route, async (served) => evidence(await readRoute(site, master, served))));
+    turns.take('', () =>
+      withServed(route, async (served) => {
+        const state = await readRoute(site, master, served);
+        const lags = state.ok ? state.value.amiss?.kind === 'lagging' : state.refusal.code === 'haproxy-not-reloaded';
+        if (lags || (state.ok && fileStanding(site) === 'missing')) void inTurn((book) => mend(book, route));
+        return evidence(state);
+      }),
+    );
+
+  /** Publishes again what is on record, after a death or a deleted file. An edit and a switch are left alone (I9). */
+  async function mend(book: RouteBook, route: string): Promise<Outcome<string>> {
+    const served = recordOf(book, route)?.served ?? null;
+    const isLeft = fileStanding(site) === 'edited' || switches.heldBeside(null) !== undefined;
+    if (served === null || isLeft || options.clock.monotonicMs() < mendAtMs) return ok('not now');
+    const published = await publish(book, served);
+    if (published.ok) return published;
+    mendAtMs = options.clock.monotonicMs() + MEND_AGAIN_MS;
+    options.log(`Route ${route} is not restored yet. ${published.refusal.reason}`);
+    return published;
+  }
 
   const open = (route: string, incarnation: string, cut?: 'cut'): Promise<Evidence<number>> =>
     withServed(route, async ({ members }) => {
@@ -268,6 +290,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       });
     },
     close() {
+      mendAtMs = Number.POSITIVE_INFINITY;
       withdrawRenewal();
       for (const { withdraw } of cuts.values()) withdraw();
     },
