@@ -221,6 +221,20 @@ describe('HAProxy', { skip: NO_HAPROXY }, () => {
     assert.equal((await ask(web.listen.port)).body, 'old');
   });
 
+  test('a route is emptied while HAProxy is stopped, but not while only its socket is missing', async (t) => {
+    const { driver, haproxy, backend, serve } = await haproxyRig(t);
+    const web = await contractOf();
+    const { member } = await backend('old');
+    await serve(web, [member]);
+    await rm(haproxy.settings.socket);
+    assert.equal(codeOf(await driver.stage('web', web, [])), 'haproxy-not-running');
+    await haproxy.stop();
+    assert.deepEqual(await driver.open('web', member.incarnation), seen(0));
+    await serve(web, []);
+    assert.deepEqual((await stateOf(driver)).members, []);
+    assert.equal(codeOf(await driver.stage('web', web, [member])), 'haproxy-not-running');
+  });
+
   test('I6: after a death behind each step of a publication, a restart serves and a repeat finishes', async (t) => {
     const { driver, another, haproxy, file, backend, serve } = await haproxyRig(t);
     const web = await contractOf();

@@ -8,6 +8,7 @@ import {
   type RouteBook,
   readBook,
   recordOf,
+  routeStateOf,
   servedIn,
   withoutRoute,
   withPublished,
@@ -15,7 +16,7 @@ import {
   writeBook,
 } from '../proxies/records.ts';
 import { Turns } from '../turns.ts';
-import { admitContract } from './admit.ts';
+import { admitContract, isOff } from './admit.ts';
 import { certificatesOf } from './certificates.ts';
 import { Master, type Processes } from './master.ts';
 import { backendOf, fileOf, launchOf, serverOf, shortDigest, stemOf } from './names.ts';
@@ -43,6 +44,10 @@ const MEND_AGAIN_MS = 30_000;
 
 const evidence = <T>(outcome: Outcome<T>): Evidence<T> =>
   outcome.ok ? seen(outcome.value) : unknown(outcome.refusal.reason);
+
+/** A target can be taken down, and given to another driver, while HAProxy is stopped. */
+const isEmptyAndOff = async ({ contract, members }: Snapshot, asked: Outcome<unknown>): Promise<boolean> =>
+  members.length === 0 && isOff(contract, asked);
 
 export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySettings): HaproxyDriver {
   const { timers } = options;
@@ -127,7 +132,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
     const written = await write(book);
     if (!written.ok) return written;
-    if (!running.ok) return running;
+    if (!running.ok) return (await isEmptyAndOff(snapshot, running)) ? ok('published') : running;
     const { current, isDue } = running.value;
     // Before a reload too: the requests that this worker holds stay with it.
     const flipped = await switches.flip(current, snapshot);
@@ -170,6 +175,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     turns.take('', () =>
       withServed(route, async (served) => {
         const state = await readRoute(site, master, served);
+        if (await isEmptyAndOff(served, state)) return seen(routeStateOf(served, []));
         const lags = state.ok ? state.value.amiss?.kind === 'lagging' : state.refusal.code === 'haproxy-not-reloaded';
         if (lags || (state.ok && fileStanding(site) === 'missing')) void inTurn((book) => mend(book, route));
         return evidence(state);
@@ -189,11 +195,12 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   }
 
   const open = (route: string, incarnation: string, cut?: 'cut'): Promise<Evidence<number>> =>
-    withServed(route, async ({ members }) => {
+    withServed(route, async ({ contract, members }) => {
       const isMeant = (server: string): boolean =>
         launchOf(server)?.incarnation === incarnation &&
         (cut === undefined || !members.some((member) => serverOf(member) === server));
-      return evidence(await openTowards(master, backendOf(site, route), isMeant, cut));
+      const count = await openTowards(master, backendOf(site, route), isMeant, cut);
+      return (await isOff(contract, count)) ? seen(0) : evidence(count);
     });
 
   async function renew(): Promise<void> {
@@ -237,7 +244,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
           return refused(refusal('haproxy-file-edited', `${fileOf(site, 'cfg')} was edited by hand.`));
         }
         const processes = await master.processes();
-        if (!processes.ok) return processes;
+        if (!processes.ok && !(await isEmptyAndOff(snapshot, processes))) return processes;
         if (earlier?.stage === snapshot.stage) return ok(staged);
         if (shortDigest(contract) !== shortDigest(served?.contract ?? null)) {
           const admitted = await admitContract(contract, servedIn(before));

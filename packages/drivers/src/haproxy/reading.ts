@@ -53,7 +53,10 @@ function amissOf(
   const should = list(served.members.map((member) => [serverOf(member), addressText(member.backend)]));
   if (is !== should) {
     const wasTold = served.members.every((member) => all.some(({ svname }) => svname === serverOf(member)));
-    return { kind: wasTold ? 'edited' : 'lagging', because: `HAProxy sends requests to ${is}, not to ${should}` };
+    const because = `HAProxy sends requests to ${is}, not to ${should}`;
+    return wasTold
+      ? { kind: 'edited', because: `${because}; idunn restart sets it right` }
+      : { kind: 'lagging', because };
   }
   const standing = fileStanding(site);
   if (standing === 'own') return null;
