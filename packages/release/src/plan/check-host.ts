@@ -4,6 +4,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { checkDevices, checkMounts } from './check-grants.ts';
 import { checkPorts } from './check-holding.ts';
 import { checkSteward } from './check-steward.ts';
 import { type HostFacts, hostProgramsOf } from './host-facts.ts';
@@ -147,44 +148,4 @@ export function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocum
     faults.push(faultAt(document, ['state', 'root'], 'state-roots-overlap', message));
   }
   return faults;
-}
-
-/** I11: what a step is shown never lies in what the authority keeps, nor in any target's state. */
-function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
-  const kept = [
-    ...Object.entries(fleet.directories).map(([name, path]) => [`Idunn's own ${name} directory`, path] as const),
-    ["Idunn's fleet directory", fleet.root] as const,
-    ...[...fleet.bindings.values()].flatMap(({ binding: { target, state } }) =>
-      state === undefined ? [] : [[`the state root of target "${target}"`, state.root] as const],
-    ),
-  ];
-  return Object.entries(binding.runner).flatMap(([name, { mount }]) =>
-    mount.flatMap(({ source }, index): ConfigFault[] => {
-      const at: Path = ['runner', name, 'mount', index, 'source'];
-      const own = host.mounts[source];
-      if (own?.kind !== 'seen') {
-        const message = `${source} ${problem(own, 'cannot be looked at')}`;
-        return [faultAt(document, at, 'host-directory-unreadable', message)];
-      }
-      return kept.flatMap(([what, path]) => {
-        const found = overlap(own.value, host.directories[path]);
-        // A mount may hold one of them: the runner covers it there.
-        if (found === null || found === 'holds') return [];
-        return [faultAt(document, at, 'mount-refused', `${source} ${found} ${what} ${path}`)];
-      });
-    }),
-  );
-}
-
-/** I11: a block device would show a step every file on it. */
-function checkDevices({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
-  return Object.entries(binding.runner).flatMap(([name, { devices }]) =>
-    devices.flatMap((path, index): ConfigFault[] => {
-      const found = host.devices?.[path];
-      const isInDev = path.startsWith('/dev/');
-      if (isInDev && found?.kind === 'seen' && found.value === 'character-device') return [];
-      const message = `${path} ${isInDev ? problem(found, 'is not a character device') : 'is not in /dev'}`;
-      return [faultAt(document, ['runner', name, 'devices', index], 'device-refused', message)];
-    }),
-  );
 }

@@ -16,9 +16,9 @@ export interface HostQuestions {
   readonly programs: readonly string[];
   readonly secrets: readonly string[];
   readonly directories: readonly string[];
-  /** What runners are to show to their steps; it has to be there. */
+  /** What steps and the workload are to be shown; it has to be there. */
   readonly mounts: readonly string[];
-  /** What runners are to pass to their steps. */
+  /** What steps and the workload are to be passed. */
   readonly devices?: readonly string[];
   /** The directory whose file system must have the room that a recipe asks for. */
   readonly disk?: string;
@@ -81,7 +81,8 @@ export type Lineage = readonly string[];
 
 /** All that must be asked for one binding; the state roots of the whole fleet are compared with its own. */
 export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQuestions {
-  const mounts = Object.values(binding.runner).flatMap(({ mount }) => mount.map(({ source }) => source));
+  const confined = [...Object.values(binding.runner), binding.workload];
+  const mounts = confined.flatMap(({ mount }) => mount.map(({ source }) => source));
   const all = [...fleet.bindings.values()].map((other) => other.binding);
   const stewards = all.flatMap(({ steward }) => (steward === undefined ? [] : [dirname(steward.store)]));
   const alone = binding.state === undefined && binding.steward === undefined && mounts.length === 0;
@@ -96,7 +97,7 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
     secrets: Object.values(binding.secret).flatMap(({ file }) => file ?? []),
     directories: alone ? [] : [...roots, ...Object.values(fleet.directories), fleet.root],
     mounts,
-    devices: Object.values(binding.runner).flatMap(({ devices }) => devices),
+    devices: confined.flatMap(({ devices }) => devices),
     disk: binding.state?.root ?? fleet.directories.releases,
     users: binding.steward === undefined ? [] : [binding.steward.user],
     listen: listenAddresses(binding),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { absent, seen } from '@idunn/kernel';
 import { parseRecipe } from '../recipe/parse.ts';
 import { provenanceStatement } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
@@ -14,6 +15,7 @@ import {
   valueOf,
 } from '../testing/documents.ts';
 import { compilePlan } from './compile.ts';
+import type { HostFacts } from './host-facts.ts';
 import { stillGrantsManager } from './managers/managers.ts';
 
 const HEX = '9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08';
@@ -43,10 +45,20 @@ const bound = (lines = '') =>
   );
 const CONTAINER = 'driver = "container"\n';
 
-function compiled(text: string, lines: string) {
+const HOST: Partial<HostFacts> = {
+  devices: { '/dev/fuse': seen('character-device'), '/dev/sda': seen('other') },
+  mounts: {
+    '/srv/a': seen(['/srv/a', '/']),
+    '/srv/ghostlight/data': seen(['data', '/srv/ghostlight', '/']),
+    '/': seen(['/']),
+    '/missing': absent,
+  },
+};
+
+function compiled(text: string, lines: string, host: Partial<HostFacts> = {}) {
   const [asked, granted] = [recipe(text), bound(lines)];
   const inputs = { machine: 'local', binding: granted, recipe: asked, facts: factsFor(asked) };
-  return compilePlan({ ...inputs, fleet: fleetOf(granted), hostFacts: hostFacts() });
+  return compilePlan({ ...inputs, fleet: fleetOf(granted), hostFacts: hostFacts({ ...HOST, ...host }) });
 }
 
 test('I2: an image by digest is what is sealed, without any artifact', () => {
@@ -61,6 +73,22 @@ test('an image and the container driver need each other, and a port needs the ho
   assert.match(faultLines(compiled(RECIPE, '')).join(), /an image needs driver = "container"/);
   assert.match(faultLines(compiled(docsExample('recipe'), CONTAINER)).join(), /service\.image is missing/);
   assert.match(faultLines(compiled(RECIPE, `${CONTAINER}network = "none"`)).join(), /a port needs "host"/);
+});
+
+test('I11: an image never runs as root', () => {
+  assert.match(faultLines(compiled(RECIPE, CONTAINER, { uid: 0 })).join(), /workload\.user is missing/);
+  const accounts = { notes: seen({ uid: 901, gid: 901 }) };
+  assert.ok(compiled(RECIPE, `${CONTAINER}user = "notes"`, { uid: 0, accounts }).ok);
+});
+
+test('I1: a mount must exist and cannot write a state past its lease; a device is no disk', () => {
+  const mounted = (source: string, writable: boolean) =>
+    compiled(RECIPE, `${CONTAINER}mount = [{ source = "${source}", destination = "/a", writable = ${writable} }]`);
+  assert.match(faultLines(mounted('/missing', false)).join(), /\/missing does not exist/);
+  assert.match(faultLines(mounted('/srv/ghostlight/data', true)).join(), /is inside the state root/);
+  assert.match(faultLines(mounted('/', true)).join(), /holds the state root/);
+  assert.ok(mounted('/srv/ghostlight/data', false).ok);
+  assert.match(faultLines(compiled(RECIPE, `${CONTAINER}devices = ["/dev/sda"]`)).join(), /not a character device/);
 });
 
 test('I11: an earlier plan keeps no device or mount that the binding has lost', () => {

@@ -14,6 +14,12 @@ export const containersErrors = entries({
     blame: 'system',
     retry: 'retryable',
   },
+  'container-needs-user': {
+    reason: 'Idunn runs as root, and the binding names no user for the container.',
+    remedy: 'Add user = "NAME" to [workload] of the binding, and create the user with idunn setup or useradd --system.',
+    blame: 'user',
+    retry: 'final',
+  },
   'image-unusable': {
     reason: 'The release holds no image that could be run.',
     remedy: 'Make the artifact of one image, with podman save or docker save. Name its program in service.entrypoint.',

@@ -14,7 +14,7 @@ export const buildErrors = entries({
     retry: 'final',
   },
   'device-refused': {
-    reason: 'A device of a runner is missing, or is not a character device in /dev.',
+    reason: 'A device of a runner or a container is missing, or is not a character device in /dev.',
     remedy: 'Name character devices such as /dev/kvm in devices of the binding; a disk would expose all its files.',
     blame: 'user',
     retry: 'final',
@@ -32,7 +32,7 @@ export const buildErrors = entries({
     retry: 'final',
   },
   'mount-refused': {
-    reason: 'A runner’s mount would expose Idunn’s own files or a target’s state to a step.',
+    reason: 'A mount would show Idunn’s own files or a target’s state to a step, or let a workload write them.',
     remedy: 'Name a directory outside the fleet, its directories and every state root in mount of the binding.',
     blame: 'user',
     retry: 'final',

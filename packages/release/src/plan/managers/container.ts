@@ -6,13 +6,18 @@ import type { ManagerPlanning } from './planning.ts';
 
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
   runsFurther: false,
-  check({ asked, bound: { binding, document } }): readonly ConfigFault[] {
+  check({ asked, bound: { binding, document }, host }): readonly ConfigFault[] {
     const { service } = asked.recipe;
     if (service?.image === undefined) {
       const message = 'service.image is missing: the driver "container" runs images';
       return [faultAt(asked.document, ['service'], 'missing-field', message, document.place(['workload', 'driver']))];
     }
-    const { network = 'host' } = binding.workload;
+    const { network = 'host', user } = binding.workload;
+    if (user === undefined && host.uid === 0) {
+      // Even without capabilities it could leave root's set-user-id files in the state.
+      const message = 'workload.user is missing: Idunn is root, and an image never runs as root';
+      return [faultAt(document, ['workload', 'driver'], 'container-needs-user', message)];
+    }
     if (network === 'host' || service.protocol === undefined || service.socket === true) return [];
     const message = 'workload.network: a service with a port needs "host"; in another network it needs service.socket';
     return [faultAt(document, ['workload', 'network'], 'invalid-value', message)];

@@ -23,7 +23,7 @@ const text = (lines: string, driver = 'systemd'): string =>
 function compile(source: string, host: Partial<HostFacts> = {}) {
   const [asked, bound] = [recipe(), binding(source)];
   const inputs = { fleet: fleetOf(bound), machine: 'local', binding: bound, recipe: asked, facts: factsFor(asked) };
-  return compilePlan({ ...inputs, hostFacts: hostFacts({ uid: 0, ...host }) });
+  return compilePlan({ ...inputs, hostFacts: hostFacts({ uid: 0, mounts: { '/a': seen(['/a', '/']) }, ...host }) });
 }
 
 const GRANTS = [

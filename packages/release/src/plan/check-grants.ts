@@ -1,0 +1,54 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Path } from '../configuration/path.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { HostFacts } from './host-facts.ts';
+import { overlap, problem } from './lineages.ts';
+
+/** I1, I11: no step is shown what the authority keeps or any target's state, and no workload may write it. */
+export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  const kept = [
+    ...Object.entries(fleet.directories).map(([name, path]) => [`Idunn's own ${name} directory`, path] as const),
+    ["Idunn's fleet directory", fleet.root] as const,
+    ...[...fleet.bindings.values()].flatMap(({ binding: { target, state } }) =>
+      state === undefined ? [] : [[`the state root of target "${target}"`, state.root] as const],
+    ),
+  ];
+  const check = (at: Path, source: string, isRefused: (overlap: string) => boolean): ConfigFault[] => {
+    const own = host.mounts[source];
+    if (own?.kind !== 'seen') {
+      return [faultAt(document, at, 'host-directory-unreadable', `${source} ${problem(own, 'cannot be looked at')}`)];
+    }
+    return kept.flatMap(([what, path]) => {
+      const found = overlap(own.value, host.directories[path]);
+      if (found === null || !isRefused(found)) return [];
+      return [faultAt(document, at, 'mount-refused', `${source} ${found} ${what} ${path}`)];
+    });
+  };
+  return [
+    ...Object.entries(binding.runner).flatMap(([name, { mount }]) =>
+      // A mount may hold one of them: the runner covers it there.
+      mount.flatMap(({ source }, at) => check(['runner', name, 'mount', at, 'source'], source, (how) => how !== 'holds')),
+    ),
+    ...binding.workload.mount.flatMap(({ source, writable }, at) =>
+      check(['workload', 'mount', at, 'source'], source, () => writable),
+    ),
+  ];
+}
+
+/** I11: a block device would show a step or a container every file on it. */
+export function checkDevices({ binding: { runner, workload }, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  const check = (table: Path, devices: readonly string[]): ConfigFault[] =>
+    devices.flatMap((path, index) => {
+      const found = host.devices?.[path];
+      const isInDev = path.startsWith('/dev/');
+      if (isInDev && found?.kind === 'seen' && found.value === 'character-device') return [];
+      const message = `${path} ${isInDev ? problem(found, 'is not a character device') : 'is not in /dev'}`;
+      return [faultAt(document, [...table, 'devices', index], 'device-refused', message)];
+    });
+  return [
+    ...Object.entries(runner).flatMap(([name, { devices }]) => check(['runner', name], devices)),
+    ...(workload.driver === 'container' ? check(['workload'], workload.devices) : []),
+  ];
+}
