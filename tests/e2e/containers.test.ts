@@ -30,7 +30,11 @@ while (accept(my $client, $server)) {
 
 const imageOf = (version: string) => ({
   programs: ['/usr/bin/perl'],
-  files: { '/usr/bin/notes': notes(version), '/usr/bin/enter': '#!/bin/sh\nexec "$@"\n' },
+  files: {
+    '/usr/bin/notes': notes(version),
+    '/usr/bin/enter': '#!/bin/sh\nexec "$@"\n',
+    '/etc/ld.so.preload': '/before-the-grant.so',
+  },
   config: {
     Entrypoint: ['enter'],
     Cmd: ['notes'],
@@ -65,7 +69,9 @@ test('an unmodified image with state runs as a container', { skip: NO_PODMAN }, 
   const fleet = await makeFleet(t);
   const { podman, ...engine } = await startPodman(t);
   const fleetFile = join(fleet.directory, 'fleet.toml');
-  await writeFile(fleetFile, `${await readFile(fleetFile, 'utf8')}\n[containers]\nsocket = "${engine.socket}"\n`);
+  const settings = await readFile(fleetFile, 'utf8');
+  const nameEngine = (socket: string) => writeFile(fleetFile, `${settings}\n[containers]\nsocket = "${socket}"\n`);
+  await nameEngine(join(fleet.work, 'missing.sock'));
   const state = join(fleet.work, 'notes');
   await mkdir(state);
   await writeFile(join(fleet.work, 'token'), SECRET, { mode: 0o600 });
@@ -107,6 +113,11 @@ releases = 2
   };
   await fleet.daemon();
 
+  await t.test('an engine that is missing is refused, and another is named without a restart', async () => {
+    assert.equal(refusalOf(await deploy(recipe(ARCHIVE))).code, 'driver-unavailable');
+    await nameEngine(engine.socket);
+  });
+
   await t.test('a volume that nothing keeps is refused', async () => {
     assert.equal(refusalOf(await deploy(recipe(ARCHIVE, ''), 'one')).code, 'image-volume-unplaced');
     assert.deepEqual(await containers(), []);
@@ -121,6 +132,7 @@ releases = 2
     assert.deepEqual([HostConfig.Memory, HostConfig.CpuQuota], [200_000_000, 90_000]);
     const status = await readFile(`/proc/${State.Pid}/status`, 'utf8');
     for (const line of [/^Uid:\s+5\s/m, /^CapBnd:\s+0+$/m, /^NoNewPrivs:\s+1/m]) assert.match(status, line);
+    assert.equal(await readFile(`/proc/${State.Pid}/root/etc/ld.so.preload`, 'utf8'), '', 'nothing precedes the grant');
     assert.match((await fleet.idunn('logs', 'ghostlight')).out, /one listens/);
     assert.doesNotMatch(await podman('images'), /\bdb\b/, 'the archive names nothing in the engine');
   });

@@ -26,8 +26,10 @@ export function containersOn(ground: Ground): Promise<ContainerParts> {
 async function open(ground: Ground): Promise<ContainerParts> {
   const driver = await import('@idunn/drivers/containers');
   const { directories, machine } = ground;
-  const { id: fleet, containers } = ground.fleet.last.fleet;
-  const socket = driver.engineSocket(containers?.socket, machine.account.environment['XDG_RUNTIME_DIR']);
+  const { id: fleet } = ground.fleet.last.fleet;
+  // An engine may be started, or named in fleet.toml, after the first refusal.
+  const socket = (): string =>
+    driver.engineSocket(ground.fleet.last.fleet.containers?.socket, machine.account.environment['XDG_RUNTIME_DIR']);
   const engine = new driver.ContainerEngine(socket);
   const images = new driver.ReleaseImages({
     engine,
@@ -37,7 +39,7 @@ async function open(ground: Ground): Promise<ContainerParts> {
   });
   const { runtime } = directories;
   const manager = driver.createContainerManager({ engine, images, fleet, runtime, timers: machine.timers });
-  return { images, manager, trial: () => driver.tryContainers(socket) };
+  return { images, manager, trial: () => driver.tryContainers(socket()) };
 }
 
 /** An image is fetched while its release is sealed, long before an incumbent is touched (I7), and goes with it. */

@@ -70,9 +70,10 @@ export class StepContainers implements Confinement<ContainerGrant> {
     const { uid, stages, hidden } = this.#options;
     try {
       if (uid === 0) await giveStage(site);
-      const User = engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
+      const user = await engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
+      if (!user.ok) return user;
       const Labels = { [LABELS.stages]: stages, [LABELS.run]: site.request.requestId };
-      return ok(await specOf(site, { Image, User, Labels, egress, hidden: hidden() }));
+      return ok(await specOf(site, { Image, User: user.value, Labels, egress, hidden: hidden() }));
     } catch (error) {
       if (!(error instanceof Error) || !('syscall' in error)) throw error;
       return refused(refusal('step-not-started', `Step ${site.request.step.id}: ${error.message}.`));

@@ -11,6 +11,7 @@ import {
   containerSchema,
   imageSchema,
   listSchema,
+  rootlessSchema,
 } from './model.ts';
 
 /** `named` in fleet.toml, or the first of the usual places that exists. */
@@ -22,10 +23,15 @@ export function engineSocket(named: string | undefined, runtimeDirectory: string
 
 /** Podman or Docker behind its Unix socket. It keeps no connection. A container is named by its name or its id. */
 export class ContainerEngine {
-  readonly socket: string;
+  readonly #socket: () => string;
 
-  constructor(socket: string) {
-    this.socket = socket;
+  /** A function is asked for each call. */
+  constructor(socket: string | (() => string)) {
+    this.#socket = typeof socket === 'string' ? () => socket : socket;
+  }
+
+  get socket(): string {
+    return this.#socket();
   }
 
   /** Its name and version. */
@@ -37,8 +43,11 @@ export class ContainerEngine {
   }
 
   /** `UID:GID` inside a container for a user of this machine. A rootless engine's own user is root there. */
-  userOf({ uid, gid }: { readonly uid: number; readonly gid: number }): string {
-    return statSync(this.socket, { throwIfNoEntry: false })?.uid === uid && uid !== 0 ? '0:0' : `${uid}:${gid}`;
+  async userOf({ uid, gid }: { readonly uid: number; readonly gid: number }): Promise<Outcome<string>> {
+    if (statSync(this.socket, { throwIfNoEntry: false })?.uid !== uid) return ok(`${uid}:${gid}`);
+    // The socket of root's engine may have been given to the user, too.
+    const rootless = await this.#read({ method: 'GET', path: '/info' }, rootlessSchema);
+    return rootless.ok ? ok(rootless.value ? '0:0' : `${uid}:${gid}`) : rootless;
   }
 
   /** By `NAME@sha256:…` or by its id; `null` if the engine does not have it. */

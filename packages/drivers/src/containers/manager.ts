@@ -62,9 +62,10 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     const { name, request, runs } = start;
     const image = await images.ensure(request.release, request.launch);
     if (!image.ok) return image;
-    const user = engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
+    const user = await engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
+    if (!user.ok) return user;
     const labels = { ...labelsOf(name), 'idunn.target': request.target };
-    const spec = await specOf(start, image.value, { labels, user, node, copy });
+    const spec = await specOf(start, image.value, { labels, user: user.value, node, copy });
     const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
     const begun = made.ok ? await engine.start(made.value) : made;
     return begun.ok ? made : begun;

@@ -48,4 +48,11 @@ export const containerSchema = z.object({
 });
 export type Container = z.infer<typeof containerSchema>;
 
+/** Docker tells it among its options, and Podman 4.3 only in a field of its own. */
+export const rootlessSchema = z
+  .object({ SecurityOptions: words, Rootless: z.boolean().optional() })
+  .transform(
+    ({ SecurityOptions, Rootless }) => Rootless === true || SecurityOptions?.includes('name=rootless') === true,
+  );
+
 export const listSchema = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z.string()) }));

@@ -3,6 +3,7 @@ import { appendFile, chown, lchown, lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ContainerContract } from '@idunn/release';
+import { groupsOf } from '../runner/devices.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import { type ContainerGrants, confined } from './confined.ts';
 import { SCRATCH, type SealedImage } from './images.ts';
@@ -10,6 +11,9 @@ import type { Container, ContainerSpec } from './model.ts';
 import { INSIDE, type OwnNode } from './own-node.ts';
 
 export const LOG_INSIDE = `${INSIDE}/log`;
+
+/** The launcher's loader would run what the image lists there before the grant, with the state mounted (I1). */
+const NO_PRELOAD = { source: '/dev/null', destination: '/etc/ld.so.preload', writable: false } as const;
 
 /** What an engine lets anybody change in a container that runs. */
 const ADJUSTABLE = ['Memory', 'CpuQuota', 'PidsLimit'] as const;
@@ -37,6 +41,7 @@ export async function specOf(
   if (runs !== null) await chown(request.log, runs.uid, runs.gid);
   const mounts = [
     ...node.mounts,
+    NO_PRELOAD,
     { source: request.log, destination: LOG_INSIDE, writable: true },
     ...paths.read
       .filter((path) => existsSync(path))
@@ -55,6 +60,8 @@ export async function specOf(
   const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));
   // The image's variables are the program's. The launcher must not act on such as LD_PRELOAD and NODE_OPTIONS.
   const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
+  // A device that has gone since planning is named by the engine.
+  const groups = [runs?.stateGid ?? [], await groupsOf(contract.devices).catch(() => [])].flat();
   return ok({
     Image: image.Id,
     Entrypoint: words.argv.slice(0, 1),
@@ -67,7 +74,7 @@ export async function specOf(
     HostConfig: {
       ...granted,
       Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
-      GroupAdd: runs === null || runs.stateGid === null ? [] : [String(runs.stateGid)],
+      GroupAdd: groups.map(String),
     },
   });
 }

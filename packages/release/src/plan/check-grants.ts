@@ -29,7 +29,9 @@ export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument
   return [
     ...Object.entries(binding.runner).flatMap(([name, { mount }]) =>
       // A mount may hold one of them: the runner covers it there.
-      mount.flatMap(({ source }, at) => check(['runner', name, 'mount', at, 'source'], source, (how) => how !== 'holds')),
+      mount.flatMap(({ source }, at) =>
+        check(['runner', name, 'mount', at, 'source'], source, (how) => how !== 'holds'),
+      ),
     ),
     ...binding.workload.mount.flatMap(({ source, writable }, at) =>
       check(['workload', 'mount', at, 'source'], source, () => writable),
@@ -38,7 +40,10 @@ export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument
 }
 
 /** I11: a block device would show a step or a container every file on it. */
-export function checkDevices({ binding: { runner, workload }, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+export function checkDevices(
+  { binding: { runner, workload }, document }: BindingDocument,
+  host: HostFacts,
+): ConfigFault[] {
   const check = (table: Path, devices: readonly string[]): ConfigFault[] =>
     devices.flatMap((path, index) => {
       const found = host.devices?.[path];
