@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Exit } from '@idunn/authority';
@@ -36,6 +37,17 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
   const node = ownNode();
   const unitOf = (name: string): string => `idunn-${fleet}-${name}`;
   const labelsOf = (name: string) => ({ 'idunn.fleet': fleet, 'idunn.activation': name });
+  /** Fleets may share an id, and never a runtime directory. */
+  const ofFleet = { 'idunn.runtime': runtime };
+  const daemon = randomUUID();
+
+  /** I6: the engine may make what a dead daemon asked for after the next one has found nothing under the name. */
+  async function removeUnstarted(): Promise<void> {
+    const listed = await engine.list(ofFleet);
+    for (const { Id, State, Labels } of listed.ok ? listed.value : []) {
+      if (State === 'created' && Labels['idunn.daemon'] !== daemon) await engine.remove(Id);
+    }
+  }
 
   /** By its labels, which nobody can change, where somebody has renamed it. */
   async function locate(name: string): Promise<Outcome<Container | null>> {
@@ -60,11 +72,11 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
 
   async function begin(start: Start, copy: string | null): Promise<Outcome<string>> {
     const { name, request, runs } = start;
-    const image = await images.ensure(request.release, request.launch);
+    const [image] = await Promise.all([images.ensure(request.release, request.launch), removeUnstarted()]);
     if (!image.ok) return image;
     const user = await engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
     if (!user.ok) return user;
-    const labels = { ...labelsOf(name), 'idunn.target': request.target };
+    const labels = { ...labelsOf(name), ...ofFleet, 'idunn.daemon': daemon, 'idunn.target': request.target };
     const spec = await specOf(start, image.value, { labels, user: user.value, node, copy });
     const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
     const begun = made.ok ? await engine.start(made.value) : made;

@@ -55,4 +55,6 @@ export const rootlessSchema = z
     ({ SecurityOptions, Rootless }) => Rootless === true || SecurityOptions?.includes('name=rootless') === true,
   );
 
-export const listSchema = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z.string()) }));
+export const listSchema = z.array(
+  z.object({ Id: z.string(), State: z.string(), Labels: z.record(z.string(), z.string()) }),
+);
