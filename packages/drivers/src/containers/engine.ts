@@ -77,6 +77,8 @@ export class ContainerEngine {
 
   /** Answers its id. It runs nothing yet. */
   async create(name: string, body: ContainerSpec): Promise<Outcome<string>> {
+    const path = misreadPath(body);
+    if (path !== undefined) return refused(refusal('container-path-unusable', `A container cannot be given ${path}.`));
     const asked: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
     const made = await this.#read(asked, z.object({ Id: z.string() }));
     return made.ok ? ok(made.value.Id) : made;
@@ -146,6 +148,11 @@ export class ContainerEngine {
     );
   }
 }
+
+/** I11: Podman joins paths and options into one text and splits it again, so `/a,source=/etc` would mount `/etc`. */
+const misreadPath = ({ HostConfig: { Mounts, Tmpfs, Devices } }: ContainerSpec): string | undefined =>
+  Mounts.flatMap(({ Source, Target }) => [Source, Target]).find((path) => /[,"\n]/.test(path)) ??
+  [...Object.keys(Tmpfs), ...Devices.map(({ PathOnHost }) => PathOnHost)].find((path) => path.includes(':'));
 
 const parse = async <T>(answer: IncomingMessage, schema: z.ZodType<T>): Promise<T> =>
   schema.parse(JSON.parse(await textOf(answer)));

@@ -82,7 +82,9 @@ export class ReleaseImages {
     const { engine, directory, releaseDirectory } = this.#options;
     const file = join(releaseDirectory(release), artifact);
     const archive = this.#archives.get(release) ?? (await readImageArchive(file).catch(messageOf));
-    if (typeof archive === 'string') return refused(refusal('image-unusable', `The artifact ${artifact}: ${archive}.`));
+    if (typeof archive === 'string') {
+      return refused(refusal('image-unusable', `The artifact ${artifact} is no image archive: ${archive}`));
+    }
     this.#archives.set(release, archive);
     const isSealed = ({ RootFS }: ContainerImage): boolean =>
       digestJson(RootFS.Layers ?? []) === digestJson(archive.rootfs.diff_ids);

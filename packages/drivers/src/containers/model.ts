@@ -12,7 +12,11 @@ export interface ContainerSpec {
   readonly User: string;
   readonly Labels: Readonly<Record<string, string>>;
   readonly Healthcheck: { readonly Test: readonly ['NONE'] };
-  readonly HostConfig: Readonly<Record<string, unknown>>;
+  readonly HostConfig: Readonly<Record<string, unknown>> & {
+    readonly Mounts: readonly { readonly Source: string; readonly Target: string }[];
+    readonly Tmpfs: Readonly<Record<string, string>>;
+    readonly Devices: readonly { readonly PathOnHost: string }[];
+  };
 }
 
 const words = z.array(z.string()).nullish();

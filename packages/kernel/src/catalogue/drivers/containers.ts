@@ -20,6 +20,12 @@ export const containersErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'container-path-unusable': {
+    reason: 'The container engine would take a part of a path for an option.',
+    remedy: 'Use no comma or double quote in the path of a store or a mount, and no colon in scratch or a device.',
+    blame: 'user',
+    retry: 'final',
+  },
   'image-unusable': {
     reason: 'The release holds no image that could be run.',
     remedy: 'Make the artifact of one image, with podman save or docker save. Name its program in service.entrypoint.',
