@@ -4,7 +4,7 @@ import { existsSync, globSync } from 'node:fs';
 import { appendFile, chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { containerSteps, type StepRun } from './lib/container-steps.ts';
 import { makeFleet } from './lib/fleet.ts';
@@ -100,7 +100,9 @@ argv = ["bash", "-c", "until [ -e /gate/open ]; do sleep 0.05; done; : > made"]
     assert.match(second, /token \[secret token\]/);
     assert.deepEqual(await containers(), []);
     await told('verify', 'ghostlight');
-    const [envelope = ''] = globSync(join(fleet.work, 'releases/**/provenance.json'));
+    // Idunn's own helpers have releases there too, without a `server`.
+    const [server = ''] = globSync(join(fleet.work, 'releases/*/server'));
+    const envelope = join(dirname(server), 'provenance.json');
     const { payload } = JSON.parse(await readFile(envelope, 'utf8')) as { payload: string };
     assert.ok(Buffer.from(payload, 'base64').includes(`"name":"image of runner boxed","uri":"${image}"`));
   });
