@@ -24,7 +24,8 @@ print("token", os.environ["TOKEN"], "credential", os.listdir(os.environ.get("CRE
 print("netlink", can(lambda: socket.socket(socket.AF_NETLINK, socket.SOCK_RAW)),
       "open", can(lambda: open("/srv/open/a", "w")), "mounted", can(lambda: open("/media/b", "w")),
       "device", can(lambda: os.stat("/dev/lamp")), flush=True)
-signal.pause()
+signal.signal(signal.SIGUSR1, lambda *_: print("still here", flush=True))
+while True: signal.pause()
 `;
 const WORKLOAD = '[workload]\ndriver = "systemd"\n';
 
@@ -80,6 +81,11 @@ test('an unmodified program with state runs as units of systemd', { skip }, asyn
     await until(status, (one) => JSON.stringify(one?.incarnations).includes('CPUWeight'));
   });
 
+  await t.test('the next daemon goes on copying the output of a companion', async () => {
+    await sh(`systemctl restart idunn-main; systemctl kill --signal=USR1 idunn-main-${first}.worker.service`);
+    await logged(/still here/);
+  });
+
   await t.test('a restart by hand starts nothing, and Idunn brings a new unit', async () => {
     assert.notEqual((await server.run(['systemctl', 'restart', unit])).code, 0);
     await serving(first);
@@ -93,6 +99,13 @@ test('an unmodified program with state runs as units of systemd', { skip }, asyn
     await sh('useradd --system keeper; idunn up shop');
     await logged(/netlink yes open no mounted yes device yes/);
     assert.equal(await sh(`ps -o user= -p "$(systemctl show -P MainPID web-${await serving()})"`), 'keeper\n');
+    assert.match(await sh(entries), /kept/);
+  });
+
+  await t.test('a deployment changes the driver, and the units end before the new writer starts', async () => {
+    await bind('[workload]\nuser = "keeper"\n');
+    await sh('idunn up shop');
+    assert.equal(await sh(`systemctl list-units --all --no-legend 'web-*'`), '');
     assert.match(await sh(entries), /kept/);
   });
 

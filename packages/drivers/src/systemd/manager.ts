@@ -119,7 +119,7 @@ export function createSystemd({ fleet, runtime, timers }: SystemdOptions): Proce
         }
         return seen(state);
       } catch (error) {
-        return unknown(`systemd does not tell of ${unit}: ${messageOf(error)}`);
+        return unknown(messageOf(error));
       }
     },
     async remove(name, contract) {

@@ -54,6 +54,12 @@ export function* awaitObserver(at: CandidateContext): Steps {
  * A silent manager has not said that the candidate is unchanged (I10). Nor could it confirm the end of an incumbent
  * that has to end first, and then nobody would serve (I7). A restart has no incumbent to spare.
  */
+export function* awaitManager(at: CandidateContext): Steps {
+  const away = managerAway(at);
+  if (away !== null) yield lookAgain(at, `an answer from ${away.reason.replace(/\.$/, '')}`);
+}
+
+/** Why `awaitManager` waits. */
 export function managerAway({ tx, e, plan, launch }: CandidateContext): Refusal | null {
   if (tx.request.kind === 'continuity') return null;
   const incumbents = incumbentsOf(e);
@@ -61,7 +67,7 @@ export function managerAway({ tx, e, plan, launch }: CandidateContext): Refusal 
   for (const id of [launch.id, ...ending]) {
     const { process } = slotOf(e, id);
     if (process.kind === 'seen' && process.value.unanswered !== undefined) {
-      return refusal('manager-unreachable', `The manager of ${id} does not answer (${process.value.unanswered}).`);
+      return refusal('manager-unreachable', `${process.value.unanswered}.`);
     }
   }
   return null;

@@ -8,11 +8,11 @@ import type { DeployEvidence } from '../steps/evidence.ts';
 import { attempt, type Fallible, failOn } from '../steps/steps.ts';
 import {
   awaitLease,
+  awaitManager,
   awaitObserver,
   awaitRestart,
   blockedBy,
   type CandidateContext,
-  managerAway,
   recordIntent,
   writeClaim,
 } from './intent.ts';
@@ -29,7 +29,7 @@ const isHeldBySomebody = ({ rows }: DeployEvidence): boolean =>
 export function* prepareStop(at: CandidateContext): Fallible<Decision> {
   const { tx, e } = at;
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
-  yield* blockedBy(at, managerAway(at)?.reason ?? null);
+  yield* awaitManager(at);
   yield* awaitObserver(at);
   yield* awaitRestart(at);
   yield* blockedBy(at, untakeable(tx, e, at.plan));

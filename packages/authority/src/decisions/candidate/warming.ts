@@ -26,6 +26,7 @@ import { attempt, bestEffort, type Fallible, fail, failOn, type Steps, together 
 import { echo, NONCE_WAIT, nonceWrite } from './echo.ts';
 import {
   awaitLease,
+  awaitManager,
   awaitObserver,
   awaitRestart,
   blockedBy,
@@ -53,7 +54,7 @@ export function* prepareHandover(
   const at = { ...candidateContext(tx, e, state), launch };
   if (isPast(e, at.untilMs)) yield fail(lateness(at));
   yield* checkCandidate(at);
-  yield* blockedBy(at, managerAway(at)?.reason ?? null);
+  yield* awaitManager(at);
   if (tx.request.kind !== 'continuity') yield* awaitObserver(at);
   yield* awaitRestart(at);
   const lease = yield* awaitLease(at);

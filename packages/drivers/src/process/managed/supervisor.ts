@@ -100,10 +100,9 @@ export class ManagedSupervisor {
     return hasEnded ? this.processes.exit(ticket.activation, contract) : null;
   }
 
-  /** Opens the manager of a process that is watched, so that its hints arrive. */
-  async listen(name: string): Promise<void> {
-    const record = this.#names.read(name);
-    if (record !== null) await this.#names.manager(record.contract.driver);
+  /** A manager tells of a name, and copies its output, once this daemon has asked for it. */
+  async listen(activation: string): Promise<void> {
+    for (const { name, contract } of await this.#namesOf(activation)) await this.#names.ask(name, contract);
   }
 
   async forget(activation: string): Promise<void> {
