@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -50,6 +59,12 @@ test('a program whose state is still empty is rehearsed as well, by TCP and by a
   });
   assert.ok((await bench.rehearse(await bench.program('service'), command)).ok);
   assert.deepEqual(readdirSync(bench.state.root), []);
+});
+
+test('a state root that is missing is refused by name', async (t) => {
+  const bench = new RehearsalBench(t);
+  rmdirSync(bench.state.root);
+  assert.equal(codeOf(await bench.rehearse(await bench.program('service'), http('/'))), 'state-root-missing');
 });
 
 test('F5: a program that never becomes healthy is refused with the last answer, status and body', async (t) => {

@@ -83,6 +83,9 @@ export class Rehearsals {
     const sandbox = request.launch.program.kind === 'image' ? ok(null) : await this.#findSandbox();
     // Only a container confines its own rehearsal. Under any other manager it is never without the sandbox.
     if (!sandbox.ok && request.launch.manager !== undefined) return sandbox;
+    if (sandbox.ok && sandbox.value !== null && !existsSync(request.state.root)) {
+      return refused(refusal('state-root-missing', `The state root ${request.state.root} is not a directory.`));
+    }
     const secrets = await gatherSecrets(request.launch.secrets, this.#site.options);
     if (!secrets.ok) return secrets;
     const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
