@@ -71,6 +71,16 @@ test('ports: taken, promised and bound ones are passed over; a full range is ref
   server.close();
 });
 
+test('a spare leaves the last free port to the next deployment', async (t) => {
+  const bench = new Bench(t);
+  const endpoint = { protocol: 'http', host: '127.0.0.1', fromPort: 29_324, toPort: 29_325 } as const;
+  const mint = (ahead: boolean) =>
+    bench.driver.mint(bench.mintRequest(bench.launch('polite', { endpoint }), ahead ? { ahead } : {}));
+  assert.equal(must(await mint(true)).endpoint?.port, 29_324);
+  assert.equal(codeOf(await mint(true)), 'ports-exhausted');
+  assert.equal(must(await mint(false)).endpoint?.port, 29_325);
+});
+
 test('F14, I7: a port that an earlier daemon promised is passed over before anybody listens there', async (t) => {
   const endpoint = { protocol: 'http', host: '127.0.0.1', fromPort: 29_330, toPort: 29_332 } as const;
   const bench = new Bench(t);

@@ -80,7 +80,12 @@ export class Mint {
     if ((await readIfThere(files.launch)) !== null) return this.#earlier(request);
     const keys = await this.#gather(request);
     if (!keys.ok) return keys;
-    const port = await this.ports.promise(request.activation, request.launch.endpoint, request.takenPorts);
+    const port = await this.ports.promise(
+      request.activation,
+      request.launch.endpoint,
+      request.takenPorts,
+      request.ahead,
+    );
     if (!port.ok) return port;
     const activationSeed = freshSeed();
     const activationKey = signingKeyFromSeed(activationSeed);

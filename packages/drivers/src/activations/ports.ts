@@ -24,12 +24,23 @@ export class Ports {
     this.#kept = kept;
   }
 
-  /** A port that nobody was promised yet, and that is now promised until `forget`; `null` without a range. */
-  promise(activation: string, range: PortRange | null, taken: readonly number[]): Promise<Outcome<number | null>> {
+  /**
+   * A port that nobody was promised yet, and that is now promised until `forget`; `null` without a range. An
+   * activation that is minted `ahead` never gets the last one, which the next deployment needs.
+   */
+  promise(
+    activation: string,
+    range: PortRange | null,
+    taken: readonly number[],
+    ahead = false,
+  ): Promise<Outcome<number | null>> {
     if (range === null) return Promise.resolve(ok(null));
     const picked = this.#pick.then(async () => {
       await this.#learnKept();
-      const port = await pickPort(range, new Set([...taken, ...this.#promised.values()]));
+      const given = new Set([...taken, ...this.#promised.values()]);
+      const port = await pickPort(range, given);
+      const further = ahead && port.ok ? await pickPort(range, given.add(port.value)) : port;
+      if (!further.ok) return further;
       if (port.ok) this.#promised.set(activation, port.value);
       return port;
     });

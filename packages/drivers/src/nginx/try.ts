@@ -7,7 +7,7 @@ import type { DriverTrial } from '../trial.ts';
 import type { NginxContext } from './places.ts';
 import { includeRemedy, withInclude } from './program.ts';
 
-const PROVES = 'which member nginx serves, by asking it; HTTP switches without a reload, and is held meanwhile';
+const PROVES = 'which member nginx serves, by asking it; an HTTP switch needs no reload, and holds requests';
 
 /** Whether this user can give nginx fragments of a context. It changes nothing, and nginx may be down. */
 export async function tryNginx(settings: NginxSettings, context: NginxContext = 'http'): Promise<DriverTrial> {

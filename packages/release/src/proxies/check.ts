@@ -18,13 +18,13 @@ export function checkProxy(
   if (route === undefined) return [];
   const said = (field: string): boolean =>
     field.split('.').reduce<unknown>((table, key) => Object(table)[key], document.value) !== undefined;
-  const { from_port: from = 0, to_port: to = Number.POSITIVE_INFINITY } = endpoint ?? {};
   const unmet = {
     'endpoint.to_port':
       route.driver !== 'router' &&
       rollout?.strategy === 'stop-then-start' &&
-      to - from < 2 &&
-      "it sends to whoever has the old build's port, so the range needs three: for that, the next build and a restart",
+      said('endpoint.to_port') &&
+      endpoint?.from_port === endpoint?.to_port &&
+      "it sends to whoever has the old build's port, so the next build needs a second one",
     'route.configuration': route.driver === 'router' && said('route.configuration') && 'it has no such file',
     'route.protocol':
       (route.driver === 'nginx' && route.protocol === 'tcp' && 'it carries http; "nginx-stream" carries tcp') ||

@@ -48,8 +48,8 @@ test('what cannot overlap needs more than one port behind a proxy', () => {
     const parsed = parseBinding(text, 'b.toml');
     return parsed.ok ? '' : faultLines(parsed).join();
   };
-  assert.match(faults(21_001), /route-driver-unable endpoint\.to_port/);
-  assert.equal(faults(21_002), '');
+  assert.match(faults(21_000), /route-driver-unable endpoint\.to_port/);
+  assert.equal(faults(21_001), '');
 });
 
 test('a service needs a port', () => {
