@@ -1,21 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CompanionPort, Exit, ProcessHandle, RunningLaunch } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, ok, seen, unknown } from '@idunn/kernel';
 import { createWorkloadDriver, type WorkloadDriver } from '../activations/driver.ts';
 import type { Ports } from '../activations/ports.ts';
 import { makeFifo, unlinkIfThere } from '../files.ts';
 import type { Executing } from '../supervisor/executing.ts';
 import type { Joining } from '../supervisor/joining.ts';
-import type {
-  GatedStarts,
-  LocalProcesses,
-  ManagedStarts,
-  SeparateUsers,
-  StartRequest,
-  Supervisor,
-} from '../supervisor/port.ts';
-import { StateAccess, type StateUser } from '../user/keeper.ts';
+import type { GatedStarts, LocalProcesses, ManagedStarts, SeparateUsers, Supervisor } from '../supervisor/port.ts';
 import { findGroupRoom, parseHierarchies } from './control-group.ts';
 import { digestBook } from './digest-book.ts';
 import { Execs } from './exec/execs.ts';
@@ -32,7 +24,8 @@ import { observeProcess } from './observe.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { markGone, processFiles } from './process-files.ts';
 import { Rehearsals } from './rehearsal/rehearsals.ts';
-import { clearGroups, groupOf, handleOf, runsAs, startProgram } from './start.ts';
+import { clearGroups, groupOf, handleOf, startProgram } from './start.ts';
+import { stateUsers } from './state-users.ts';
 import { stopTree } from './stop.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 import { DeathWatch } from './watch.ts';
@@ -80,7 +73,7 @@ export function createProcessSupervisor(
   const mounted = hierarchies.find(({ name }) => name === 'unified') ?? null;
   const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const rehearsals = rehearsal === undefined ? null : new Rehearsals({ options, machine, ports }, rehearsal);
-  const states = options.lease === undefined ? null : new StateAccess(options.lease);
+  const { settleState, closeState, ...users } = stateUsers(options, ticketOf, find);
   /** How children of this daemon ended, until they are retired. */
   const exits = new Map<string, Promise<Exit>>();
   /** Activations that were told to end; nothing joins them any more. */
@@ -116,11 +109,6 @@ export function createProcessSupervisor(
     return ticket === 'damaged' ? null : ticket;
   }
 
-  function stateUserOf(activation: string): StateUser | null {
-    const { runs, state } = ticketOf(activation) ?? {};
-    return runs === undefined || state === undefined ? null : { activation, state, runs };
-  }
-
   async function find(target: string, activation: string): Promise<Evidence<ProcessHandle>> {
     const files = filesOf(activation);
     const ticket = ticketOf(activation);
@@ -135,22 +123,9 @@ export function createProcessSupervisor(
     return found.kind === 'seen' ? seen(handleOf(target, activation, found.value.identity, files)) : found;
   }
 
-  /** Nobody may write a state before its grant, not even the operator's own files in it (I1). */
-  async function settleState(request: StartRequest): Promise<Outcome<'settled'>> {
-    const { launch, state, target } = request;
-    const { activation } = request.activation;
-    const runs = await runsAs(request, filesOf(activation));
-    if (runs === null || state === null || states === null) return ok('settled');
-    const lives = async (other: string): Promise<boolean> => (await find(target, other)).kind !== 'absent';
-    const users = launch.identity?.users.map(({ uid }) => uid);
-    return states.settle({ activation, state, runs }, lives, users);
-  }
-
-  /** A state that cannot be closed now is closed before the next start. */
   async function cleanUp(activation: string, controlGroup: string | null): Promise<void> {
     clearGroups(activation, machine, controlGroup, fleet);
-    const user = stateUserOf(activation);
-    if (user !== null) await states?.end(user);
+    await closeState(activation);
   }
 
   return {
@@ -270,16 +245,7 @@ export function createProcessSupervisor(
     },
     endRehearsals: async () => (await rehearsals?.sweep()) ?? [],
 
-    async openState(activation) {
-      const user = stateUserOf(activation);
-      return user === null || states === null ? ok('open') : states.open(user);
-    },
-    async runsAs(activation) {
-      const ticket = ticketOf(activation);
-      if (ticket?.runs === undefined) return null;
-      return { uid: ticket.runs.uid, separation: ticket.alone === true ? 'user-per-workload' : 'user-per-target' };
-    },
-
+    ...users,
     ...localProcesses(options, machine, find, killMs),
   };
 }
