@@ -9,7 +9,7 @@ export interface BoundNeeds {
   readonly users: readonly string[];
   readonly group: string | null;
   readonly stateRoot: string | null;
-  /** The ports that its route listens on. */
+  /** The ports that its route listens on with the rights of Idunn's user. HAProxy has its own. */
   readonly ports: readonly number[];
 }
 
@@ -21,7 +21,8 @@ export async function boundNeeds(fleet: string): Promise<readonly BoundNeeds[]> 
     .toSorted()
     .map(async (file): Promise<BoundNeeds> => {
       const { workload, state, route } = (await readToml(join(fleet, 'bindings', file))).value;
-      const ports = ['listen', 'redirect'].map((name) => field(field(route, name), 'port'));
+      const places = field(route, 'driver') === 'haproxy' ? [] : ['listen', 'redirect'];
+      const ports = places.map((name) => field(field(route, name), 'port'));
       return {
         target: file.slice(0, -'.toml'.length),
         users: ['user', 'alternate_user'].flatMap((name) => text(field(workload, name)) ?? []),
