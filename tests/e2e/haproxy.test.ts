@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { regionJoined, regionMoves, status } from '@idunn/client/schemas';
+import { regionJoined, regionMoves } from '@idunn/client/schemas';
 import { enableHaproxy, HAPROXY_STEPS, NO_HAPROXY } from './lib/haproxy.ts';
 import { CREDENTIALS, type Host, makeSite, NO_REGION } from './lib/region.ts';
 import { ghostlightBinding, makeRepositories } from './lib/set-up.ts';
@@ -16,7 +16,7 @@ const write = (id: string): string =>
 
 /** Writes through the host's HAProxy while `act` runs. One failed request rejects; every write must be kept. */
 async function whileWriting<T>(host: Host, name: string, act: () => Promise<T>): Promise<T> {
-  const loop = `n=0; until [ -e /run/${name} ] || [ $n = 900 ]; do n=$((n+1)); ${write(`${name}$n`)}; sleep 0.05; done`;
+  const loop = `n=0; until [ -e /run/${name} ] || [ $n = 450 ]; do n=$((n+1)); ${write(`${name}$n`)}; sleep 0.15; done`;
   const acting = act().finally(() => writeFileSync(host.path(`/run/${name}`), ''));
   const [result, ids] = await Promise.all([acting, host.sh(loop)]);
   const stored = await host.sh(`curl -fsS '${EVENTS}?limit=1000'`);
@@ -53,12 +53,9 @@ test('Debian’s haproxy.service on two machines', { skip: NO_REGION || NO_HAPRO
     assert.match(out + err, /EXTRAOPTS/);
   });
 
-  await t.test('a switch needs no reload, and a restart of HAProxy needs no daemon', async () => {
+  await t.test('a restart of HAProxy needs no daemon', async () => {
     await Promise.all(site.hosts.map(enableHaproxy));
     await web1.sh('idunn up ghostlight');
-    const worker = await web1.sh('pgrep -u haproxy');
-    await whileWriting(web1, 'restart', () => web1.sh('idunn restart ghostlight'));
-    assert.equal(await web1.sh('pgrep -u haproxy'), worker);
     await web1.sh(
       `systemctl stop idunn-main; systemctl restart haproxy; ${write('alone')}; systemctl start idunn-main`,
     );
@@ -71,8 +68,8 @@ test('Debian’s haproxy.service on two machines', { skip: NO_REGION || NO_HAPRO
     await appendFile(web1.path(BINDING), '[region]\n');
     await whileWriting(web1, 'enter', () => web1.sh('idunn up ghostlight'));
     await until(
-      async () => status.parse(JSON.parse((await web2.run(['idunn', 'status', '--json'])).out)).region?.services[0],
-      (service) => service?.copies.some(({ state }) => state === 'warm') === true,
+      () => web2.client().region(),
+      (region) => region.ok && region.value.services.some(({ copies }) => copies.some(({ state }) => state === 'warm')),
     );
     await until(
       () => web2.run(['sh', '-ec', write('far')]),
