@@ -107,7 +107,7 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
 
     await nginx.stop();
     assert.equal((await driver.read('web')).kind, 'unknown');
-    assert.equal(codeOf(await driver.stage('web', web, [])), 'proxy-unreachable');
+    assert.equal(codeOf(await driver.stage('web', web, [b.member])), 'proxy-unreachable');
     await nginx.start();
     assert.equal((await ask(port)).body, 'b');
     await serve(web, []);
@@ -117,6 +117,18 @@ describe('nginx', { skip: NO_NGINX, concurrency: 4 }, () => {
     await assert.rejects(ask(port), { code: 'ECONNREFUSED' });
     assert.deepEqual([readdirSync(nginx.settings.http), readdirSync(nginx.settings.links)], [[], []]);
   });
+
+  for (const protocol of ['http', 'tcp'] as const) {
+    test(`a route of ${protocol} is emptied while nginx is stopped, and nginx starts without its member`, async (t) => {
+      const { nginx, serve, driver, web, port, a } = await serving(t, { protocol });
+      await nginx.stop();
+      await serve(web, []);
+      assert.deepEqual((await stateOf(driver)).members, []);
+      await nginx.start();
+      await ask(port).catch(() => undefined);
+      assert.deepEqual([a.seen, (await stateOf(driver)).amiss], [[], undefined]);
+    });
+  }
 
   test('a hold keeps a large body, turns away what is too much, and ends by itself or with its daemon', async (t) => {
     const { driver: first, another, nginx, web, port } = await serving(t, { holdRequests: 1, holdMs: 59_999 });

@@ -1,11 +1,9 @@
-import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ListenAddress, RouteContract } from '@idunn/release';
-import { placesOf, reachable, readPair, type Snapshot } from '@idunn/router';
+import { placesOf, readPair, type Snapshot } from '@idunn/router';
 import { isErrno } from '../errors.ts';
-
-const CONNECT_MS = 1_000;
+import { nobodyListens } from '../proxies/listening.ts';
 
 /**
  * What `haproxy -c` does not see. An address that cannot be bound would keep all of HAProxy from starting, and one of
@@ -38,8 +36,5 @@ const tryListening = ({ host, port }: ListenAddress): Promise<Error | null> =>
 /** Whether HAProxy is stopped. A missing master socket does not prove that: it may be named wrongly (I10). */
 export async function isOff({ listen }: RouteContract, asked: Outcome<unknown>): Promise<boolean> {
   if (asked.ok || asked.refusal.code !== 'haproxy-not-running') return false;
-  const socket = connect({ host: reachable(listen.host), port: listen.port, signal: AbortSignal.timeout(CONNECT_MS) });
-  const fault = await once(socket, 'connect').catch((error: unknown) => error);
-  socket.destroy();
-  return isErrno(fault, 'ECONNREFUSED');
+  return nobodyListens(listen);
 }

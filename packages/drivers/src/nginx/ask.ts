@@ -7,6 +7,7 @@ import { type Evidence, pause, seen, type Timers, unknown } from '@idunn/kernel'
 import type { ListenAddress, RouteContract } from '@idunn/release';
 import { nameToAsk, reachable } from '@idunn/router';
 import { messageOf } from '../errors.ts';
+import { nobodyListens } from '../proxies/listening.ts';
 import type { NginxPlaces } from './places.ts';
 import { statusName } from './render.ts';
 
@@ -28,6 +29,11 @@ export function askNginx(places: NginxPlaces, route: string): Promise<Evidence<s
       answer.on('error', fail).on('end', () => done(seen(answer.statusCode === 200 ? said : '')));
     }).on('error', fail);
   });
+}
+
+/** nginx is stopped, and no worker of it still serves the route: both of its addresses refuse a connection (I10). */
+export async function isStopped({ settings }: NginxPlaces, { listen }: RouteContract): Promise<boolean> {
+  return (await nobodyListens({ host: '127.0.0.1', port: settings.status_port })) && nobodyListens(listen);
 }
 
 /** nginx keeps no idle connection to a member, so each one that the kernel lists is an open request or stream. */

@@ -10,6 +10,7 @@ import {
   type RouteBook,
   readBook,
   recordOf,
+  routeStateOf,
   servedIn,
   withoutRoute,
   withPublished,
@@ -17,7 +18,7 @@ import {
   writeBook,
 } from '../proxies/records.ts';
 import { Turns } from '../turns.ts';
-import { connectionsTo, servedCertificates } from './ask.ts';
+import { connectionsTo, isStopped, servedCertificates } from './ask.ts';
 import { Fragments } from './fragments.ts';
 import { Holds } from './holds.ts';
 import { makeOpenDirectory, pointAtMember, removeLinks } from './links.ts';
@@ -82,6 +83,15 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     return fragments.edited() === null ? fragments.adopt(rendered(now)) : ok('edited');
   }
 
+  /** A target can be taken down while nginx is stopped: it starts without the member. */
+  const isEmptyAndOff = async ({ contract, members }: Snapshot): Promise<boolean> =>
+    members.length === 0 && isStopped(places, contract);
+
+  const unlessOff = async <T>(snapshot: Snapshot, outcome: Outcome<T>): Promise<Outcome<T | 'off'>> =>
+    !outcome.ok && outcome.refusal.code === 'proxy-unreachable' && (await isEmptyAndOff(snapshot))
+      ? ok('off')
+      : outcome;
+
   /** Only a new build waits for a person: a service is always brought back, or taken down (I9). */
   function bringsNewBuild(now: RouteBook, { contract, members }: Snapshot): boolean {
     const { served, staged } = recordOf(now, contract.name) ?? {};
@@ -119,7 +129,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     if (lags) await publishing;
     if (servedOf(route)?.stage !== served.stage) return read(route);
     if (edited === null && (lags || fragments.areMissing(served.contract))) mendSoon();
-    if (state.kind !== 'seen') return state;
+    if (state.kind !== 'seen') return (await isEmptyAndOff(served)) ? seen(routeStateOf(served, [])) : state;
     const amiss = edited === null ? {} : { amiss: { kind: 'edited', because: edited.reason } as const };
     return seen({ ...state.value, ...amiss, certificates: lags ? [] : await certificatesOf(served) });
   }
@@ -130,7 +140,9 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
     const { book: next, snapshot } = published.value;
     const route = snapshot.contract.name;
     const [before, after] = [servedOf(route), rendered(next)];
-    const adopted = fragments.areInPlace(after) ? ok('adopted') : await fragments.adopt(after);
+    const adopted = fragments.areInPlace(after)
+      ? ok('adopted')
+      : await unlessOff(snapshot, await fragments.adopt(after));
     const kept = adopted.ok ? await keep(next) : adopted;
     if (!kept.ok) {
       // What nginx did not take up, such as a taken address, would also keep it from starting.
@@ -168,7 +180,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         makeOpenDirectory(places.links);
         await holds.listen();
         // An nginx that is down or lags is found out here, before the incumbent is touched (I7).
-        const followed = await follow(next);
+        const followed = await unlessOff(snapshot, await follow(next));
         return followed.ok ? ok({ stage: snapshot.stage, generation: snapshot.generation }) : followed;
       }),
     async hold(route, termMs) {
