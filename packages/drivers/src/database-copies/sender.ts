@@ -149,7 +149,7 @@ export class Sender {
     return base.position;
   }
 
-  /** Seeding grows with the data, and would slow the start for which clients wait. Nothing is written before that. */
+  /** Seeding grows with the data, and would slow the start for which clients wait. */
   async #arrival(): Promise<void> {
     const { clock, timers, isArriving } = this.#means;
     const signal = AbortSignal.any([this.#ending.signal, this.#flushing.signal]);
