@@ -4,13 +4,14 @@ import type { Timers } from './clock.ts';
 export function pause(timers: Pick<Timers, 'after'>, ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) return resolve();
+    let withdraw = (): void => {};
     const done = (): void => {
       withdraw();
       signal?.removeEventListener('abort', done);
       resolve();
     };
-    const withdraw = timers.after(Math.max(0, ms), done);
     signal?.addEventListener('abort', done);
+    withdraw = timers.after(Math.max(0, ms), done);
   });
 }
 
