@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Exit } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, seen, type Timers, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, pause, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ContainerContract } from '@idunn/release';
 import { readArgv } from '../process/proc.ts';
 import { processFiles } from '../process/process-files.ts';
@@ -89,7 +89,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     for (let left = LOOKS; left > 0 && !existsSync(opened); left -= 1) {
       const argv = await readArgv(pid).catch(() => null);
       if (argv === null || argv[0] === words.argv[0]) return;
-      await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
+      await pause(timers, LOOK_MS);
     }
   }
 

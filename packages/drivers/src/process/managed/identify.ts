@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { absent, digestJson, type Evidence, seen, type Timers, unknown } from '@idunn/kernel';
+import { absent, digestJson, type Evidence, pause, seen, type Timers, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
 import { speaksForItself } from '../../activations/activation-directory.ts';
@@ -33,7 +33,7 @@ export async function identifyManaged(
   try {
     for (let left = LOOKS; left > 0 && isWrapper(await readArgv(pid), ticket); left -= 1) {
       if (vital(found.value, from).kind === 'absent') return absent;
-      await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
+      await pause(timers, LOOK_MS);
     }
     const controlGroup = unified === null ? null : exclusiveGroup(found.value, unified);
     const inner = Number(/^NSpid:.*\s(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? pid);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Exit, StopAnswer } from '@idunn/authority';
-import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import type { ManagerContract } from '@idunn/release';
 import type { ManagedProcess, ManagedStart } from '../../supervisor/manager.ts';
@@ -178,7 +178,7 @@ export class ManagedProcesses {
     for (let left = EXIT_LOOKS; left > 0 && this.names.exit(name) === null; left -= 1) {
       const state = await this.names.ask(name, contract);
       if (state.kind !== 'seen' || state.value.kind === 'ended') break;
-      await new Promise<void>((resolve) => void this.#site.timers.after(EXIT_LOOK_MS, resolve));
+      await pause(this.#site.timers, EXIT_LOOK_MS);
     }
     return this.names.exit(name);
   }
