@@ -6,10 +6,12 @@ import type { HomePort } from './home-port.ts';
 import type { JobPort } from './job-port.ts';
 import type { LeasePort } from './lease-port.ts';
 import type { Helper, LinkPort } from './link-port.ts';
+import type { MigrationPort } from './migration-port.ts';
 import type { ObserverPort } from './observer-port.ts';
 import type { RemovalPort } from './removal-port.ts';
 import type { RestorePort } from './restore-port.ts';
 import type { RoutePort } from './route-port.ts';
+import type { SitePort } from './site-port.ts';
 import type { WorkloadPort } from './workload-port.ts';
 
 /**
@@ -27,6 +29,10 @@ export interface MachinePorts {
   readonly removal?: RemovalPort;
   /** Without it, a plan that has jobs is refused. */
   readonly jobs?: JobPort;
+  /** Without it, a static release is refused. */
+  readonly site?: SitePort;
+  /** Without it, a deployment that needs a migration is refused. */
+  readonly migration?: MigrationPort;
 }
 
 /** Everything that the engine may touch. It holds no other way to the world. */

@@ -2,20 +2,27 @@ import { adoptErrors } from './adopt.ts';
 import { attendantErrors } from './attendant.ts';
 import { authorityErrors } from './authority.ts';
 import { backupErrors } from './backup.ts';
+import { batchesErrors } from './batches.ts';
 import { certificatesErrors } from './certificates.ts';
 import { daemonErrors } from './daemon.ts';
 import { driversErrors } from './drivers.ts';
 import type { CatalogueEntry } from './entry.ts';
+import { graphErrors } from './graph.ts';
 import { kernelErrors } from './kernel.ts';
 import { ladderErrors } from './ladder.ts';
+import { migrationRunsErrors } from './migration-runs.ts';
+import { migrationsErrors } from './migrations.ts';
 import { optionalDriversErrors } from './optional-drivers.ts';
 import { readinessErrors } from './readiness.ts';
 import { regionErrors } from './region.ts';
 import { releaseErrors } from './release.ts';
 import { remoteErrors } from './remote.ts';
+import { replicasErrors } from './replicas.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
 import { setupErrors } from './setup.ts';
+import { siteServerErrors } from './site-server.ts';
+import { sitesErrors } from './sites.ts';
 import { upgradeErrors } from './upgrade.ts';
 import { workloadErrors } from './workload.ts';
 
@@ -28,6 +35,11 @@ export const catalogueByRoom = {
   drivers: driversErrors,
   'optional drivers': optionalDriversErrors,
   backup: backupErrors,
+  'static releases': { ...sitesErrors, ...siteServerErrors },
+  migrations: { ...migrationsErrors, ...migrationRunsErrors },
+  graph: graphErrors,
+  batches: batchesErrors,
+  replicas: replicasErrors,
   adopt: adoptErrors,
   upgrade: upgradeErrors,
   secrets: secretsErrors,
@@ -50,6 +62,13 @@ const parts = {
   ...driversErrors,
   ...optionalDriversErrors,
   ...backupErrors,
+  ...sitesErrors,
+  ...siteServerErrors,
+  ...migrationsErrors,
+  ...migrationRunsErrors,
+  ...graphErrors,
+  ...batchesErrors,
+  ...replicasErrors,
   ...adoptErrors,
   ...upgradeErrors,
   ...secretsErrors,

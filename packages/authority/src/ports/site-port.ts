@@ -1,0 +1,37 @@
+import type { Digest, Evidence, Outcome } from '@idunn/kernel';
+import type { StaticPlan } from '@idunn/release';
+
+/** One release directory. Its id is that of the transaction which made it. */
+export interface SiteRelease {
+  readonly id: string;
+  readonly plan: StaticPlan;
+  /** The sealed release whose artifact it holds. */
+  readonly release: Digest;
+}
+
+/** What stands at the current link. */
+export type SiteLink =
+  | { readonly kind: 'release'; readonly id: string }
+  /** A directory, a file, or a link that names no release directory; `what` says which. */
+  | { readonly kind: 'foreign'; readonly what: string };
+
+/** The release directories of a static target, its link, and the serving of that link. Every call may be repeated. */
+export interface SitePort {
+  /** `absent`: nothing is at that path. */
+  link(plan: StaticPlan): Promise<Evidence<SiteLink>>;
+  /** Makes the directory from the sealed release, whole or not at all. */
+  install(site: SiteRelease, signal: AbortSignal): Promise<Outcome<'installed'>>;
+  /** The directory digests to what was sealed (F13), the carry's source is a regular file, and the route is free. */
+  check(site: SiteRelease, signal: AbortSignal): Promise<Outcome<'fit'>>;
+  /** Copies the carried file, then renames a fresh link over the current one. It never replaces a foreign one. */
+  flip(site: SiteRelease): Promise<Outcome<{ readonly carried: Digest | null }>>;
+  /**
+   * Has the plan's route answer from the link from now on, also after a crash or a reboot. It answers the id of the
+   * release that a request through the route was served from (F19); `null` for a plan without a route.
+   */
+  serve(plan: StaticPlan): Promise<Outcome<{ readonly served: string | null }>>;
+  /** Ends the serving, and removes the route and the link. The directories stay. */
+  withdraw(plan: StaticPlan): Promise<Outcome<'withdrawn'>>;
+  /** Deletes the other directories, but never the linked one, nor one whose assets are still to be found (F4). */
+  prune(plan: StaticPlan, keep: readonly string[]): Promise<Outcome<'pruned'>>;
+}

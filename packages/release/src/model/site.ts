@@ -1,0 +1,24 @@
+import type { Plan } from './plan.ts';
+
+/** What only a target with a process has. */
+type OfProcess = 'launch' | 'health' | 'continuity' | 'state' | 'rehearsal' | 'capabilities' | 'rollout' | 'region';
+
+/** The plan of a static release: a sealed tree and no process. */
+export interface StaticPlan extends Omit<Plan, OfProcess> {
+  readonly site: SiteContract;
+}
+
+export interface SiteContract {
+  /** The id of the `directory` artifact that is served. */
+  readonly artifact: string;
+  /** Holds one directory for each transaction that brought a release. */
+  readonly releaseRoot: string;
+  /** The symbolic link that names the directory which is served. */
+  readonly currentLink: string;
+  /** The operator's file that each flip copies beside the artifact; `destination` is a single name. */
+  readonly carry: { readonly source: string; readonly destination: string } | null;
+  /** The page that answers a navigation to a path without a file, relative to the artifact; `null`: 404. */
+  readonly fallback: string | null;
+  /** How long after a flip the hashed assets of the releases before it are still found. */
+  readonly keepAssetsMs: number;
+}
