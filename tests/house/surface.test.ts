@@ -5,7 +5,10 @@ import { releasedSurface, surfaceNow } from './lib/surface/surface.ts';
 import type { Surface } from './lib/surface/tree.ts';
 
 /** What was released wrong and had to change: a break as it is told here, with the reason. */
-const CORRECTED: Readonly<Record<string, string>> = {};
+const CORRECTED: Readonly<Record<string, string>> = {
+  'recipe migration [] argv is gone': 'Every recipe with a migration was refused. It is args, as for every program.',
+  'recipe migration [] reversible is no longer boolean, else false': 'Every recipe with a migration was refused.',
+};
 
 test('what was released keeps working: exports, commands, routes, files and documents', async () => {
   const breaks = breaksOf(releasedSurface(), await surfaceNow());

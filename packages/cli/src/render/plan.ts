@@ -42,6 +42,7 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
     ]),
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
+    ...transitionRows(plan),
     ['route', route === null ? 'none' : routeOf(route)],
     ['start', startOf(plan)],
     ['health', healthOf(plan)],
@@ -116,6 +117,21 @@ function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
   const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
   const when = `at ${schedule.cron} (${schedule.timeZone}), overlap ${overlap}, for at most ${duration(timeoutMs)}`;
   return `${id}: ${programOf(job)}${words}; ${when}`;
+}
+
+function transitionRows({ transition }: PlanAnswer): [string, string][] {
+  if (transition === undefined) return [];
+  const { kind, migrations, everyRelease, permitsIrreversible } = transition;
+  const rows = migrations.map(({ from, to, run, reversible, timeoutMs }, place): [string, string] => {
+    const isStanding = place === everyRelease;
+    const when = isStanding ? 'every new release' : `${from.join(' or ')} to ${to}`;
+    if (!isStanding && kind !== 'migrate') return ['migration', `${when}: not permitted (state.transition)`];
+    if (!reversible && !permitsIrreversible) return ['migration', `${when}: not permitted (state.irreversible_cut)`];
+    const words = run === null || run.args.length === 0 ? '' : ` with ${run.args.map(wordOf).join(' ')}`;
+    const how = run === null ? 'the service itself' : `${programOf(run)}${words}, for at most ${duration(timeoutMs)}`;
+    return ['migration', `${when}: a backup, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`];
+  });
+  return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
 }
 
 function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {

@@ -277,6 +277,23 @@ export const plan = z.object({
       fence: z.enum(['epoch-raised', 'tree-empty']),
     })
     .nullable(),
+  /** How the build takes over a state of another schema. `kind: none`: the binding permits no way. */
+  transition: z.exactOptional(
+    z.object({
+      kind: z.enum(['none', 'migrate', 'fresh-root']),
+      migrations: z.array(
+        z.object({
+          from: z.array(z.string()),
+          to: z.string(),
+          run: z.object({ program, args: z.array(launchValue) }).nullable(),
+          reversible: z.boolean(),
+          timeoutMs: z.number(),
+        }),
+      ),
+      everyRelease: z.exactOptional(z.int()),
+      permitsIrreversible: z.boolean(),
+    }),
+  ),
   /** Only of a gated start: the trial on a copy of the state before the fence. */
   rehearsal: z.object({ timeoutMs: z.number(), copyLimitBytes: z.number() }).nullable(),
   route: z

@@ -162,8 +162,6 @@ test('an interpreter is named by its path or by its input, as its origin says', 
 const swaps: Readonly<Record<string, readonly [string, string]>> = {
   replicas: ['node = "local"', 'replicas = 2'],
   'roots.*': ['[endpoint]', '[roots]\ncache = "/c"\n[endpoint]'],
-  'state.transition': ['root = "/srv/ghostlight"', 'root = "/s"\ntransition = "migrate"'],
-  'state.irreversible_cut': ['root = "/srv/ghostlight"', 'root = "/s"\nirreversible_cut = "permit"'],
   'state.group': ['root = "/srv/ghostlight"', 'root = "/s"\ngroup = "g"'],
   'workload.driver': ['[endpoint]', '[workload]\ndriver = "static-release"\n[endpoint]'],
   'workload.release_root': ['[endpoint]', '[workload]\nrelease_root = "/r"\n[endpoint]'],

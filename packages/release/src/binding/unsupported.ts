@@ -4,8 +4,6 @@ import { isNot, type Unsupported } from '../configuration/features.ts';
 export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['replicas'], when: isNot(1), feature: 'more than one replica' },
   { at: ['roots', '*'], feature: 'roots of one target (the directories of fleet.toml hold for all)' },
-  { at: ['state', 'transition'], when: isNot('none'), feature: 'state transitions' },
-  { at: ['state', 'irreversible_cut'], when: isNot('refuse'), feature: 'irreversible cuts' },
   { at: ['workload', 'driver'], when: (driver) => driver === 'static-release', feature: 'this workload driver' },
   { at: ['workload', 'release_root'], feature: 'static releases' },
   { at: ['workload', 'current_link'], feature: 'static releases' },

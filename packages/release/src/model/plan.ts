@@ -1,9 +1,13 @@
 import type { Digest } from '@idunn/kernel';
 import type { Schedule } from '../schedule/schedule.ts';
 import type { ManagerContract, ProxyContract } from './drivers.ts';
+import type { TransitionContract } from './migration.ts';
 import type { PrebuiltContract } from './prebuilt.ts';
+import type { LaunchProgram, LaunchValue } from './program.ts';
 import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
+
+export * from './program.ts';
 
 /** Recipe, binding and source facts, compiled and frozen. Private to the authority: it holds host paths. */
 export interface Plan {
@@ -24,6 +28,8 @@ export interface Plan {
   /** Whose second freeze holds this deployment too; `null`: only the operator's. */
   readonly steward: Steward | null;
   readonly state: StateContract | null;
+  /** Absent: the recipe has no migration, and the binding permits no transition. */
+  readonly transition?: TransitionContract;
   /** A gated program is tried on a copy of its state before its fence; `null` for every other. */
   readonly rehearsal: RehearsalContract | null;
   readonly route: RouteContract | null;
@@ -151,61 +157,6 @@ export interface ArtifactSpec {
   readonly kind: 'file' | 'directory';
   /** Present: a pinned input that is sealed as an executable file. */
   readonly from?: 'input';
-}
-
-/** One word of argv or one environment value: literal text, a slot that Idunn fills, or both in a row. */
-export type LaunchValue = LaunchPart | { readonly parts: readonly LaunchPart[] };
-
-export type LaunchPart =
-  | { readonly literal: string }
-  /**
-   * `state-path:<store id>`, `state-root`, `endpoint-port`, `endpoint-host`, `activation-directory`, `artifact:<id>`,
-   * `artifact:<id>/<path>`, `secret-file:<name>`, `secret-directory`.
-   */
-  | { readonly slot: string };
-
-interface AnyInterpreter {
-  readonly kind: 'interpreter';
-  readonly digest: Digest;
-  /** The packaged file that it runs. */
-  readonly entry: { readonly artifact: string; readonly path: string };
-  /** Its own words, between it and the entry; absent: none. */
-  readonly args?: readonly LaunchValue[];
-  /** Stands in argv where the entry's path would: the name by which the interpreter finds it. */
-  readonly module?: string;
-}
-
-/** What is exec'd: a file of an artifact, an interpreter that runs a packaged entry, or an image's own program. */
-export type LaunchProgram =
-  | { readonly kind: 'artifact'; readonly artifact: string; readonly path: string }
-  | HostInterpreter
-  | SealedInterpreter
-  | ImageProgram;
-
-export interface ImageProgram {
-  readonly kind: 'image';
-  /** `NAME@sha256:…`, or the artifact that is its archive. */
-  readonly image: string | { readonly artifact: string };
-  /** In place of the image's own entrypoint and command. */
-  readonly entrypoint?: readonly string[];
-}
-
-/** The sealed file that a program is started from; `null` for an image that is named by its digest. */
-export function packagedOf(program: LaunchProgram): { readonly artifact: string; readonly path: string } | null {
-  if (program.kind !== 'image') return program.kind === 'artifact' ? program : program.entry;
-  return typeof program.image === 'string' ? null : { artifact: program.image.artifact, path: '' };
-}
-
-/** The machine's own, which the binding admits by its absolute path. */
-export interface HostInterpreter extends AnyInterpreter {
-  readonly origin: 'host';
-  readonly path: string;
-}
-
-/** A pinned input, sealed into the release as an artifact of its own. */
-export interface SealedInterpreter extends AnyInterpreter {
-  readonly origin: 'input';
-  readonly artifact: string;
 }
 
 export interface LaunchContract {

@@ -32,6 +32,7 @@ import { compileRegion } from './region.ts';
 import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
+import { checkTransition, compileTransition } from './transition.ts';
 
 export interface PlanInputs {
   readonly fleet: Fleet;
@@ -55,6 +56,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     ...checkAdmission(asked, bound),
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
+    ...checkTransition(asked, bound),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),
   ];
   if (faults.length > 0) return refusedFaults(faults);
@@ -89,6 +91,7 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
     continuity: { failedAfterMs: binding.continuity.failed_after_ms ?? null },
     steward: compileSteward(binding),
     state,
+    ...compileTransition(recipe, binding, hostFacts),
     rehearsal,
     route: compileRoute(bound, recipe.service?.protocol),
     capabilities: recipe.capability,

@@ -98,7 +98,7 @@ type AskedProgram = Pick<
   'artifact' | 'path' | 'interpreter' | 'interpreter_args' | 'module'
 >;
 
-function compileProgram(
+export function compileProgram(
   { artifact, path = '', interpreter, interpreter_args: words, module }: AskedProgram,
   { external_input: inputs }: Recipe,
   binding: Binding,

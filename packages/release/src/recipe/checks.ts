@@ -5,6 +5,7 @@ import type { Sections } from '../configuration/sections.ts';
 import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { checkAttended } from './check-attended.ts';
 import { checkImage } from './check-image.ts';
+import { checkMigrations } from './check-migrations.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
 /** What must hold between fields. A field that is itself faulty is left out, so nothing is said twice. */
@@ -26,6 +27,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkImage(document, recipe),
     ...checkSlots(document, recipe),
     ...checkAttended(document, recipe),
+    ...checkMigrations(document, recipe),
   ];
 }
 

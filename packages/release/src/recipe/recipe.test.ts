@@ -113,7 +113,6 @@ test('I11: an input is https without credentials, an environment name is never o
 const asks: Readonly<Record<string, string>> = {
   static_release: '[static_release]\nartifact = "server"\n',
   'runner.*.network': '[runner.net]\nprograms = ["node"]\nnetwork = "registry"\n',
-  'migration.*': '[[migration]]\nartifact = "server"\npath = "up.js"\nfrom = ["ghostlight/1"]\nto = "ghostlight/2"\n',
   'dependency.*': '[[dependency]]\nkind = "required"\ncapability = "clock"\nschema = "clock/1"\n',
   ordering: '[ordering]\nafter = ["almanac"]\n',
 };

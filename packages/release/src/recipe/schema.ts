@@ -157,14 +157,16 @@ const state = z.strictObject({
     .max(64),
 });
 
-const migration = z.strictObject({
-  artifact: id,
-  path: relativePath.optional(),
-  from: z.array(contractName).min(1).max(LIST_LIMIT),
-  to: contractName,
-  argv: z.array(launchWord).max(1_024).default([]),
-  reversible: z.boolean().default(false),
-});
+/** Without a program, the service migrates by itself. Without `from` and `to`, it runs for every new release. */
+const migration = job
+  .pick({ artifact: true, path: true, interpreter: true, module: true, interpreter_args: true })
+  .extend({
+    args: z.array(launchWord).max(1_024).optional(),
+    from: z.array(contractName).min(1).max(LIST_LIMIT).optional(),
+    to: contractName.optional(),
+    reversible: z.boolean().default(true),
+    timeout_ms: durationMs(24 * HOUR_MS).default(600_000),
+  });
 
 const capability = z.strictObject({ name: contractName, schema: contractName, compatible: list(contractName) });
 
@@ -212,11 +214,11 @@ export const recipeShape = {
 export type RecipeShape = typeof recipeShape;
 export type Recipe = { readonly [K in keyof RecipeShape]: z.infer<RecipeShape[K]> };
 
-/** The program of the service, of each further process and of each job, with where it stands in the file. */
+/** The program of the service, of each further process, job and migration, with where it stands in the file. */
 export function programsAsked({
   service,
   ...lists
-}: Partial<Pick<Recipe, 'service' | 'process' | 'job'>>): readonly AskedAt[] {
+}: Partial<Pick<Recipe, 'service' | 'process' | 'job' | 'migration'>>): readonly AskedAt[] {
   if (service === undefined) return [];
   const further = (['process', 'job'] as const).flatMap((kind) =>
     (lists[kind] ?? []).map((one, index) => ({
@@ -225,7 +227,17 @@ export function programsAsked({
       at: [kind, index],
     })),
   );
-  return [{ ...service, at: ['service'] }, ...further];
+  const migrations = (lists.migration ?? []).flatMap((one, index) => {
+    const asked = migrationProgram(one, service);
+    return asked === null ? [] : [{ ...asked, at: ['migration', index] }];
+  });
+  return [{ ...service, at: ['service'] }, ...further, ...migrations];
+}
+
+/** `null` for a migration that names no program. */
+export function migrationProgram(one: Recipe['migration'][number], { artifact }: { readonly artifact: string }) {
+  const said = one.artifact ?? one.path ?? one.interpreter ?? one.module ?? one.interpreter_args ?? one.args;
+  return said === undefined ? null : { ...one, artifact: one.artifact ?? artifact, args: one.args ?? [] };
 }
 
 type AskedAt = Omit<z.infer<typeof companion>, 'id' | 'settle_ms' | 'rehearse'> & {

@@ -4,7 +4,6 @@ import { isNot, type Unsupported } from '../configuration/features.ts';
 export const unsupportedInRecipe: readonly Unsupported[] = [
   { at: ['static_release'], feature: 'static releases' },
   { at: ['state', 'store', '*', 'kind'], when: isNot('sqlite', 'files'), feature: 'stores in PostgreSQL' },
-  { at: ['migration', '*'], feature: 'migrations' },
   { at: ['dependency', '*'], feature: 'capability dependencies' },
   { at: ['ordering'], feature: 'startup ordering' },
   { at: ['conflicts', '*'], feature: 'conflicts' },

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { type Digest, digestBytes, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { companionLaunch } from '../model/companion.ts';
+import { migrationRuns } from '../model/migration.ts';
 import { type ImageProgram, type LaunchProgram, type Plan } from '../model/plan.ts';
 import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { planDigest } from '../plan/compile.ts';
@@ -45,7 +46,7 @@ export function sealRelease(
 ): Outcome<SealedRelease> {
   const program = sealedProgram(plan, artifacts);
   if (!program.ok) return program;
-  for (const companion of [...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? [])]) {
+  for (const companion of [...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? []), ...migrationRuns(plan)]) {
     const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
     if (!found.ok) return found;
   }
