@@ -21,8 +21,11 @@ export interface SitePort {
   link(plan: StaticPlan): Promise<Evidence<SiteLink>>;
   /** Makes the directory from the sealed release, whole or not at all. */
   install(site: SiteRelease, signal: AbortSignal): Promise<Outcome<'installed'>>;
-  /** The directory digests to what was sealed (F13), the carry's source is a regular file, and the route is free. */
-  check(site: SiteRelease, signal: AbortSignal): Promise<Outcome<'fit'>>;
+  /**
+   * The directory digests to what was sealed (F13), the carry's source is a regular file, and the route is free. It
+   * answers the digest of that source as it is now.
+   */
+  check(site: SiteRelease, signal: AbortSignal): Promise<Outcome<{ readonly carry: Digest | null }>>;
   /** Copies the carried file, then renames a fresh link over the current one. It never replaces a foreign one. */
   flip(site: SiteRelease): Promise<Outcome<{ readonly carried: Digest | null }>>;
   /**
@@ -30,7 +33,9 @@ export interface SitePort {
    * release that a request through the route was served from (F19); `null` for a plan without a route.
    */
   serve(plan: StaticPlan): Promise<Outcome<{ readonly served: string | null }>>;
-  /** Ends the serving, and removes the route and the link. The directories stay. */
+  /** The id of the release that answers one request through the plan's route. It changes nothing. */
+  served(plan: StaticPlan): Promise<Evidence<string>>;
+  /** Ends the serving, and removes the route and the link. The directories stay, and so does a foreign link. */
   withdraw(plan: StaticPlan): Promise<Outcome<'withdrawn'>>;
   /** Deletes the other directories, but never the linked one, nor one whose assets are still to be found (F4). */
   prune(plan: StaticPlan, keep: readonly string[]): Promise<Outcome<'pruned'>>;
