@@ -21,7 +21,7 @@ import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { JobRun, Jobs } from './schemas/job.ts';
 import type { MaintenanceRequest } from './schemas/maintenance.ts';
-import type { PlanAnswer } from './schemas/plan.ts';
+import type { AnyPlanAnswer, PlanAnswer } from './schemas/plan.ts';
 import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { RegionAnswer, RegionRequest, RegionResults } from './schemas/region.ts';
 import type { Releases } from './schemas/releases.ts';
@@ -72,6 +72,9 @@ export interface Client {
   ): Promise<Answer<PushAnswer>>;
   /** The plan that a rollback would run under. */
   rollbackPlan(target: string, to: string | null): Promise<Answer<PlanAnswer>>;
+  /** `plan` and `rollbackPlan`, for a target that may be a static release. */
+  anyPlan(...asked: Parameters<Client['plan']>): Promise<Answer<AnyPlanAnswer>>;
+  anyRollbackPlan(target: string, to: string | null): Promise<Answer<AnyPlanAnswer>>;
   /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
   releases(target: string): Promise<Answer<Releases>>;
   command(request: CommandRequest): Promise<Answer<OperationReceiptAnswer>>;
@@ -154,6 +157,8 @@ export function createClient(socket: DaemonAddress): Client {
     pushes: (target) => get(`/v1/targets/${encodeURIComponent(target)}/pushes`),
     push: (target, of, pack) => upload(socket, `/v1/targets/${encodeURIComponent(target)}/pushes${query(of)}`, pack),
     rollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),
+    anyPlan: (target, ref, artifacts) => post('/v1/plan', { target, ref, artifacts }),
+    anyRollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),
     releases: (target) => get(`/v1/targets/${encodeURIComponent(target)}/releases`),
     command: (request) => post('/v1/commands', request),
     transaction: (id) => get(`/v1/transactions/${encodeURIComponent(id)}`),

@@ -1,12 +1,12 @@
 import { carrierFor } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import type { AnyPlan } from '@idunn/release';
 import type { Ground } from './ground.ts';
 import { type DriverUse, usesOf } from './trials.ts';
 import { admittedDossier } from './verify/dossier.ts';
 
 /** Refuses, before anything is built, a plan whose drivers this machine lacks. */
-export async function admitDrivers(ground: Ground, plan: Plan, builds: boolean): Promise<Outcome<'admitted'>> {
+export async function admitDrivers(ground: Ground, plan: AnyPlan, builds: boolean): Promise<Outcome<'admitted'>> {
   const { target, route } = plan;
   const serving = (await admittedDossier(ground.store, target))?.plan;
   if (route !== null && serving?.route && carrierFor(serving.route) !== carrierFor(route)) {
@@ -14,8 +14,8 @@ export async function admitDrivers(ground: Ground, plan: Plan, builds: boolean):
     const remedy = `Put route.driver back. Or run idunn down ${target}, then idunn up ${target}.`;
     return refused(refusal('route-driver-changed', reason, { remedy }));
   }
-  const uses = (of: Plan, runners: Plan['runners']): readonly DriverUse[] =>
-    usesOf(ground, of.launch.manager?.driver, of.route, runners);
+  const uses = (of: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
+    usesOf(ground, of.launch?.manager?.driver, of.route, runners);
   // The machine has a driver that serves the target. While it is away, the deployment waits for it.
   const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));
   for (const { driver, trial } of uses(plan, builds ? plan.runners : {})) {

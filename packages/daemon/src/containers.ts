@@ -47,6 +47,7 @@ export const withImages = <Port extends ReleasePort>(ground: Ground, port: Port)
   ...port,
   async seal(plan, signal, progress) {
     const sealed = await port.seal(plan, signal, progress);
+    if (plan.launch === undefined) return sealed;
     const { program } = plan.launch;
     if (!sealed.ok || program.kind !== 'image') return sealed;
     progress({ step: 'image', text: typeof program.image === 'string' ? program.image : program.image.artifact });

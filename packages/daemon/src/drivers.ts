@@ -51,6 +51,7 @@ import {
   type Fleet,
   type LocalReleaseOptions,
   loadReleaseMover,
+  onlyService,
   plannedSecrets,
   type ReleaseMover,
   type ReleasePort,
@@ -74,7 +75,7 @@ import { servedLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
 export interface Drivers {
-  readonly release: ReleasePort;
+  readonly release: Required<ReleasePort>;
   readonly mover: () => Promise<ReleaseMover>;
   /** Reads a secret as a launch would. */
   readonly readSecret: (secret: SecretGrant) => Promise<Outcome<Buffer>>;
@@ -223,21 +224,23 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     ],
   };
   const local = withImages(ground, createLocalReleaseService(releaseOptions));
-  const release: ReleasePort = {
+  // The files' bytes are what counts, at the very moment of planning.
+  const planAny: typeof local.planAny = async (request, signal) => {
+    const admitted = await admitBindings(ground, request.target);
+    const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
+    if (!planned.ok) return planned;
+    const { plan } = planned.value;
+    const usable = await admitDrivers(ground, plan, request.retained === undefined);
+    if (!usable.ok) return usable;
+    // A retained release is not built again.
+    const needed = request.retained === undefined ? plannedSecrets(plan) : (plan.launch?.secrets ?? []);
+    const readable = await checkReadable(plan.target, needed, secrets);
+    return readable.ok ? planned : readable;
+  };
+  const release: Required<ReleasePort> = {
     ...local,
-    // The files' bytes are what counts, at the very moment of planning.
-    async plan(request, signal) {
-      const admitted = await admitBindings(ground, request.target);
-      const planned = admitted.ok ? await local.plan(request, signal) : admitted;
-      if (!planned.ok) return planned;
-      const { plan } = planned.value;
-      const usable = await admitDrivers(ground, plan, request.retained === undefined);
-      if (!usable.ok) return usable;
-      // A retained release is not built again.
-      const needed = request.retained === undefined ? plannedSecrets(plan) : plan.launch.secrets;
-      const readable = await checkReadable(plan.target, needed, secrets);
-      return readable.ok ? planned : readable;
-    },
+    planAny,
+    plan: async (request, signal) => onlyService(await planAny(request, signal)),
     async collect(keep, before) {
       await retireSigners(ground);
       await local.collect(keep, async (one, sealed) => {

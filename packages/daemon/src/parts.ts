@@ -117,7 +117,7 @@ export function apiParts(
       return ok(answer);
     },
     async plan(target, ref, signal, choices = {}) {
-      const planned = await drivers.release.plan({ target, choices, ...(ref === null ? {} : { ref }) }, signal);
+      const planned = await drivers.release.planAny({ target, choices, ...(ref === null ? {} : { ref }) }, signal);
       return planned.ok ? ok(planned.value.plan) : planned;
     },
     async outdatedPlan(target) {

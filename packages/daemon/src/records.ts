@@ -1,5 +1,6 @@
 import { type KindName, keyOf, type RecordOf, recordsOf } from '@idunn/authority';
 import type { RecordStore } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
 
 export type RecordReader = Pick<RecordStore, 'get' | 'list'>;
 
@@ -19,4 +20,10 @@ export async function listRecords<K extends KindName>(
   target: string | null,
 ): Promise<readonly RecordOf<K>[]> {
   return (await recordsOf(store, keyOf(kind, ''), target)).map(({ value }) => value as unknown as RecordOf<K>);
+}
+
+/** `null` also for the plan of a static release. */
+export async function readServicePlan(store: RecordReader, digest: string): Promise<Plan | null> {
+  const plan = (await readRecord(store, 'plan', digest))?.plan;
+  return plan?.schema === 'idunn.plan/v1' ? plan : null;
 }

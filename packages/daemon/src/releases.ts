@@ -1,7 +1,7 @@
 import { type Admission, admissionsOf, chooseRelease, type TargetRecord, whyStateMovedOn } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, planChanges } from '@idunn/release';
+import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import type { Drivers } from './drivers.ts';
 import type { Ground } from './ground.ts';
@@ -62,6 +62,7 @@ export function releaseParts(
       return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
     },
     async compared(plan) {
+      if (isStaticPlan(plan)) return plan;
       const record = await readRecord(store, 'target', plan.target);
       const served = record?.admitted ?? record?.down?.last ?? null;
       const before = served === null ? null : await dossierOf(store, served.incarnation);

@@ -23,6 +23,7 @@ export { AUTHORIZATION_KIND } from './authorization/record.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
 export type { Binding } from './binding/schema.ts';
+export { isStaticBinding } from './binding/static.ts';
 export type { ReleaseMover } from './carry/mover.ts';
 export { rebased, rebasedPlan, rebasedText } from './carry/rebase.ts';
 export {
@@ -53,9 +54,10 @@ export type * from './model/prebuilt.ts';
 export type * from './model/sealed-release.ts';
 export type * from './model/secret.ts';
 export type * from './model/site.ts';
+export { isStaticPlan } from './model/site.ts';
 export type * from './model/source-facts.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
-export { compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
+export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
 export { driverNamesOf } from './plan/driver-names.ts';
 export {
@@ -98,7 +100,7 @@ export {
 } from './service/local.ts';
 export type { ReleaseServicePorts } from './service/ports.ts';
 export { removeBuilds } from './service/remove-target.ts';
-export { createReleaseService } from './service/service.ts';
+export { createReleaseService, onlyService } from './service/service.ts';
 export { createLanes } from './service/work.ts';
 export { accessTo, type OriginAccess } from './source/access.ts';
 export { staysInside } from './source/links.ts';

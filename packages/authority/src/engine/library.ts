@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import type { AnyPlan, Plan } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../records/content.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
@@ -11,9 +11,9 @@ const LIBRARY_LIMIT = 4_096;
 /** Content-addressed documents, read once. */
 export class Library {
   readonly #journal: Journal;
-  readonly #plans = new Map<Digest, Plan>();
+  readonly #plans = new Map<Digest, AnyPlan>();
   /** Several ask for a plan at the same time when an engine begins. */
-  readonly #reading = new Map<Digest, Promise<Plan | null>>();
+  readonly #reading = new Map<Digest, Promise<AnyPlan | null>>();
   readonly #incarnations = new Map<string, SealedIncarnationRecord>();
   /** By the state that names them: a record never changes, the next one is another. */
   readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
@@ -22,20 +22,25 @@ export class Library {
     this.#journal = journal;
   }
 
-  /** A plan that was read before. */
+  /** A service's plan that was read before. */
   planAtHand(digest: Digest): Plan | null {
-    return this.#plans.get(digest) ?? null;
+    return ofService(this.#plans.get(digest) ?? null);
   }
 
+  /** `null` also for the plan of a static release. */
   async plan(digest: Digest): Promise<Plan | null> {
-    const known = this.planAtHand(digest);
-    if (known !== null) return known;
+    return this.planAtHand(digest) ?? ofService(await this.anyPlan(digest));
+  }
+
+  async anyPlan(digest: Digest): Promise<AnyPlan | null> {
+    const known = this.#plans.get(digest);
+    if (known !== undefined) return known;
     const reading = this.#reading.get(digest) ?? this.#read(digest).finally(() => this.#reading.delete(digest));
     this.#reading.set(digest, reading);
     return reading;
   }
 
-  async #read(digest: Digest): Promise<Plan | null> {
+  async #read(digest: Digest): Promise<AnyPlan | null> {
     const read = await this.#journal.read('plan', digest);
     if (read === null) return null;
     remember(this.#plans, digest, read.value.plan);
@@ -86,6 +91,8 @@ export interface Shelf {
   readonly plans: Readonly<Record<Digest, Plan>>;
   readonly incarnations: Readonly<Record<string, SealedIncarnationRecord>>;
 }
+
+const ofService = (plan: AnyPlan | null): Plan | null => (plan?.schema === 'idunn.plan/v1' ? plan : null);
 
 function remember<K, V>(map: Map<K, V>, key: K, value: V): void {
   map.set(key, value);

@@ -1,6 +1,6 @@
 import { digestJson, isDigest } from '@idunn/kernel';
 import type { Expected } from '@idunn/readiness';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { Plan, SealedRelease, StaticPlan } from '@idunn/release';
 import { z } from 'zod';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './words.ts';
 
@@ -13,7 +13,7 @@ export const planRecordSchema = z
     schema: z.literal('idunn.plan-record/v1'),
     digest: digestSchema,
     target: nameSchema,
-    plan: named<Plan>('idunn.plan/v1'),
+    plan: z.union([named<Plan>('idunn.plan/v1'), named<StaticPlan>('idunn.static-plan/v1')]),
   })
   .refine(({ digest, plan }) => digestJson(plan) === digest, 'the plan is not the one that its digest names');
 export type PlanRecord = z.infer<typeof planRecordSchema>;

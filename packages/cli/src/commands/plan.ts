@@ -25,6 +25,7 @@ export async function plan(environment: Environment, target: string, options: Pl
   const ref = pushed?.value ?? options.ref ?? null;
   const brought = options.artifact === undefined ? null : await broughtArtifacts(opened.value, options.artifact, null);
   if (brought?.ok === false) return refuse(environment, opened.value.json, brought.refusal);
-  const planned = rollback || to !== null ? client.rollbackPlan(target, to) : client.plan(target, ref, brought?.value);
+  const planned =
+    rollback || to !== null ? client.anyRollbackPlan(target, to) : client.anyPlan(target, ref, brought?.value);
   return show(opened.value, planned, (value) => [...renderPlan(value, style), ...renderDifference(value, style)]);
 }

@@ -1,4 +1,4 @@
-import type { PlanAnswer } from '@idunn/client';
+import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 import { printable } from './print.ts';
 import { type Style, signsOf } from './style.ts';
 import { table } from './table.ts';
@@ -7,7 +7,7 @@ import { short } from './words.ts';
 type Change = NonNullable<PlanAnswer['difference']>['changes'][number];
 
 /** How a plan differs from the admitted release. A secret shows only its name (F30). */
-export function renderDifference({ difference }: PlanAnswer, style: Style): string[] {
+export function renderDifference({ difference }: AnyPlanAnswer, style: Style): string[] {
   if (difference === undefined) return [];
   const { commit, changes, changedSecrets, down } = difference;
   const rows = [

@@ -1,4 +1,4 @@
-import type { PlanAnswer } from '@idunn/client';
+import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { credentialOf, secretOf } from './secrets.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
@@ -8,8 +8,8 @@ import { bytes, duration, plural, short } from './words.ts';
 export const PUSHED = 'idunn:pushed';
 
 /** The plan for a person: what would run, on which grants, and how it would be moved. */
-export function renderPlan(plan: PlanAnswer, style: Style): string[] {
-  const { source, launch, state, route, deadlines } = plan;
+export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
+  const { source } = plan;
   const from = source.origin === PUSHED ? ', pushed from a clone' : ` of ${source.ref} from ${source.origin}`;
   const rows: [string, string][] = [
     ['source', `${short(source.commit)}${from}`],
@@ -28,11 +28,16 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       `${artifact.id}: ${artifact.kind} ${artifact.path}`,
     ]),
     ...prebuiltRows(plan, short),
-    ['program', programOf(launch)],
-    ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
-    ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
-    ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
-    ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
+    ...(plan.schema === 'idunn.plan/v1' ? serviceRows(plan) : siteRows(plan)),
+  ];
+  return [
+    `plan for ${style.bold(plan.target)}; nothing was touched`,
+    ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
+  ];
+}
+
+function grantRows(plan: AnyPlanAnswer): [string, string][] {
+  return [
     ...Object.entries(plan.runners).flatMap(([profile, { secrets = [] }]) =>
       secrets.map((secret): [string, string] => ['secret', `${secretOf(secret)}, for the steps of ${profile}`]),
     ),
@@ -40,6 +45,18 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       'not given',
       `${name}: the binding has it, the recipe does not ask for it`,
     ]),
+  ];
+}
+
+function serviceRows(plan: PlanAnswer): [string, string][] {
+  const { launch, state, route, deadlines } = plan;
+  return [
+    ['program', programOf(launch)],
+    ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
+    ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
+    ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
+    ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
+    ...grantRows(plan),
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
     ...transitionRows(plan),
@@ -52,15 +69,25 @@ export function renderPlan(plan: PlanAnswer, style: Style): string[] {
       `${rolloutOf(plan)}, handover within ${duration(deadlines.handoverMs)}, drain ${duration(plan.drainMs)}`,
     ],
   ];
-  return [
-    `plan for ${style.bold(plan.target)}; nothing was touched`,
-    ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
+}
+
+function siteRows(plan: StaticPlanAnswer): [string, string][] {
+  const { artifact, releaseRoot, currentLink, carry, fallback, keepAssetsMs } = plan.site;
+  const served = `${currentLink}/${artifact}`;
+  const rows: ([string, string] | null)[] = [
+    ['releases', `in ${releaseRoot}; ${plan.retainReleases} are kept`],
+    ['serves', served],
+    carry === null ? null : ['carries', `${carry.source} as ${carry.destination}`],
+    fallback === null ? null : ['fallback', `${fallback}, for a page that has no file`],
+    ['route', plan.route === null ? `none; point your web server at ${served}` : routeOf(plan.route)],
+    plan.route === null ? null : ['old assets', `served for ${duration(keepAssetsMs)} after a flip`],
   ];
+  return [...grantRows(plan), ...rows.filter((row) => row !== null)];
 }
 
 /** Who brought each artifact of a target that is never built here. */
 export function prebuiltRows(
-  { prebuilt, artifacts, source }: PlanAnswer,
+  { prebuilt, artifacts, source }: AnyPlanAnswer,
   shown: (digest: string) => string,
 ): [string, string][] {
   return artifacts.flatMap(({ id, from }): [string, string][] => {

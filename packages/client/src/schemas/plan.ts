@@ -366,3 +366,22 @@ export const plan = z.object({
 });
 
 export type PlanAnswer = z.infer<typeof plan>;
+
+/** The plan of a static release: how it is built, and `site` in place of all that is about a process. */
+export const staticPlan = plan
+  .omit({ launch: true, health: true, continuity: true, state: true })
+  .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true })
+  .extend({
+    schema: z.literal('idunn.static-plan/v1'),
+    site: z.object({
+      artifact: z.string(),
+      releaseRoot: z.string(),
+      currentLink: z.string(),
+      carry: z.object({ source: z.string(), destination: z.string() }).nullable(),
+      fallback: z.string().nullable(),
+      keepAssetsMs: z.number(),
+    }),
+  });
+
+export type StaticPlanAnswer = z.infer<typeof staticPlan>;
+export type AnyPlanAnswer = PlanAnswer | StaticPlanAnswer;

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import type { EngineApi, Requester } from '@idunn/authority';
 import type {
   AdoptionRequest,
+  AnyPlanAnswer,
   AuthorizationAnswer,
   Authorizations,
   BackupAnswer,
@@ -16,7 +17,6 @@ import type {
   Incidents,
   KeyAnswer,
   Keys,
-  PlanAnswer,
   Releases,
   SecretChanges,
   SecretKeyRotated,
@@ -27,7 +27,7 @@ import type {
   Version,
 } from '@idunn/client';
 import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
-import type { BuildChoices, Plan, SealedRelease, UploadedArtifact } from '@idunn/release';
+import type { AnyPlan, BuildChoices, Plan, SealedRelease, UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
@@ -93,16 +93,16 @@ export interface ApiParts {
   version(): Promise<Version>;
   /** The fleet as its files stand now. */
   fleet(): Promise<Outcome<FleetAnswer>>;
-  plan(target: string, ref: string | null, signal: AbortSignal, choices?: BuildChoices): Promise<Outcome<Plan>>;
+  plan(target: string, ref: string | null, signal: AbortSignal, choices?: BuildChoices): Promise<Outcome<AnyPlan>>;
   /** Keeps a prebuilt artifact, if the target's binding admits uploads. */
   keepUpload(
     target: string,
     content: AsyncIterable<Buffer>,
     announcedBytes: number,
   ): Promise<Outcome<UploadedArtifact>>;
-  rollbackPlan(target: string, to: string | null, signal: AbortSignal): Promise<Outcome<Plan>>;
+  rollbackPlan(target: string, to: string | null, signal: AbortSignal): Promise<Outcome<AnyPlan>>;
   /** The plan with its difference from the admitted one, if there is one. */
-  compared(plan: Plan): Promise<DeepReadonly<PlanAnswer>>;
+  compared(plan: AnyPlan): Promise<DeepReadonly<AnyPlanAnswer>>;
   releases(target: string, signal: AbortSignal): Promise<DeepReadonly<Releases>>;
   /** The plan that is admitted, where the target's binding has become another file since; otherwise `null`. */
   outdatedPlan(target: string): Promise<Plan | null>;

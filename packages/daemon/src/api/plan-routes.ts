@@ -1,6 +1,6 @@
 import { planRequest, rollbackPlanRequest } from '@idunn/client/schemas';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import type { AnyPlan } from '@idunn/release';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
@@ -26,7 +26,7 @@ export function planRoutes(
   const preview = (
     reply: FastifyReply,
     target: string,
-    plan: (signal: AbortSignal) => Promise<Outcome<Plan>>,
+    plan: (signal: AbortSignal) => Promise<Outcome<AnyPlan>>,
   ): Promise<unknown> =>
     answer(reply, target, async (signal) => {
       const planned = await plan(signal);

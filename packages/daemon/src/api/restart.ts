@@ -40,7 +40,8 @@ export async function submitRestart(
   const before = await outdatedPlan(restart.target);
   const planned = before === null ? null : await plan(restart.target, before.source.commit, signal);
   if (planned?.ok === false && isOfText(planned.refusal)) return planned;
-  const isOther = before !== null && planned?.ok === true && !runsAlike(before, planned.value);
+  const next = planned?.ok === true && planned.value.schema === 'idunn.plan/v1' ? planned.value : null;
+  const isOther = before !== null && next !== null && !runsAlike(before, next);
   const deployment: Command | null = before === null ? null : { ...restart, kind: 'up', ref: before.source.commit };
   const [first, second] = isOther && deployment !== null ? [deployment, restart] : [restart, deployment];
   const taken = await engine.submit(first);

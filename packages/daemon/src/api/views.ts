@@ -9,12 +9,13 @@ import {
   type PlanAnswer,
   type RefusalAnswer,
   type SealedReleaseAnswer,
+  type StaticPlanAnswer,
   type TargetStatus,
   type TransactionAnswer,
   targetHealthOf,
 } from '@idunn/client';
 import type { HistoryEntry, Json, Refusal } from '@idunn/kernel';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { Plan, SealedRelease, StaticPlan } from '@idunn/release';
 
 /** A target's status: the engine's view with the one word for it. */
 export function targetStatusOf(
@@ -57,6 +58,7 @@ export type UndeclaredFields = [
   None<Undeclared<EngineEvent, EventAnswer>>,
   None<Undeclared<Refusal, RefusalAnswer>>,
   None<Undeclared<Plan, PlanAnswer>>,
+  None<Undeclared<Omit<StaticPlan, 'launch'>, StaticPlanAnswer>>,
   None<Undeclared<SealedRelease, SealedReleaseAnswer>>,
 ];
 

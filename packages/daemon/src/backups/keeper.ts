@@ -6,7 +6,7 @@ import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
-import { readRecord } from '../records.ts';
+import { readRecord, readServicePlan } from '../records.ts';
 import { type BackupSettings, backupDirectory, backupSettings } from './settings.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
@@ -41,7 +41,7 @@ export class BackupKeeper {
     const { store } = this.#ground;
     const record = await readRecord(store, 'target', target);
     const last = record === null || record.down?.left === true ? null : lastServed(record);
-    return last === null ? null : ((await readRecord(store, 'plan', last.plan))?.plan ?? null);
+    return last === null ? null : readServicePlan(store, last.plan);
   }
 
   async take(

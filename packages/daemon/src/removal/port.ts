@@ -39,8 +39,9 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       await removeActivations(drivers.workload, directories.runtime, target, launched);
       const cleared = await drivers.workload.clearManagers(target);
       if (!cleared.ok) throw new Error(cleared.refusal.reason);
-      const dynamic = (await listRecords(store, 'plan', target)).find(({ plan }) => hasDynamicUser(plan.launch));
-      if (dynamic !== undefined) await drivers.workload.releaseUsers(target, dynamic.plan.launch);
+      const launches = (await listRecords(store, 'plan', target)).flatMap(({ plan }) => plan.launch ?? []);
+      const dynamic = launches.find(hasDynamicUser);
+      if (dynamic !== undefined) await drivers.workload.releaseUsers(target, dynamic);
       await removeBuildsOf(ground, drivers, target);
       const stops = [stopFile(directories.state, 'freeze', target), stopFile(directories.state, 'hold', target)];
       const caches = await gitCaches(join(directories.cache, 'git'), target);

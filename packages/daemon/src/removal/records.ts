@@ -1,6 +1,6 @@
 import { lastServed } from '@idunn/authority';
 import type { StateContract } from '@idunn/release';
-import { listRecords, type RecordReader, readRecord } from '../records.ts';
+import { listRecords, type RecordReader, readRecord, readServicePlan } from '../records.ts';
 
 /** Of a removed target only the receipts of its commands are left. One whose files are going counts too. */
 export async function isRemoved(store: RecordReader, target: string): Promise<boolean> {
@@ -17,5 +17,5 @@ export async function recordedState(store: RecordReader, target: string): Promis
   const newest = async () =>
     (await listRecords(store, 'incarnation', target)).toSorted((a, b) => a.sealedAt.wallMs - b.sealedAt.wallMs).at(-1);
   const plan = (lastServed(record) ?? (await newest()))?.plan;
-  return plan === undefined ? null : ((await readRecord(store, 'plan', plan))?.plan.state ?? null);
+  return plan === undefined ? null : ((await readServicePlan(store, plan))?.state ?? null);
 }

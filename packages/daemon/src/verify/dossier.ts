@@ -1,7 +1,7 @@
 import { keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
 import type { Digest } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
-import { type RecordReader, readRecord } from '../records.ts';
+import { type RecordReader, readRecord, readServicePlan } from '../records.ts';
 
 type Admitted = NonNullable<TargetRecord['admitted']>;
 export type StoredIncarnation = RecordOf<'incarnation'>;
@@ -22,12 +22,12 @@ const PAGE = 500;
 export async function dossierOf(store: RecordReader, incarnation: string): Promise<Dossier | null> {
   const record = await readRecord(store, 'incarnation', incarnation);
   if (record === null) return null;
-  const plan = await readRecord(store, 'plan', record.plan);
+  const plan = await readServicePlan(store, record.plan);
   if (plan === null) return null;
   const admitted = await admittedOf(store, record.target);
   const body = admitted?.incarnation === incarnation ? admitted : null;
   const ready = body === null ? null : await readRecord(store, 'ready-proof', body.document.activation);
-  return { record, plan: plan.plan, body, ready };
+  return { record, plan, body, ready };
 }
 
 /** What is admitted for a target, by its record alone; `null` when nothing is. */
@@ -44,8 +44,8 @@ export async function admittedDossier(store: RecordReader, target: string): Prom
 export async function servedLast(store: RecordReader, target: string): Promise<{ plan: Plan; release: Digest } | null> {
   const record = await readRecord(store, 'target', target);
   const served = record === null ? null : lastServed(record);
-  const plan = served === null ? null : await readRecord(store, 'plan', served.plan);
-  return served === null || plan === null ? null : { plan: plan.plan, release: served.release };
+  const plan = served === null ? null : await readServicePlan(store, served.plan);
+  return served === null || plan === null ? null : { plan, release: served.release };
 }
 
 /** The newest incarnation that runs a release. */

@@ -21,6 +21,7 @@ import { replicasErrors } from './replicas.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
 import { setupErrors } from './setup.ts';
+import { sitePlansErrors } from './site-plans.ts';
 import { siteServerErrors } from './site-server.ts';
 import { sitesErrors } from './sites.ts';
 import { upgradeErrors } from './upgrade.ts';
@@ -35,7 +36,7 @@ export const catalogueByRoom = {
   drivers: driversErrors,
   'optional drivers': optionalDriversErrors,
   backup: backupErrors,
-  'static releases': { ...sitesErrors, ...siteServerErrors },
+  'static releases': { ...sitePlansErrors, ...sitesErrors, ...siteServerErrors },
   migrations: { ...migrationsErrors, ...migrationRunsErrors },
   graph: graphErrors,
   batches: batchesErrors,
@@ -62,6 +63,7 @@ const parts = {
   ...driversErrors,
   ...optionalDriversErrors,
   ...backupErrors,
+  ...sitePlansErrors,
   ...sitesErrors,
   ...siteServerErrors,
   ...migrationsErrors,

@@ -1,14 +1,15 @@
 import { readdir, readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Digest, digestJson } from '@idunn/kernel';
+import type { Digest } from '@idunn/kernel';
 import { digestFile } from '../adapters/files.ts';
 import { PROVENANCE, RECORD } from '../adapters/release-store.ts';
 import { verifyAuthorization } from '../authorization/frozen.ts';
-import { type LaunchProgram, type Plan, programsOf } from '../model/plan.ts';
+import { type LaunchProgram, programsOf } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
 import { readReleaseRecord } from '../seal/record.ts';
-import { buildDigest } from '../seal/seal.ts';
+import { buildDigest, launchDigest } from '../seal/seal.ts';
 import { auditArtifact } from './artifact.ts';
 import { type AuditCheck, differs, good, unread } from './check.ts';
 import { auditProvenance } from './provenance.ts';
@@ -38,12 +39,12 @@ export async function auditRelease(request: AuditRequest): Promise<readonly Audi
     ...(await auditProvenance(request, record)),
     ...(await Promise.all(record.artifacts.map((artifact) => auditArtifact(directory, artifact)))),
     await auditDirectory(directory, record),
-    ...(await Promise.all(programsOf(plan.launch).map(auditInterpreter))).flat(),
+    ...(await Promise.all((plan.launch === undefined ? [] : programsOf(plan.launch)).map(auditInterpreter))).flat(),
   ];
 }
 
 /** What follows from record and plan alone. */
-function auditSeal(record: SealedRelease, plan: Plan): AuditCheck[] {
+function auditSeal(record: SealedRelease, plan: AnyPlan): AuditCheck[] {
   const same = (check: string, recorded: Digest, computed: Digest, of: string): AuditCheck =>
     recorded === computed
       ? good(check, `${computed}, recomputed from ${of}`)
@@ -51,7 +52,7 @@ function auditSeal(record: SealedRelease, plan: Plan): AuditCheck[] {
   return [
     same('plan', record.plan, planDigest(plan), 'the plan on record'),
     same('build', record.build, buildDigest(plan, record.artifacts), 'source, recipe, inputs, steps and artifacts'),
-    same('launch contract', record.launchDigest, digestJson(plan.launch), 'the plan on record'),
+    same('launch contract', record.launchDigest, launchDigest(plan), 'the plan on record'),
     ...auditAuthorization(plan),
     ...(plan.prebuilt?.artifacts ?? []).map(({ id, sha256, broughtBy }) =>
       good(
@@ -63,7 +64,7 @@ function auditSeal(record: SealedRelease, plan: Plan): AuditCheck[] {
 }
 
 /** By whose word the commit was selected, from the envelope that the plan froze. */
-function auditAuthorization(plan: Plan): AuditCheck[] {
+function auditAuthorization(plan: AnyPlan): AuditCheck[] {
   const { authorization } = plan.source;
   if (authorization === null) return [];
   const check = 'release authorization';

@@ -7,13 +7,13 @@ import {
   refused,
   verificationKey,
 } from '@idunn/kernel';
-import type { Plan } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 
 /**
  * Verifies anew what a plan froze: the authorizer's signature, for this fleet and target, over exactly the planned
  * commit. `not-asked` for a plan of another selection. Works for as long as the plan is kept.
  */
-export function verifyAuthorization({ fleet: own, target, source }: Plan): Outcome<'proven' | 'not-asked'> {
+export function verifyAuthorization({ fleet: own, target, source }: AnyPlan): Outcome<'proven' | 'not-asked'> {
   const { authorization, commit } = source;
   if (authorization === null) return ok('not-asked');
   const { envelope, publicKey, digest, fleet = own } = authorization;
@@ -25,7 +25,7 @@ export function verifyAuthorization({ fleet: own, target, source }: Plan): Outco
 }
 
 /** Whether a build is the one that the plan's authorization names, where it names one. */
-export function checkAuthorizedBuild({ target, source, prebuilt }: Plan, build: Digest): Outcome<'admitted'> {
+export function checkAuthorizedBuild({ target, source, prebuilt }: AnyPlan, build: Digest): Outcome<'admitted'> {
   const { authorization, commit } = source;
   const named = authorization?.build ?? null;
   // Nothing ties prebuilt bytes to a commit, so a word for the commit alone would admit any bytes.

@@ -163,10 +163,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   replicas: ['node = "local"', 'replicas = 2'],
   'roots.*': ['[endpoint]', '[roots]\ncache = "/c"\n[endpoint]'],
   'state.group': ['root = "/srv/ghostlight"', 'root = "/s"\ngroup = "g"'],
-  'workload.driver': ['[endpoint]', '[workload]\ndriver = "static-release"\n[endpoint]'],
-  'workload.release_root': ['[endpoint]', '[workload]\nrelease_root = "/r"\n[endpoint]'],
-  'workload.current_link': ['[endpoint]', '[workload]\ncurrent_link = "/r/current"\n[endpoint]'],
-  'workload.carry': ['[endpoint]', '[workload.carry]\nsource = "/c"\ndestination = "config.json"\n[endpoint]'],
   'workload.user': ['[endpoint]', '[workload]\nuser = "app"\n[endpoint]'],
   'workload.group': ['[endpoint]', '[workload]\ngroup = "app"\n[endpoint]'],
   'external_capability.*': [

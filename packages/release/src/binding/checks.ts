@@ -7,6 +7,7 @@ import { checkInterpreters, checkRunners } from './build-checks.ts';
 import { checkFirewall } from './firewall.ts';
 import type { BindingShape } from './schema.ts';
 import { checkSecretTables } from './secrets.ts';
+import { checkStaticBinding, isStaticBinding } from './static.ts';
 import { checkWorkloadGrants } from './workload-grants.ts';
 
 /** What must hold between fields of a binding. A field that is itself faulty is left out. */
@@ -17,6 +18,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkSelection(document, binding),
     ...checkRunners(document, binding),
     ...checkWorkloadGrants(document, binding),
+    ...checkStaticBinding(document, binding),
     ...checkInterpreters(document, binding),
     ...checkSecretTables(document, binding.secret),
     ...checkEndpoint(document, binding),
@@ -152,7 +154,9 @@ function checkTls(
   return faults;
 }
 
-function checkEndpoint(document: Document, { endpoint, route, rollout }: Sections<BindingShape>): ConfigFault[] {
+function checkEndpoint(document: Document, binding: Sections<BindingShape>): ConfigFault[] {
+  if (isStaticBinding(binding)) return [];
+  const { endpoint, route, rollout } = binding;
   const faults: ConfigFault[] = [];
   const { from_port: from, to_port: to } = endpoint ?? {};
   if ((from === undefined) !== (to === undefined)) {

@@ -150,6 +150,8 @@ const workload = z.strictObject({
   release_root: absolutePath.optional(),
   current_link: absolutePath.optional(),
   carry: z.strictObject({ source: absolutePath, destination: relativePath }).optional(),
+  /** How long after a flip the hashed assets of earlier releases are still served. */
+  keep_assets: span('0s', '365d').optional(),
   user: accountName.optional(),
   /** Takes turns with `user`. */
   alternate_user: accountName.optional(),

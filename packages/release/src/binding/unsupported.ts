@@ -4,10 +4,6 @@ import { isNot, type Unsupported } from '../configuration/features.ts';
 export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['replicas'], when: isNot(1), feature: 'more than one replica' },
   { at: ['roots', '*'], feature: 'roots of one target (the directories of fleet.toml hold for all)' },
-  { at: ['workload', 'driver'], when: (driver) => driver === 'static-release', feature: 'this workload driver' },
-  { at: ['workload', 'release_root'], feature: 'static releases' },
-  { at: ['workload', 'current_link'], feature: 'static releases' },
-  { at: ['workload', 'carry'], feature: 'static releases' },
   { at: ['external_capability', '*'], feature: 'external capability bindings' },
   { at: ['trust'], feature: 'trust-anchor stores (each target has its one signer)' },
 ];

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { canonicalJson, type Digest, digestBytes } from '@idunn/kernel';
 import { z } from 'zod';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
-import type { Plan } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { TreeListing } from './listing.ts';
 
 /** Results that are kept of one step, so that going back and forth between two lockfiles stays quick. */
@@ -60,7 +60,7 @@ export async function keepEntry(
 }
 
 /** Deletes half entries, those that the plan cannot use, and beyond the limits those that were used longest ago. */
-export async function evictEntries(directory: string, { steps, cacheClearedBy }: Plan): Promise<void> {
+export async function evictEntries(directory: string, { steps, cacheClearedBy }: AnyPlan): Promise<void> {
   const found: (EntryRecord & { readonly place: string; readonly usedMs: number })[] = [];
   for (const name of (await readdir(directory).catch(absentAsNull)) ?? []) {
     const place = join(directory, name);

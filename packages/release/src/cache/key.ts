@@ -1,5 +1,6 @@
 import { type Digest, digestJson } from '@idunn/kernel';
-import { type Plan, type PlannedStep, programsOf, type RunnerGrant } from '../model/plan.ts';
+import { type PlannedStep, programsOf, type RunnerGrant } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { TreeListing } from './listing.ts';
 
 export interface KeyFacts {
@@ -10,7 +11,8 @@ export interface KeyFacts {
 }
 
 /** Names a step's result by all that the step is given. Limits of time, output and memory change no result. */
-export function cacheKey(plan: Plan, { step, grant, inputs, tools }: KeyFacts): Digest {
+export function cacheKey(plan: AnyPlan, { step, grant, inputs, tools }: KeyFacts): Digest {
+  const programs = plan.launch === undefined ? [] : programsOf(plan.launch);
   return digestJson({
     schema: 'idunn.step-key/v1',
     target: plan.target,
@@ -21,6 +23,6 @@ export function cacheKey(plan: Plan, { step, grant, inputs, tools }: KeyFacts): 
     runner: { ...grant, limits: null },
     tools,
     // A native module is compiled for the interpreter that will load it.
-    interpreters: programsOf(plan.launch).flatMap((program) => (program.kind === 'interpreter' ? program.digest : [])),
+    interpreters: programs.flatMap((program) => (program.kind === 'interpreter' ? program.digest : [])),
   });
 }

@@ -16,8 +16,9 @@ import { z } from 'zod';
 import { copyArtifact } from '../adapters/artifact-files.ts';
 import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
 import { PROVENANCE, RECORD, releaseDirectory } from '../adapters/release-store.ts';
-import type { ArtifactSpec, Plan } from '../model/plan.ts';
+import type { ArtifactSpec } from '../model/plan.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
 import { readReleaseRecord, sealedArtifactSchema } from '../seal/record.ts';
@@ -51,7 +52,10 @@ export interface BuildShelf extends CarriedBuilds {
    * Copies a sealed release of this fleet out as a directory `<build>` beneath `directory`, signed. An export that is
    * there already is answered as it is.
    */
-  export(from: { readonly release: SealedRelease; readonly plan: Plan }, directory: string): Promise<Outcome<string>>;
+  export(
+    from: { readonly release: SealedRelease; readonly plan: AnyPlan },
+    directory: string,
+  ): Promise<Outcome<string>>;
   /** Takes a build in that one of `builders` (raw public keys in base64) exported. A repeat changes nothing. */
   take(directory: string, builders: readonly string[]): Promise<Outcome<TakenBuild>>;
   /** A build that was taken in; `null` when none of that digest was. */

@@ -32,9 +32,10 @@ export interface SealedRelease {
   readonly build: Digest;
   readonly plan: Digest;
   readonly bindingDigest: Digest;
+  /** Of a static release: the digest of the plan's `site`. */
   readonly launchDigest: Digest;
   readonly revision: string;
-  /** What exec runs: the packaged file or the interpreter. */
+  /** What exec runs: the packaged file or the interpreter. Of a static release: the artifact that is served. */
   readonly executableDigest: Digest;
   /** The packaged entry of an interpreted program. */
   readonly entry: { readonly artifact: string; readonly path: string; readonly digest: Digest } | null;

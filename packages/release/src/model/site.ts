@@ -1,12 +1,29 @@
 import type { Plan } from './plan.ts';
 
 /** What only a target with a process has. */
-type OfProcess = 'launch' | 'health' | 'continuity' | 'state' | 'rehearsal' | 'capabilities' | 'rollout' | 'region';
+type OfProcess =
+  | 'launch'
+  | 'health'
+  | 'continuity'
+  | 'state'
+  | 'rehearsal'
+  | 'capabilities'
+  | 'rollout'
+  | 'region'
+  | 'transition';
 
 /** The plan of a static release: a sealed tree and no process. */
-export interface StaticPlan extends Omit<Plan, OfProcess> {
+export interface StaticPlan extends Omit<Plan, OfProcess | 'schema'> {
+  readonly schema: 'idunn.static-plan/v1';
   readonly site: SiteContract;
+  /** Declared so that `launch` can be read from either kind of plan. */
+  readonly launch?: never;
 }
+
+/** What is built and sealed. */
+export type AnyPlan = Plan | StaticPlan;
+
+export const isStaticPlan = (plan: AnyPlan): plan is StaticPlan => plan.schema === 'idunn.static-plan/v1';
 
 export interface SiteContract {
   /** The id of the `directory` artifact that is served. */

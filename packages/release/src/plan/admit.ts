@@ -58,7 +58,7 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
     not(['capability', index, 'name'], ['capabilities'], `the binding does not admit the capability "${name}"`);
   });
   checkService(asked, bound, not);
-  checkPlaces(asked, bound, not, faults);
+  if (recipe.static_release === undefined) checkPlaces(asked, bound, not, faults);
   checkProtocol(asked, bound, not);
   for (const measure of ['memory_bytes', 'processes', 'open_files', 'cpu_millis'] as const) {
     const least = recipe.capacity[measure];

@@ -6,6 +6,7 @@ import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { checkDevices, checkMounts } from './check-grants.ts';
 import { checkPorts } from './check-holding.ts';
+import { checkSitePlaces } from './check-site-places.ts';
 import { checkSteward } from './check-steward.ts';
 import { type HostFacts, hostProgramsOf } from './host-facts.ts';
 import { checkIdentity } from './identity.ts';
@@ -25,6 +26,7 @@ export function checkHost(
     ...checkSecrets(bound, host),
     ...checkSigner(bound, host),
     ...checkStateRoot(fleet, bound, host),
+    ...checkSitePlaces(fleet, bound, host),
     ...checkMounts(fleet, bound, host),
     ...checkDevices(bound, host),
     ...checkSteward(fleet, bound, host),

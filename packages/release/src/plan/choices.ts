@@ -1,8 +1,9 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { admitsPrebuilt, type PrebuiltTable } from '../binding/prebuilt.ts';
 import type { Binding } from '../binding/schema.ts';
-import type { ArtifactSpec, Plan } from '../model/plan.ts';
+import type { ArtifactSpec } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { BuildChoices } from '../ports/release-port.ts';
 
 /** What the binding does not admit of a request. It is asked before anything is fetched (F1). */
@@ -24,7 +25,12 @@ const waysOf = ({ upload, urls }: PrebuiltTable): string =>
  * A compiled plan under what its requester chose. What was not chosen anew is taken from the plan that served last, so
  * that a plain `up` afterwards changes nothing, and changed settings need no second upload.
  */
-export function withChoices(plan: Plan, binding: Binding, choices: BuildChoices, served: Plan | null): Outcome<Plan> {
+export function withChoices<P extends AnyPlan>(
+  plan: P,
+  binding: Binding,
+  choices: BuildChoices,
+  served: AnyPlan | null,
+): Outcome<P> {
   if (plan.prebuilt === undefined) {
     const cacheClearedBy = choices.clearCache ?? served?.cacheClearedBy;
     const isCached = plan.steps.some(({ cache }) => cache !== undefined);
@@ -46,18 +52,18 @@ export function withChoices(plan: Plan, binding: Binding, choices: BuildChoices,
 }
 
 /** What an earlier plan was brought, if it is of the same commit, recipe and authorized build as this one. */
-function prebuiltIn(earlier: Plan | null, plan: Plan): readonly PrebuiltArtifact[] {
-  const subjectOf = ({ source }: Plan): string =>
+function prebuiltIn(earlier: AnyPlan | null, plan: AnyPlan): readonly PrebuiltArtifact[] {
+  const subjectOf = ({ source }: AnyPlan): string =>
     `${source.commit} ${source.recipeDigest} ${source.authorization?.build ?? ''}`;
   return earlier !== null && subjectOf(earlier) === subjectOf(plan) ? (earlier.prebuilt?.artifacts ?? []) : [];
 }
 
 /** A sealed interpreter stays a pinned input. */
-export const toBring = ({ artifacts }: Plan): readonly ArtifactSpec[] =>
+export const toBring = ({ artifacts }: AnyPlan): readonly ArtifactSpec[] =>
   artifacts.filter(({ from }) => from === undefined);
 
 /** The refusal of a plan that lacks prebuilt artifacts. Such a plan can be shown, and says where the state is. */
-export function whyIncomplete(plan: Plan): Refusal | null {
+export function whyIncomplete(plan: AnyPlan): Refusal | null {
   const { target, source, prebuilt } = plan;
   if (prebuilt === undefined) return null;
   const missing = toBring(plan).filter(({ id }) => prebuilt.artifacts.every((one) => one.id !== id));
@@ -70,5 +76,5 @@ export function whyIncomplete(plan: Plan): Refusal | null {
 }
 
 /** Nothing was brought, and the authorization names a build: another fleet's export of it may be here. */
-export const awaitsCarriedBuild = ({ source, prebuilt }: Plan): boolean =>
+export const awaitsCarriedBuild = ({ source, prebuilt }: AnyPlan): boolean =>
   prebuilt?.artifacts.length === 0 && (source.authorization?.build ?? null) !== null;

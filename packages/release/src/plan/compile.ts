@@ -1,4 +1,4 @@
-import { type Digest, digestJson, type Outcome, ok } from '@idunn/kernel';
+import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
@@ -15,6 +15,7 @@ import {
   startKindOf,
 } from '../model/plan.ts';
 import type { SecretGrant } from '../model/secret.ts';
+import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
@@ -32,6 +33,7 @@ import { compileRegion } from './region.ts';
 import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
+import { checkCarry, checkKind, compileSite } from './site.ts';
 import { checkTransition, compileTransition } from './transition.ts';
 
 export interface PlanInputs {
@@ -43,17 +45,32 @@ export interface PlanInputs {
   readonly hostFacts: HostFacts;
 }
 
-/** Recipe, binding and facts, compiled and frozen; refused with every fault of both files at once. */
+/** The plan of a service; a static release is refused. */
 export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
+  const compiled = compileAnyPlan(inputs);
+  return compiled.ok ? servicePlan(compiled.value) : compiled;
+}
+
+/** For whatever needs a process or its state. */
+export const servicePlan = (plan: AnyPlan): Outcome<Plan> =>
+  isStaticPlan(plan)
+    ? refused(refusal('not-a-service', `${plan.target} is a static release: it has no process and no state.`))
+    : ok(plan);
+
+/** Recipe, binding and facts, compiled and frozen; refused with every fault of both files at once. */
+export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const { fleet, machine, binding: bound, facts } = inputs;
   // A manager makes the control groups, whether or not the daemon could.
   const hostFacts = isManaged(bound.binding) ? { ...inputs.hostFacts, endsProvable: true } : inputs.hostFacts;
   const { prebuilt } = bound.binding;
   const asked = prebuilt === undefined ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
   if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
+  const unlike = checkKind(asked, bound);
+  if (unlike.length > 0) return refusedFaults(unlike);
   const faults: readonly ConfigFault[] = [
     ...checkHost(fleet, bound, machine, hostFacts),
     ...checkAdmission(asked, bound),
+    ...checkCarry(asked, bound),
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
     ...checkTransition(asked, bound),
@@ -62,8 +79,15 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
   if (faults.length > 0) return refusedFaults(faults);
   const { recipe } = asked;
   const { binding } = bound;
-  // Parsing refuses a recipe without health (F23); admission, a binding without a signer.
-  if (recipe.health === undefined || hostFacts.signer.kind !== 'seen') throw new TypeError('an unchecked recipe');
+  const common = compileCommon(inputs, recipe);
+  const { runners } = common;
+  if (recipe.static_release !== undefined) {
+    const site = compileSite(fleet, recipe.static_release, binding);
+    const unasked = unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ runners })));
+    return ok({ schema: 'idunn.static-plan/v1', ...common, site, ...unasked });
+  }
+  // Parsing refuses a recipe without health (F23).
+  if (recipe.health === undefined) throw new TypeError('an unchecked recipe');
   const managed = compileManager({ fleet, bound, asked, host: hostFacts });
   const launch = { ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed };
   const health = compileHealth(recipe.health, launch, binding);
@@ -74,36 +98,45 @@ export function compilePlan(inputs: PlanInputs): Outcome<Plan> {
   const rehearsal = startKindOf({ health, state }) === 'gated' ? compileRehearsal(binding) : null;
   const exposed = rehearsal === null ? [] : checkRehearsal(bound, launch, state, hostFacts);
   if (exposed.length > 0) return refusedFaults(exposed);
-  const runners = compileRunners(recipe, binding);
   return ok({
     schema: 'idunn.plan/v1',
+    ...common,
+    launch,
+    health,
+    continuity: { failedAfterMs: binding.continuity.failed_after_ms ?? null },
+    state,
+    ...compileTransition(recipe, binding, hostFacts),
+    rehearsal,
+    capabilities: recipe.capability,
+    rollout,
+    ...compileRegion(binding),
+    ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
+  });
+}
+
+/** What the plan of a service and that of a static release both have. */
+function compileCommon({ fleet, machine, binding: bound, facts, hostFacts }: PlanInputs, recipe: Recipe) {
+  const { binding } = bound;
+  const { prebuilt } = binding;
+  if (hostFacts.signer.kind !== 'seen') throw new TypeError('an unchecked signer');
+  return {
     fleet: fleet.id,
     machine,
     target: binding.target,
     source: facts,
     bindingDigest: bound.digest,
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
-    runners,
+    runners: compileRunners(recipe, binding),
     steps: recipe.step.map((step) => compileStep(step, binding)),
     artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding)],
-    launch,
-    health,
-    continuity: { failedAfterMs: binding.continuity.failed_after_ms ?? null },
     steward: compileSteward(binding),
-    state,
-    ...compileTransition(recipe, binding, hostFacts),
-    rehearsal,
     route: compileRoute(bound, recipe.service?.protocol),
-    capabilities: recipe.capability,
-    rollout,
     deadlines: compileDeadlines(binding),
     drainMs: binding.rollout.drain_ms,
     retainReleases: binding.retention.releases,
     signer: hostFacts.signer.value,
     ...(prebuilt === undefined ? {} : { prebuilt: { maxBytes: prebuilt.max_bytes, artifacts: [] } }),
-    ...compileRegion(binding),
-    ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
-  });
+  };
 }
 
 /** What only the steps need is not asked of a binding under which none runs. */
@@ -135,7 +168,7 @@ function unaskedIn(
 }
 
 /** The plan's content address. */
-export const planDigest = (plan: Plan): Digest => digestJson(plan);
+export const planDigest = (plan: AnyPlan): Digest => digestJson(plan);
 
 function sealedInterpreter(recipe: Recipe, binding: Binding): ArtifactSpec[] {
   const name = recipe.service?.interpreter;

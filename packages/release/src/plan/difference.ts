@@ -1,4 +1,5 @@
-import type { LaunchValue, Plan } from '../model/plan.ts';
+import type { LaunchContract, LaunchValue } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 
 /** One setting that differs between two plans. `null`: that plan does not have it. */
 export interface PlanChange {
@@ -8,9 +9,9 @@ export interface PlanChange {
 }
 
 /** The binding's own digest differs whenever any of its settings does, so it is told only if nothing else is. */
-export function planChanges(before: Plan, after: Plan): readonly PlanChange[] {
+export function planChanges(before: AnyPlan, after: AnyPlan): readonly PlanChange[] {
   const hidden = new Set(
-    [before, after].flatMap(({ launch }) => launch.secrets.flatMap(({ variables = [] }) => variables)),
+    [before, after].flatMap(({ launch }) => (launch?.secrets ?? []).flatMap(({ variables = [] }) => variables)),
   );
   const [old, next] = [settingsOf(before, hidden), settingsOf(after, hidden)];
   const changes = [...new Set([...next.keys(), ...old.keys()])]
@@ -24,9 +25,9 @@ export function planChanges(before: Plan, after: Plan): readonly PlanChange[] {
  * Every field of a plan by its path, so that a new field is compared without a line here. A variable in `hidden` is a
  * secret in one of the two plans, so its plain value in the other is not shown (F30).
  */
-function settingsOf(plan: Plan, hidden: ReadonlySet<string>): ReadonlyMap<string, string> {
+function settingsOf(plan: AnyPlan, hidden: ReadonlySet<string>): ReadonlyMap<string, string> {
   const { source, launch, signer, bindingDigest: _binding, unasked: _unasked, ...rest } = plan;
-  const { environment, secrets, companions = [], ...program } = launch;
+  const { environment = {}, secrets = [], companions = [], ...program }: Partial<LaunchContract> = launch ?? {};
   const { commit, origin, ref, minimumRevision, recipePath, lfsPointers, authorization } = source;
   const settings = {
     commit,

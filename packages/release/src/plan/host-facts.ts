@@ -6,6 +6,7 @@ import type { Binding } from '../binding/schema.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { readersOf } from '../fleet/readers.ts';
 import type { ListenAddress } from '../model/plan.ts';
+import { siteDirectories } from './site-places.ts';
 
 /** What planning has to know about the machine, asked before anything is fetched (F1). Absolute paths. */
 export interface HostQuestions {
@@ -87,6 +88,7 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
   const stewards = all.flatMap(({ steward }) => (steward === undefined ? [] : [dirname(steward.store)]));
   const alone = binding.state === undefined && binding.steward === undefined && mounts.length === 0;
   const roots = alone ? [] : [...all.flatMap(({ state }) => state?.root ?? []), ...stewards];
+  const around = alone ? [] : [...roots, ...Object.values(fleet.directories), fleet.root];
   return {
     target: binding.target,
     interpreters: Object.values(binding.interpreter).flatMap(({ path }) => path ?? []),
@@ -95,7 +97,7 @@ export function hostQuestions(fleet: Fleet, { binding }: BindingDocument): HostQ
       ...Object.values(binding.secret).flatMap(({ command }) => command?.[0] ?? []),
     ],
     secrets: Object.values(binding.secret).flatMap(({ file }) => file ?? []),
-    directories: alone ? [] : [...roots, ...Object.values(fleet.directories), fleet.root],
+    directories: [...new Set([...around, ...siteDirectories(fleet, binding)])],
     mounts,
     devices: confined.flatMap(({ devices }) => devices),
     disk: binding.state?.root ?? fleet.directories.releases,

@@ -1,8 +1,8 @@
 import { digestJson } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference, type SecretReference } from '../binding/secrets.ts';
-import type { Plan } from '../model/plan.ts';
 import type { SecretGrant } from '../model/secret.ts';
+import type { AnyPlan } from '../model/site.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;
 
@@ -60,8 +60,8 @@ export function stillGrantsSecret(binding: Binding, secret: SecretGrant): boolea
 }
 
 /** The secrets of a plan's service and build steps. */
-export const plannedSecrets = ({ launch, runners }: Pick<Plan, 'launch' | 'runners'>): readonly SecretGrant[] => [
-  ...launch.secrets,
+export const plannedSecrets = ({ launch, runners }: Pick<AnyPlan, 'launch' | 'runners'>): readonly SecretGrant[] => [
+  ...(launch?.secrets ?? []),
   ...Object.values(runners).flatMap(({ secrets = [] }) => secrets),
 ];
 

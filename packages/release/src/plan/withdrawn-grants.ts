@@ -2,17 +2,20 @@ import { isDeepStrictEqual as isEqual } from 'node:util';
 import type { BindingDocument } from '../binding/parse.ts';
 import { admitsPrebuilt } from '../binding/prebuilt.ts';
 import type { Binding } from '../binding/schema.ts';
+import { isStaticBinding } from '../binding/static.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { type Plan, programsOf } from '../model/plan.ts';
 import type { SecretGrant } from '../model/secret.ts';
+import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import type { HostFacts } from './host-facts.ts';
 import { checkIdentity, compileIdentity } from './identity.ts';
 import { stillGrantsManager } from './managers/managers.ts';
 import { compileRoute } from './route.ts';
 import { stillGrantsSecret } from './secrets.ts';
+import { sitePlaces } from './site-places.ts';
 
 /** A place in the binding, whether it still grants what the release uses, and what that is. */
 type Grant = readonly [path: Path, holds: boolean, used: string];
@@ -22,7 +25,7 @@ type Grant = readonly [path: Path, holds: boolean, used: string];
  * deadline or hold time comes back with its plan. What only the build used is not looked at.
  */
 export function withdrawnGrants(
-  plan: Plan,
+  plan: AnyPlan,
   fleet: Fleet,
   bound: BindingDocument,
   host: HostFacts,
@@ -31,8 +34,13 @@ export function withdrawnGrants(
   if (unusable.length > 0) return unusable;
   const { binding, document } = bound;
   const grants = [
-    ...launchGrants(plan, binding, host),
-    ...placeGrants(plan, fleet, binding),
+    ...(isStaticPlan(plan)
+      ? siteGrants(plan, fleet, binding)
+      : [
+          ...launchGrants(plan, binding, host),
+          ...placeGrants(plan, fleet, binding),
+          ...processControls(plan, binding),
+        ]),
     ...routeGrants(plan, bound),
     ...controls(plan, binding),
   ];
@@ -106,7 +114,23 @@ function placeGrants(
   ];
 }
 
-function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Grant[] {
+function siteGrants({ machine, site }: StaticPlan, fleet: Fleet, binding: Binding): readonly Grant[] {
+  if (!isStaticBinding(binding)) return [[['workload', 'driver'], false, 'is a static release']];
+  const { releaseRoot, currentLink } = sitePlaces(fleet, binding);
+  const { carry } = site;
+  return [
+    [['node'], binding.node === machine, `is served on ${machine}`],
+    [['workload', 'release_root'], releaseRoot === site.releaseRoot, `lies in ${site.releaseRoot}`],
+    [['workload', 'current_link'], currentLink === site.currentLink, `is linked at ${site.currentLink}`],
+    [
+      ['workload', 'carry'],
+      carry === null || carry.source === binding.workload.carry?.source,
+      `carries ${carry?.source}`,
+    ],
+  ];
+}
+
+function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly Grant[] {
   const route = compileRoute(bound, undefined);
   if (used === null || route === null) {
     return [[['route'], used === route, used === null ? 'has no route' : 'has a route']];
@@ -144,7 +168,7 @@ function routeGrants({ route: used }: Plan, bound: BindingDocument): readonly Gr
 }
 
 /** An old plan must not get round a control that the binding has gained since. */
-function controls({ source, steward, rollout, prebuilt, region }: Plan, binding: Binding): readonly Grant[] {
+function controls({ source, steward, prebuilt }: AnyPlan, binding: Binding): readonly Grant[] {
   const { selection, authorizers } = binding.source;
   const signer = source.authorization?.publicKey;
   return [
@@ -165,6 +189,12 @@ function controls({ source, steward, rollout, prebuilt, region }: Plan, binding:
       binding.steward === undefined || isEqual(steward, { ...binding.steward }),
       'would not obey this steward’s freeze',
     ],
+  ];
+}
+
+function processControls({ rollout, region }: Plan, binding: Binding): readonly Grant[] {
+  return [
+    [['workload', 'driver'], !isStaticBinding(binding), 'is a service'],
     [
       ['rollout', 'strategy'],
       binding.rollout.strategy !== 'stop-then-start' || rollout.strategy === 'stop-then-start',

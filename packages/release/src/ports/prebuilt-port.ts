@@ -1,11 +1,11 @@
 import type { Outcome } from '@idunn/kernel';
-import type { Plan } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from './source-port.ts';
 
 export interface PrebuiltRequest {
-  readonly plan: Plan;
+  readonly plan: AnyPlan;
   readonly artifact: PrebuiltArtifact;
   readonly stage: StageId;
 }
@@ -19,7 +19,7 @@ export interface PrebuiltPort {
   /** Takes the artifact from a release that was made of the same file. */
   copy(request: PrebuiltRequest, release: SealedRelease): Promise<Outcome<'copied'>>;
   /** Deletes the uploads of a plan, which its release now holds. */
-  forget(plan: Plan): Promise<void>;
+  forget(plan: AnyPlan): Promise<void>;
   /** Deletes the uploads that no deployment came for. */
   sweep(): Promise<void>;
 }

@@ -2,13 +2,14 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { Plan } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 
 /** Progress of long work, for people; never an input of a decision. */
 export type ReleaseProgress = (note: { readonly step: string; readonly text: string }) => void;
 
 /** A compiled plan, and how long its source was fetched over the network (left out of Idunn's own share). */
-export interface Planned {
-  readonly plan: Plan;
+export interface Planned<P extends AnyPlan = Plan> {
+  readonly plan: P;
   readonly fetchMs: number;
 }
 
@@ -26,7 +27,7 @@ export interface PlanOrder {
   /** For an adoption: the program that listens on the route's ports will have ended before the deployment. */
   readonly portsTaken?: true;
   /** For a rollback: this plan is answered if its release is intact (F13) and the binding still grants what it uses. */
-  readonly retained?: { readonly plan: Plan; readonly release: Digest };
+  readonly retained?: { readonly plan: AnyPlan; readonly release: Digest };
 }
 
 /** Asked before a release is deleted, with its completion record if it has one. The release stays unless it agrees. */
@@ -39,18 +40,20 @@ export type BeforeCollect = (release: Digest, sealed: SealedRelease | null) => P
 export interface ReleasePort {
   /** Resolves the ref, proves the facts and compiles the plan. Touches nothing but the object cache. */
   plan(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>>;
+  /** The same for a target of either kind; `plan` refuses a static release. */
+  planAny?(request: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>>;
   /**
    * Copies the exact tree and the pinned inputs to the authority's stage and verifies them; answers the tree's
    * digest, and how long inputs were fetched over the network (left out of Idunn's own share).
    */
   materialize(
-    plan: Plan,
+    plan: AnyPlan,
     signal: AbortSignal,
     progress: ReleaseProgress,
   ): Promise<Outcome<{ readonly stage: Digest; readonly fetchMs: number }>>;
   /** Runs the steps, digests and installs the artifacts, signs provenance, and writes the completion record last. */
   seal(
-    plan: Plan,
+    plan: AnyPlan,
     signal: AbortSignal,
     progress: ReleaseProgress,
   ): Promise<Outcome<SealedRelease & { readonly stepsMs: number }>>;

@@ -1,9 +1,10 @@
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { Plan, PlannedStep, RunnerGrant, StepCaching } from '../model/plan.ts';
+import type { PlannedStep, RunnerGrant, StepCaching } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from './source-port.ts';
 
 export interface CachedStep {
-  readonly plan: Plan;
+  readonly plan: AnyPlan;
   readonly step: PlannedStep & { readonly cache: StepCaching };
   readonly grant: RunnerGrant;
   /** The stage of the build: the inputs are read from it, and the outputs put into it. */
@@ -26,5 +27,5 @@ export interface StepCachePort {
   /** `bypassed` says why the step must run as an ordinary one in this tree. */
   look(cached: CachedStep): Promise<Outcome<StepLookup | { readonly bypassed: string }>>;
   /** Brings the target's entries within the plan's limits. */
-  evict(plan: Plan): Promise<void>;
+  evict(plan: AnyPlan): Promise<void>;
 }

@@ -7,7 +7,7 @@ import { download } from '../adapters/https-inputs.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
 import type { Directories } from '../fleet/directories.ts';
 import { migrationRuns } from '../model/migration.ts';
-import type { Plan } from '../model/plan.ts';
+import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { PrebuiltPort, PrebuiltRequest } from '../ports/prebuilt-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { sweepUploads, uploadedFile } from './uploads.ts';
@@ -75,11 +75,14 @@ export function createPrebuiltFiles({ directories, stages, clock, ca }: Prebuilt
   };
 }
 
-const limitOf = ({ prebuilt }: Plan): number => prebuilt?.maxBytes ?? 0;
+const limitOf = ({ prebuilt }: AnyPlan): number => prebuilt?.maxBytes ?? 0;
 
 /** The paths in an artifact that the service, its companions, jobs and migrations are started from. */
-const programsIn = (plan: Plan, id: string): readonly string[] =>
-  [plan.launch, ...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? []), ...migrationRuns(plan)]
+const programsIn = (plan: AnyPlan, id: string): readonly string[] =>
+  (isStaticPlan(plan)
+    ? []
+    : [plan.launch, ...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? []), ...migrationRuns(plan)]
+  )
     .flatMap(({ program }) => (program.kind === 'image' ? [] : [program.kind === 'artifact' ? program : program.entry]))
     .flatMap(({ artifact, path }) => (artifact === id ? path : []));
 

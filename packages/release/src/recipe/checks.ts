@@ -6,6 +6,7 @@ import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { checkAttended } from './check-attended.ts';
 import { checkImage } from './check-image.ts';
 import { checkMigrations } from './check-migrations.ts';
+import { checkStatic } from './check-static.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
 /** What must hold between fields. A field that is itself faulty is left out, so nothing is said twice. */
@@ -67,7 +68,7 @@ function checkProduct(document: Document, recipe: Sections<RecipeShape>): Config
   if (asked('static_release')) {
     return asked('service')
       ? [faultAt(document, ['static_release'], 'invalid-value', 'a recipe has [service] or [static_release], not both')]
-      : [];
+      : checkStatic(document, recipe);
   }
   const faults: ConfigFault[] = [];
   if (!asked('service')) faults.push(faultAt(document, ['service'], 'missing-field', '[service] is missing'));

@@ -111,7 +111,6 @@ test('I11: an input is https without credentials, an environment name is never o
 });
 
 const asks: Readonly<Record<string, string>> = {
-  static_release: '[static_release]\nartifact = "server"\n',
   'runner.*.network': '[runner.net]\nprograms = ["node"]\nnetwork = "registry"\n',
   'dependency.*': '[[dependency]]\nkind = "required"\ncapability = "clock"\nschema = "clock/1"\n',
   ordering: '[ordering]\nafter = ["almanac"]\n',
@@ -136,7 +135,7 @@ for (const { at, feature } of unsupportedInRecipe) {
     // It is the vocabulary all the same: nothing of it is unknown or malformed.
     assert.deepEqual(
       found.filter(({ code }) => code !== 'feature-not-yet-supported').map(({ code, field }) => `${code} ${field}`),
-      at[0] === 'static_release' ? ['invalid-value static_release'] : [],
+      [],
     );
   });
 }

@@ -200,7 +200,7 @@ export const recipeShape = {
   service: service.optional(),
   process: z.array(companion).max(COMPANION_LIMIT).optional(),
   job: z.array(job).max(JOB_LIMIT).optional(),
-  static_release: z.strictObject({ artifact: id }).optional(),
+  static_release: z.strictObject({ artifact: id, fallback: relativePath.optional() }).optional(),
   health: health.optional(),
   state: state.optional(),
   migration: list(migration),

@@ -1,7 +1,8 @@
 import { canonicalJson, type Digest, type SigningKey, signEnvelope } from '@idunn/kernel';
 import { z } from 'zod';
-import { type Plan, programsOf } from '../model/plan.ts';
+import { programsOf } from '../model/plan.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
 
 /** What was seen while the steps ran. */
@@ -26,8 +27,9 @@ const REUSED = 'reused result of step ';
 
 const hex = (digest: string): string => digest.slice('sha256:'.length);
 
-function namedImage({ launch: { program } }: Plan): { name: string; digest: { sha256: string } }[] {
-  if (program.kind !== 'image' || typeof program.image !== 'string') return [];
+function namedImage({ launch }: AnyPlan): { name: string; digest: { sha256: string } }[] {
+  const program = launch?.program;
+  if (program?.kind !== 'image' || typeof program.image !== 'string') return [];
   const [name = '', digest = ''] = program.image.split('@');
   return [{ name, digest: { sha256: hex(digest) } }];
 }
@@ -37,7 +39,7 @@ function namedImage({ launch: { program } }: Plan): { name: string; digest: { sh
  * to check one. It holds no time: the same plan and bytes give the same statement.
  */
 export function provenanceStatement(
-  plan: Plan,
+  plan: AnyPlan,
   artifacts: readonly SealedArtifact[],
   { lockfiles, contacted, carried, reused = {} }: BuildObservations = NOTHING_OBSERVED,
 ) {
@@ -46,7 +48,9 @@ export function provenanceStatement(
     name: `${STEP}${step}`,
     annotations: { contacted: places },
   }));
-  const interpreters = programsOf(launch).filter((program) => program.kind === 'interpreter');
+  const interpreters = (launch === undefined ? [] : programsOf(launch)).filter(
+    (program) => program.kind === 'interpreter',
+  );
   return {
     _type: 'https://in-toto.io/Statement/v1',
     subject: artifacts
@@ -119,7 +123,7 @@ export function provenanceStatement(
 
 /** The signed statement as the text of `provenance.json`. */
 export function signedProvenance(
-  plan: Plan,
+  plan: AnyPlan,
   artifacts: readonly SealedArtifact[],
   key: SigningKey,
   observed: BuildObservations = NOTHING_OBSERVED,
@@ -147,7 +151,7 @@ const observedSchema = z.object({
  * What a statement says was seen while it was built, which no plan tells. The rest of a statement is held against its
  * plan; these are the builder's word.
  */
-export function observationsOf(statement: unknown, { runners, steps }: Plan): BuildObservations {
+export function observationsOf(statement: unknown, { runners, steps }: AnyPlan): BuildObservations {
   const read = observedSchema.safeParse(statement);
   if (!read.success) return NOTHING_OBSERVED;
   const { buildDefinition, runDetails } = read.data.predicate;

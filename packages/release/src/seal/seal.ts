@@ -4,6 +4,7 @@ import { companionLaunch } from '../model/companion.ts';
 import { migrationRuns } from '../model/migration.ts';
 import { type ImageProgram, type LaunchProgram, type Plan } from '../model/plan.ts';
 import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
 
 /** What a build is made of. Nothing of a fleet, machine, binding or origin is in it. */
@@ -22,7 +23,7 @@ export interface BuildContent {
   readonly artifacts: readonly Pick<SealedArtifact, 'id' | 'kind' | 'digest'>[];
 }
 
-export function buildContent({ source, inputs, steps }: Plan, artifacts: readonly SealedArtifact[]): BuildContent {
+export function buildContent({ source, inputs, steps }: AnyPlan, artifacts: readonly SealedArtifact[]): BuildContent {
   return {
     schema: 'idunn.build/v1',
     source: { objectFormat: source.objectFormat, commit: source.commit, tree: source.tree },
@@ -34,29 +35,25 @@ export function buildContent({ source, inputs, steps }: Plan, artifacts: readonl
 }
 
 /** The build's content address: the same commit that gives the same bytes is the same build everywhere. */
-export const buildDigest = (plan: Plan, artifacts: readonly SealedArtifact[]): Digest =>
+export const buildDigest = (plan: AnyPlan, artifacts: readonly SealedArtifact[]): Digest =>
   digestJson(buildContent(plan, artifacts));
 
 /** Build + binding + launch contract as one record, named by its own digest. */
 export function sealRelease(
-  plan: Plan,
+  plan: AnyPlan,
   artifacts: readonly SealedArtifact[],
   provenance: string,
   sealedBy: string,
 ): Outcome<SealedRelease> {
-  const program = sealedProgram(plan, artifacts);
+  const program = isStaticPlan(plan) ? sealedSite(plan, artifacts) : sealedPrograms(plan, artifacts);
   if (!program.ok) return program;
-  for (const companion of [...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? []), ...migrationRuns(plan)]) {
-    const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
-    if (!found.ok) return found;
-  }
   const record: Omit<SealedRelease, 'release'> = {
     schema: 'idunn.sealed-release/v1',
     target: plan.target,
     build: buildDigest(plan, artifacts),
     plan: planDigest(plan),
     bindingDigest: plan.bindingDigest,
-    launchDigest: digestJson(plan.launch),
+    launchDigest: launchDigest(plan),
     revision: plan.source.commit,
     ...program.value,
     artifacts,
@@ -72,6 +69,31 @@ export function releaseDigest(release: SealedRelease): Digest {
 }
 
 type SealedProgram = Pick<SealedRelease, 'executableDigest' | 'entry'>;
+
+export const launchDigest = (plan: AnyPlan): Digest => digestJson(isStaticPlan(plan) ? plan.site : plan.launch);
+
+function sealedPrograms(plan: Plan, artifacts: readonly SealedArtifact[]): Outcome<SealedProgram> {
+  const program = sealedProgram(plan, artifacts);
+  if (!program.ok) return program;
+  for (const companion of [...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? []), ...migrationRuns(plan)]) {
+    const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
+    if (!found.ok) return found;
+  }
+  return program;
+}
+
+/** A static release has no health check, so a build that left nothing to serve is stopped here. */
+function sealedSite({ site }: StaticPlan, artifacts: readonly SealedArtifact[]): Outcome<SealedProgram> {
+  const served = artifacts.find(({ id }) => id === site.artifact);
+  if (served === undefined || served.files.length === 0) {
+    return refused(refusal('site-incomplete', `The artifact ${site.artifact} holds no file.`));
+  }
+  if (site.fallback !== null && regularFile(served.files, site.fallback) === null) {
+    const reason = `The artifact ${site.artifact} has no file ${site.fallback}, which static_release.fallback names.`;
+    return refused(refusal('site-incomplete', reason));
+  }
+  return ok({ executableDigest: served.digest, entry: null });
+}
 
 /** What will be exec'd, found among the sealed bytes (I2): of a start script both itself and what it turns into. */
 export function sealedProgram(

@@ -3,8 +3,9 @@ import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { type ConfigFault, faultsOf } from '../configuration/fault.ts';
 import { bindTogether, type Fleet } from '../fleet/fleet.ts';
 import { type StartKind, startKindOf } from '../model/plan.ts';
+import { isStaticPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
-import { compilePlan } from '../plan/compile.ts';
+import { compileAnyPlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
@@ -18,7 +19,7 @@ export interface DraftFile {
 /** What a pair of files that may not be written yet would come to on this machine. */
 export interface DraftAnswer {
   readonly faults: readonly ConfigFault[];
-  /** `null` while there are faults. */
+  /** `null` while there are faults, and for a static release. */
   readonly start: StartKind | null;
 }
 
@@ -42,7 +43,7 @@ export async function checkDraft(
   const others = [...fleet.bindings.values()].filter((other) => other.binding.target !== target);
   const { faults } = bindTogether([...others, binding.value]);
   if (faults.length > 0) return { faults, start: null };
-  const planned = compilePlan({
+  const planned = compileAnyPlan({
     fleet: around,
     machine,
     binding: binding.value,
@@ -51,7 +52,7 @@ export async function checkDraft(
     hostFacts: { ...(await host.look(hostQuestions(around, binding.value))), signer: GRANTED_SIGNER },
   });
   return planned.ok
-    ? { faults: [], start: startKindOf(planned.value) }
+    ? { faults: [], start: isStaticPlan(planned.value) ? null : startKindOf(planned.value) }
     : { faults: faultsOf(planned.refusal), start: null };
 }
 

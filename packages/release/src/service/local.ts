@@ -65,7 +65,7 @@ export async function loadReleaseMover(options: LocalReleaseOptions): Promise<Re
 }
 
 /** The release room on this machine's own disk. */
-export function createLocalReleaseService(options: LocalReleaseOptions): ReleasePort {
+export function createLocalReleaseService(options: LocalReleaseOptions): Required<ReleasePort> {
   const { directories, machine, ids, clock, uid, ca } = options;
   const stages = stagesDirectory(directories.cache);
   const { digests = createDigestMemo(clock) } = options;

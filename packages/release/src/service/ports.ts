@@ -3,7 +3,7 @@ import type { AuthorizationBook } from '../authorization/book.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import type { Plan } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { InputPort } from '../ports/input-port.ts';
 import type { PrebuiltPort } from '../ports/prebuilt-port.ts';
@@ -22,7 +22,7 @@ export interface ReleaseServicePorts {
   readonly prebuilt: PrebuiltPort;
   readonly stepCache: StepCachePort;
   /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
-  readonly served: (target: string) => Promise<{ readonly plan: Plan; readonly release: Digest } | null>;
+  readonly served: (target: string) => Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;
   readonly host: HostPort;
   readonly stages: StagePort;
   readonly releases: ReleaseStorePort;

@@ -1,7 +1,8 @@
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import type { ArtifactSpec, Plan } from '../model/plan.ts';
+import type { ArtifactSpec } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import { whyIncomplete } from '../plan/choices.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -9,13 +10,13 @@ import type { ReleaseServicePorts } from './ports.ts';
 import { NO_STEPS, type StepsRun } from './steps.ts';
 
 /** Where a plan's artifacts are in its stage. Prebuilt ones lie side by side, whatever paths the recipe gives. */
-export const stagedArtifacts = ({ artifacts, prebuilt }: Plan): readonly ArtifactSpec[] =>
+export const stagedArtifacts = ({ artifacts, prebuilt }: AnyPlan): readonly ArtifactSpec[] =>
   artifacts.map((spec) => (prebuilt === undefined || spec.from !== undefined ? spec : { ...spec, path: spec.id }));
 
 /** Fetches the files of a plan's prebuilt artifacts into its stage. Answers how long a network was waited for. */
 export async function fetchPrebuilt(
   ports: ReleaseServicePorts,
-  plan: Plan,
+  plan: AnyPlan,
   stage: StageId,
   signal: AbortSignal,
   progress: ReleaseProgress,
@@ -39,7 +40,7 @@ export async function fetchPrebuilt(
 /** Takes the place of the steps. */
 export async function placePrebuilt(
   ports: ReleaseServicePorts,
-  plan: Plan,
+  plan: AnyPlan,
   stage: StageId,
   signal: AbortSignal,
   progress: ReleaseProgress,
@@ -64,7 +65,7 @@ export async function placePrebuilt(
  */
 async function releaseWith(
   ports: ReleaseServicePorts,
-  plan: Plan,
+  plan: AnyPlan,
   { id, sha256 }: PrebuiltArtifact,
 ): Promise<SealedRelease | null> {
   const served = await ports.served(plan.target);

@@ -1,7 +1,7 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { faultsRefusal } from '../configuration/fault.ts';
-import type { Plan } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
 import type { Planned, PlanOrder } from '../ports/release-port.ts';
@@ -16,7 +16,7 @@ export async function checkRetained(
   ports: ReleaseServicePorts,
   { plan, release }: NonNullable<PlanOrder['retained']>,
   resolve: (request: SourceRequest) => Promise<Outcome<unknown>>,
-): Promise<Outcome<Planned>> {
+): Promise<Outcome<Planned<AnyPlan>>> {
   const { target, source } = plan;
   const fleet = ports.fleet();
   const bound = fleet.bindings.get(target);
@@ -35,7 +35,7 @@ export async function checkRetained(
   const host = await ports.host.look(hostQuestions(fleet, bound));
   const resealing = (why: Refusal): Outcome<never> => refused({ ...why, remedy: `Seal its commit again: ${rebuild}` });
   // No edit of the binding brings a signer back, so this is told first.
-  const rotated = otherSigner(plan, host);
+  const rotated = plan.launch === undefined ? null : otherSigner(plan, host);
   if (rotated !== null) return resealing(rotated);
   const faults = withdrawnGrants(plan, fleet, bound, host);
   if (faults.length > 0) {
@@ -52,18 +52,21 @@ export async function checkRetained(
 }
 
 /** The origin is asked only if the binding has moved it, its ref or its minimum revision since the plan. */
-function isProven(facts: Plan['source'], { origin, ref, push, minimum_revision: minimum }: Binding['source']): boolean {
+function isProven(
+  facts: AnyPlan['source'],
+  { origin, ref, push, minimum_revision: minimum }: Binding['source'],
+): boolean {
   const isAdmitted = facts.origin === PUSHED_ORIGIN ? push === true : facts.origin === origin && facts.ref === ref;
   return isAdmitted && [facts.minimumRevision, facts.commit].includes(minimum);
 }
 
-function otherInterpreter({ launch }: Plan, host: HostFacts): Refusal | null {
-  const path = changedInterpreter(launch, host.interpreters);
+function otherInterpreter({ launch }: AnyPlan, host: HostFacts): Refusal | null {
+  const path = launch === undefined ? undefined : changedInterpreter(launch, host.interpreters);
   if (path === undefined) return null;
   return refusal('interpreter-changed', `${path} is not the interpreter that the release was sealed with.`);
 }
 
-function otherSigner({ target, signer }: Plan, host: HostFacts): Refusal | null {
+function otherSigner({ target, signer }: AnyPlan, host: HostFacts): Refusal | null {
   if (host.signer.kind === 'seen' && host.signer.value.keyId === signer.keyId) return null;
   const why = host.signer.kind === 'unknown' ? `cannot be read: ${host.signer.because}` : 'was replaced since the seal';
   return refusal('grant-withdrawn', `The signer of ${target} ${why}.`);

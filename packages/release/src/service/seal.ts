@@ -1,7 +1,7 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { checkAuthorizedBuild, verifyAuthorization } from '../authorization/frozen.ts';
-import type { Plan } from '../model/plan.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import { awaitsCarriedBuild } from '../plan/choices.ts';
 import { planDigest } from '../plan/compile.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
@@ -28,7 +28,7 @@ type Sealed = SealedRelease & { readonly stepsMs: number };
  */
 export async function seal(
   ports: SealContext,
-  plan: Plan,
+  plan: AnyPlan,
   stage: StageId,
   signal: AbortSignal,
   progress: ReleaseProgress,
@@ -75,7 +75,7 @@ export async function seal(
  * The same plan, already sealed: verified and returned, or refused when it was altered; never quietly made again over
  * a live one.
  */
-async function sealedBefore(ports: SealContext, plan: Plan): Promise<Outcome<Sealed> | null> {
+async function sealedBefore(ports: SealContext, plan: AnyPlan): Promise<Outcome<Sealed> | null> {
   const release = await ports.releases.sealedUnder(planDigest(plan));
   if (release === null) return null;
   await ports.collector.hold(plan.target, release);
@@ -87,7 +87,7 @@ async function sealedBefore(ports: SealContext, plan: Plan): Promise<Outcome<Sea
 /** What a profile's steps fetch is pinned by a file of the exact tree; read before any step could change it. */
 async function lockfilesOf(
   ports: ReleaseServicePorts,
-  { runners }: Plan,
+  { runners }: AnyPlan,
   stage: StageId,
 ): Promise<Outcome<Record<string, Digest>>> {
   const digests: Record<string, Digest> = {};
@@ -109,7 +109,7 @@ async function lockfilesOf(
  */
 async function carriedBuild(
   ports: ReleaseServicePorts,
-  plan: Plan,
+  plan: AnyPlan,
   stage: StageId,
   progress: ReleaseProgress,
 ): Promise<Outcome<Digest | null>> {
@@ -123,7 +123,7 @@ async function carriedBuild(
 
 async function sealArtifacts(
   ports: ReleaseServicePorts,
-  plan: Plan,
+  plan: AnyPlan,
   stage: StageId,
 ): Promise<Outcome<SealedArtifact[]>> {
   const artifacts: SealedArtifact[] = [];
@@ -136,7 +136,8 @@ async function sealArtifacts(
 }
 
 /** I2: the interpreter that is sealed is the one that was planned. */
-async function sameInterpreter(ports: ReleaseServicePorts, { target, launch }: Plan): Promise<Outcome<'same'>> {
+async function sameInterpreter(ports: ReleaseServicePorts, { target, launch }: AnyPlan): Promise<Outcome<'same'>> {
+  if (launch === undefined) return ok('same');
   const interpreters = hostInterpreters(launch).map(({ path }) => path);
   if (interpreters.length === 0) return ok('same');
   const questions = { target, interpreters, programs: [], secrets: [], directories: [], mounts: [], users: [] };

@@ -1,11 +1,11 @@
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { refusedFaults } from '../configuration/fault.ts';
-import type { Plan } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
 import { withPortsFreed } from '../plan/check-holding.ts';
 import { checkHost } from '../plan/check-host.ts';
 import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
-import { compilePlan, planDigest } from '../plan/compile.ts';
+import { compileAnyPlan, planDigest, servicePlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
@@ -20,14 +20,21 @@ import { checkRetained } from './retained.ts';
 import { seal } from './seal.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
+/** What `plan` answers for what `planAny` answered. */
+export function onlyService(planned: Outcome<Planned<AnyPlan>>): Outcome<Planned> {
+  if (!planned.ok) return planned;
+  const plan = servicePlan(planned.value.plan);
+  return plan.ok ? ok({ ...planned.value, plan: plan.value }) : plan;
+}
+
 /** The release room's port over its own ports. Work for one target is done in order, work for others beside it. */
-export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
+export function createReleaseService(ports: ReleaseServicePorts): Required<ReleasePort> {
   const lanes = createLanes();
   const collector = createCollector(ports);
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
   const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? ports.source;
 
-  async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned>> {
+  async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>> {
     const { target, ref, choices = {}, portsTaken } = order;
     const fleet = ports.fleet();
     const bound = installedOf(target)?.binding ?? fleet.bindings.get(target);
@@ -58,7 +65,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     const recipe = parseRecipe(Buffer.from(bytes, 'base64'), facts.recipePath);
     if (!recipe.ok) return recipe;
     const machine = ports.machine;
-    const compiled = compilePlan({ fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts });
+    const compiled = compileAnyPlan({ fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts });
     if (!compiled.ok) return compiled;
     const served = (await ports.served(target))?.plan ?? null;
     const chosen = withChoices(compiled.value, bound.binding, choices, served);
@@ -66,7 +73,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
   }
 
   async function materialize(
-    planned: Plan,
+    planned: AnyPlan,
     stage: StageId,
     signal: AbortSignal,
     progress: ReleaseProgress,
@@ -104,7 +111,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
 
   /** Answers how long a network was waited for. */
   async function placeInputs(
-    { inputs }: Plan,
+    { inputs }: AnyPlan,
     stage: StageId,
     signal: AbortSignal,
     progress: ReleaseProgress,
@@ -122,7 +129,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
 
   /** One lane for each target, and the stage is known as busy while it is worked in. */
   function inStage<T>(
-    planned: Plan,
+    planned: AnyPlan,
     doing: string,
     work: (stage: StageId) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
@@ -130,13 +137,17 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleasePort {
     return lanes(planned.target, () => collector.busy(stage, () => orDiskRefusal(doing, () => work(stage))));
   }
 
+  const planAny: Required<ReleasePort>['planAny'] = ({ retained, target, ...order }, signal) =>
+    retained === undefined
+      ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan({ target, ...order }, signal)))
+      : orDiskRefusal(`Checking a release of ${target}`, () =>
+          checkRetained(ports, retained, (request) => lanes(target, () => ports.source.resolve(request, signal))),
+        );
+
   return {
-    plan: ({ retained, target, ...order }, signal) =>
-      retained === undefined
-        ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan({ target, ...order }, signal)))
-        : orDiskRefusal(`Checking a release of ${target}`, () =>
-            checkRetained(ports, retained, (request) => lanes(target, () => ports.source.resolve(request, signal))),
-          ),
+    planAny,
+
+    plan: async (order, signal) => onlyService(await planAny(order, signal)),
 
     materialize: (planned, signal, progress) =>
       inStage(planned, `Staging ${planned.target}`, (stage) => materialize(planned, stage, signal, progress)),

@@ -1,5 +1,5 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan } from '../model/plan.ts';
+import type { AnyPlan } from '../model/site.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { RunReport } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -24,7 +24,7 @@ interface StepsContext extends ReleaseServicePorts {
 /** The steps of a plan in order, until one fails. */
 export async function runSteps(
   ports: StepsContext,
-  plan: Plan,
+  plan: AnyPlan,
   stage: StageId,
   signal: AbortSignal,
   progress: ReleaseProgress,

@@ -1,12 +1,14 @@
 import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { digestBytes, type Outcome, seen } from '@idunn/kernel';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { type ConfigFault, faultsOf } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Plan } from '../model/plan.ts';
+import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
-import { compilePlan } from '../plan/compile.ts';
-import type { HostFacts } from '../plan/host-facts.ts';
+import { compileAnyPlan, compilePlan } from '../plan/compile.ts';
+import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
 
 /** The TOML blocks of a docs page, in order. */
@@ -107,4 +109,49 @@ export function examplePlan(): Plan {
       hostFacts: hostFacts(),
     }),
   );
+}
+
+export const STATIC_RECIPE = `schema = "idunn.recipe/v1"
+target = "site"
+[[artifact]]
+id = "site"
+path = "public"
+kind = "directory"
+[static_release]
+artifact = "site"
+`;
+
+export const STATIC_BINDING = `schema = "idunn.binding/v1"
+target = "site"
+[source]
+origin = "https://git.example.org/site.git"
+ref = "refs/heads/main"
+minimum_revision = "4b825dc642cb6eb9a060e54bf8d69288fbee4904"
+[workload]
+driver = "static-release"
+`;
+
+/** Compiles on a machine without links, where a directory is known by its path. */
+export function compileStatic(recipeText: string, bindingText: string, ...others: string[]): Outcome<AnyPlan> {
+  const [asked, bound] = [recipe(recipeText), binding(bindingText)];
+  const fleet = fleetOf(bound, ...others.map((text) => binding(text)));
+  const lineage = (path: string): string[] => (path === '/' ? [path] : [path, ...lineage(dirname(path))]);
+  const directories = Object.fromEntries(
+    hostQuestions(fleet, bound).directories.map((path) => [path, seen(lineage(path))]),
+  );
+  const facts = factsFor(asked);
+  return compileAnyPlan({
+    fleet,
+    machine: 'local',
+    binding: bound,
+    recipe: asked,
+    facts,
+    hostFacts: hostFacts({ directories }),
+  });
+}
+
+export function exampleStaticPlan(): StaticPlan {
+  const plan = valueOf(compileStatic(STATIC_RECIPE, `${STATIC_BINDING}[route]\nlisten = { port = 8080 }\n`));
+  if (!isStaticPlan(plan)) throw new Error('the example is not static');
+  return plan;
 }

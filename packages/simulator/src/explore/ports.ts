@@ -8,7 +8,7 @@ import type {
   RoutePort,
 } from '@idunn/authority';
 import { absent, digestJson, type Evidence, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import type { ReleasePort, StateContract } from '@idunn/release';
+import { type Plan, type ReleasePort, type StateContract } from '@idunn/release';
 import { digestOf, sealedFor } from '../world/sources.ts';
 import type { Draft } from './draft.ts';
 import type { CompiledRefs } from './kinds.ts';
@@ -47,7 +47,7 @@ function smallRelease(draft: Draft, { plans }: CompiledRefs): ReleasePort {
       }),
     materialize: (plan) =>
       draft.effect('materialize', () => ok({ stage: digestOf(`stage ${plan.source.commit}`), fetchMs: 0 })),
-    seal: (plan) => draft.effect('seal', () => ok({ ...sealedFor(plan), stepsMs: 1 })),
+    seal: (plan: Plan) => draft.effect('seal', () => ok({ ...sealedFor(plan), stepsMs: 1 })),
     installed: () => draft.effect('installed', () => refused(refusal('driver-fault', 'nobody asks'))),
     collect: async () => undefined,
   };

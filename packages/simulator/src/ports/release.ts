@@ -1,5 +1,5 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Planned, ReleasePort, SealedRelease } from '@idunn/release';
+import { onlyService, type Plan, type Planned, type ReleasePort, type SealedRelease } from '@idunn/release';
 import { askedFor } from '../world/repository.ts';
 import { behaviourOf, digestOf, planFor, sealedFor, shapeAt, type TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
@@ -21,7 +21,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         'plan',
         (): Outcome<Planned> => {
           if (retained !== undefined) {
-            if (world.releases.has(retained.release)) return ok({ plan: retained.plan, fetchMs: 0 });
+            if (world.releases.has(retained.release)) return onlyService(ok({ plan: retained.plan, fetchMs: 0 }));
             return refused(refusal('release-missing', 'The simulated release was deleted.'));
           }
           const asked = askedFor(target, ref);
@@ -41,7 +41,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
           ok({ stage: digestOf(`stage ${plan.source.commit}`), fetchMs: 0 }),
         { lies: { denied } },
       ),
-    seal: async (plan) => {
+    seal: async (plan: Plan) => {
       await world.time.sleep(world.slowBuilds.has(plan.target) ? 3_000 : world.dice.between(1, 40));
       return life.effect(
         'seal',

@@ -1,6 +1,6 @@
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SealedRef, StoredPackage } from '@idunn/region';
-import { readRecord } from '../../records.ts';
+import { readServicePlan } from '../../records.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { changeInventory, type HeldPackage, readInventory, withBinding, withFirst } from './inventory.ts';
 import { manifestIn, needsOf, PACKAGE_KEYS, signManifest } from './manifest.ts';
@@ -38,9 +38,9 @@ async function describe(
   ref: SealedRef,
 ): Promise<Outcome<HeldPackage>> {
   const { directories, authority, machine } = ground;
-  const plan = (await readRecord(ground.store, 'plan', ref.plan))?.plan;
+  const plan = await readServicePlan(ground.store, ref.plan);
   const release = await (await drivers.mover()).record(ref.release);
-  if (plan === undefined || release === null) {
+  if (plan === null || release === null) {
     return refused(refusal('release-missing', `The release ${ref.release} of ${service} is not on this machine.`));
   }
   const reading = await ground.fleet.readFor(service);

@@ -1,0 +1,50 @@
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import { fieldName, type Path } from '../configuration/path.ts';
+import type { Sections } from '../configuration/sections.ts';
+import type { Binding, BindingShape } from './schema.ts';
+
+export const isStaticBinding = ({ workload }: Pick<Sections<BindingShape>, 'workload'>): boolean =>
+  workload?.driver === 'static-release';
+
+const OF_SITE = ['release_root', 'current_link', 'carry', 'keep_assets'] as const;
+const OF_PROCESS = [
+  'replicas',
+  'interpreter',
+  'state',
+  'environment',
+  'operator_slot',
+  'capabilities',
+  'external_capability',
+  'endpoint',
+  'limits',
+  'rollout',
+  'continuity',
+  'process',
+  'rehearsal',
+  'region',
+] as const;
+const OF_WORKLOAD = ['single_process', 'user', 'alternate_user', 'group'] satisfies (keyof Binding['workload'])[];
+
+/** What is granted to a process is refused for a static release, and the reverse: nothing would act on it. */
+export function checkStaticBinding(document: Document, binding: Sections<BindingShape>): ConfigFault[] {
+  const { workload, route } = binding;
+  if (workload === undefined) return [];
+  const not = (path: Path, why: string): ConfigFault =>
+    faultAt(document, path, 'invalid-value', `${fieldName(path)}: ${why}`, document.place(['workload', 'driver']));
+  const written = (field: string): boolean => Object.hasOwn(document.value['workload'] ?? {}, field);
+  if (!isStaticBinding(binding)) {
+    return OF_SITE.filter(written).map((field) => not(['workload', field], 'it is for the driver "static-release"'));
+  }
+  const faults = [
+    ...OF_PROCESS.filter((field) => Object.hasOwn(document.value, field)).map((field) => [field]),
+    ...OF_WORKLOAD.filter(written).map((field) => ['workload', field]),
+  ].map((path) => not(path, 'a static release has no process that it could apply to; take it out'));
+  if (route?.protocol === 'tcp') faults.push(not(['route', 'protocol'], 'a static release is served over http'));
+  if (/^\.|\//.test(workload.carry?.destination ?? '')) {
+    faults.push(
+      not(['workload', 'carry', 'destination'], 'it is a single name without a dot in front, such as "config.json"'),
+    );
+  }
+  return faults;
+}

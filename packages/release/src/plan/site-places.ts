@@ -1,0 +1,64 @@
+import { posix } from 'node:path';
+import type { Binding } from '../binding/schema.ts';
+import { isStaticBinding } from '../binding/static.ts';
+import type { Path } from '../configuration/path.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { SiteContract } from '../model/site.ts';
+
+type SitePlaces = Pick<SiteContract, 'releaseRoot' | 'currentLink'>;
+
+export const defaultPlaces = ({ directories }: Fleet, { target }: Binding): SitePlaces => ({
+  releaseRoot: posix.join(directories.releases, 'sites', target, 'releases'),
+  currentLink: posix.join(directories.releases, 'sites', target, 'current'),
+});
+
+export function sitePlaces(fleet: Fleet, binding: Binding): SitePlaces {
+  const { releaseRoot, currentLink } = defaultPlaces(fleet, binding);
+  const { release_root = releaseRoot, current_link = currentLink } = binding.workload;
+  return { releaseRoot: release_root, currentLink: current_link };
+}
+
+/** A path that belongs to one target. */
+export interface OwnPlace {
+  readonly field: Path;
+  readonly path: string;
+  readonly kind: 'site' | 'link' | 'other';
+}
+
+function placesOf(fleet: Fleet, binding: Binding): readonly OwnPlace[] {
+  const { state, steward } = binding;
+  const { releaseRoot, currentLink } = sitePlaces(fleet, binding);
+  const places: (OwnPlace | false)[] = [
+    isStaticBinding(binding) && { field: ['workload', 'release_root'], path: releaseRoot, kind: 'site' },
+    isStaticBinding(binding) && { field: ['workload', 'current_link'], path: currentLink, kind: 'link' },
+    state !== undefined && { field: ['state', 'root'], path: state.root, kind: 'other' },
+    state?.backup_root !== undefined && { field: ['state', 'backup_root'], path: state.backup_root, kind: 'other' },
+    steward !== undefined && { field: ['steward', 'store'], path: steward.store, kind: 'other' },
+  ];
+  return places.filter((place) => place !== false);
+}
+
+/** The link itself is never followed: it names a release. */
+export const directoryOf = ({ path, kind }: OwnPlace): string => (kind === 'link' ? posix.dirname(path) : path);
+
+/** Each place of the binding with those of the fleet that it is compared with; one of a pair is a static release's. */
+export function pairsOf(fleet: Fleet, binding: Binding) {
+  const own = placesOf(fleet, binding);
+  const others =
+    own.length === 0 ? [] : [...fleet.bindings.values()].filter((one) => one.binding.target !== binding.target);
+  const theirs = others.flatMap((other) => placesOf(fleet, other.binding).map((place) => ({ place, other })));
+  return own.map((place, index) => ({
+    place,
+    against: [...own.slice(0, index).map((earlier) => ({ place: earlier, other: null })), ...theirs].filter(
+      (one) => place.kind !== 'other' || one.place.kind !== 'other',
+    ),
+  }));
+}
+
+/** The directories that `checkSitePlaces` has to know. */
+export const siteDirectories = (fleet: Fleet, binding: Binding): readonly string[] => [
+  ...pairsOf(fleet, binding).flatMap(({ place, against }) =>
+    against.length === 0 ? [] : [place, ...against.map((one) => one.place)].map(directoryOf),
+  ),
+  ...(isStaticBinding(binding) ? [...Object.values(fleet.directories), fleet.root] : []),
+];
