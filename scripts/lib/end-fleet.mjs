@@ -14,7 +14,7 @@ const LOOK_AGAIN_MS = 25;
  */
 export async function endFleet({ fleet, runtime, graceMs = 10_000 }) {
   const ended = [];
-  for (const what of ['daemon', 'workload', 'router', 'attendant', 'guard']) {
+  for (const what of ['daemon', 'workload', 'router', 'attendant', 'guard', 'file server']) {
     const found = fleetProcesses({ fleet, runtime }).filter((one) => one.what === what);
     for (const one of found) signal(one, 'SIGTERM');
     const deadline = performance.now() + graceMs;
@@ -58,6 +58,7 @@ function processes() {
 function whatIs({ words, environment }, fleet, runtime) {
   if (environment.some((line) => line.startsWith(`IDUNN_ACTIVATION_DIRECTORY=${runtime}/`))) return 'workload';
   if (words.some((word, at) => word === '--control' && words[at + 1]?.startsWith(`${runtime}/`))) {
+    if (words.some((word) => word.endsWith('/files.sock'))) return 'file server';
     if (words.some((word) => word.endsWith('/guard.sock'))) return 'guard';
     return words.some((word) => /\/attendant\/(?:dist\/main\.js|src\/main\.ts)$/.test(word)) ? 'attendant' : 'router';
   }

@@ -14,6 +14,7 @@ export const PROGRAMS = [
   'drivers/nomad/starter',
   'drivers/process/exec/keeper',
   'drivers/process/gate/launcher',
+  'drivers/sites/server/main',
   'drivers/sqlite-lease/worker',
   'kernel/store/sqlite/thread',
   'observer/main',

@@ -142,6 +142,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       const begunMs = ground.machine.clock.monotonicMs();
       // The engine restarts what died, and must know by then which services are this machine's.
       await region.inTurn(() => region.open());
+      drivers.sites.routes.resume();
       await engine.start();
       const tookMs = ground.machine.clock.monotonicMs() - begunMs;
       ground.log.info({ part: 'engine', tookMs }, 'took up what runs');
@@ -173,6 +174,8 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       await backupsEnded;
       drivers.channel.closeAll();
       drivers.attendant.letGo();
+      drivers.sites.routes.close();
+      drivers.sites.server.letGo();
       drivers.link.close();
       drivers.bootstrap.close();
       drivers.routes.close();
@@ -235,6 +238,7 @@ async function engineOver(
     removal: createRemoval(ground, drivers),
     workload: drivers.workload,
     restore: drivers.backup,
+    site: drivers.sites.port,
     channel: openingFirst(
       channelsOf(drivers.channel, drivers.attendant, (activation) => drivers.workload.isAttended(activation)),
       (activation) => drivers.workload.openState(activation),
@@ -255,7 +259,12 @@ async function engineOver(
       home,
       freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
-      links: { observer: link, router: drivers.router.link, attendant: drivers.attendant.link },
+      links: {
+        observer: link,
+        router: drivers.router.link,
+        attendant: drivers.attendant.link,
+        'file-server': drivers.sites.server.link,
+      },
     },
     {
       fleet: fleet.last.fleet.id,

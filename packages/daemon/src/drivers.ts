@@ -27,6 +27,7 @@ import {
   findBubblewrap,
   findProgram,
   type GitSource,
+  isFileServer,
   moveToScope,
   type ObserverDriver,
   type ProcessDriver,
@@ -71,6 +72,7 @@ import { assembleObserver } from './observer/installed-program.ts';
 import { barFor } from './routes/bar.ts';
 import { composeRoutes } from './routes/compose.ts';
 import type { FleetRoutes } from './routes/firewall.ts';
+import { composeSites, fileServerOn, type Sites } from './sites.ts';
 import { servedLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
@@ -94,6 +96,7 @@ export interface Drivers {
   /** The built-in router alone; what is about one route goes through `routes`. */
   readonly router: RouterDriver;
   readonly routes: FleetRoutes;
+  readonly sites: Sites;
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
   readonly bootstrap: BootstrapCorrelator;
@@ -288,6 +291,10 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     timers,
     log: (text) => ground.log.warn({ part: 'backups' }, text),
   });
+  const fileServer = fileServerOn(ground, delegated);
+  // The file server is given no secret.
+  const redact = async (activation: string, text: string): Promise<string> =>
+    isFileServer(activation) ? text : workload.redact(activation, text);
   const router = createRouterDriver({
     fleet: id,
     controlSocket: join(directories.runtime, 'router.sock'),
@@ -295,15 +302,15 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     logFile: join(directories.logs, 'router.log'),
     onSpawn: (pid) => moveToScope(delegated, pid),
     build: routerBuild(),
-    processOf: (activation) => workload.processOf(activation),
-    redact: (activation, text) => workload.redact(activation, text),
+    processOf: async (activation) => fileServer.processOf(activation) ?? workload.processOf(activation),
+    redact,
     clock,
     timers,
     ids,
   });
   const routing = await router.ensure();
   if (!routing.ok) return routing;
-  const routes = await composeRoutes(ground, router, (activation, text) => workload.redact(activation, text));
+  const routes = await composeRoutes(ground, router, redact);
   const link = createObserverLink({
     socket: join(sockets, 'link.sock'),
     audience,
@@ -373,6 +380,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       stage: async (target, route, members) =>
         routes.stage(target, (await (await packaged())?.route(target, route)) ?? route, members),
     } satisfies FleetRoutes,
+    sites: composeSites(ground, { server: fileServer, port: routes, digests }),
     acme: createAcmeDriver(directories.state, timers),
     link,
     bootstrap,

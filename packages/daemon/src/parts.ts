@@ -26,6 +26,7 @@ import { readerCheck } from './reader-check.ts';
 import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
+import { fileServerChecks } from './sites.ts';
 import { driverChecks, proxyChecks } from './trials.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
@@ -210,6 +211,7 @@ async function doctorChecks({ store, machine, directories, fleet }: Ground, driv
     routing,
     observing,
     await attendantCheck(drivers.attendant),
+    ...(await fileServerChecks(drivers.sites.server)),
     await stepSandboxCheck(fleet.last.fleet, drivers),
     await rehearsalCheck(fleet.last.fleet, drivers),
     await readerCheck(machine, fleet.last.fleet, drivers.source),

@@ -15,6 +15,7 @@ export * from './removal/index.ts';
 export * from './router/index.ts';
 export * from './runner/index.ts';
 export * from './secrets/index.ts';
+export * from './sites/index.ts';
 export * from './sqlite-lease/index.ts';
 export type * from './supervisor/executing.ts';
 export type * from './supervisor/joining.ts';

@@ -1,7 +1,8 @@
 export { accountOf, groupOf, loginOf, uidOf } from './adapters/accounts.ts';
+export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
 export { createDigestMemo, type DigestMemo } from './adapters/digest-memo.ts';
-export { writeSmall } from './adapters/files.ts';
+export { removeTree as removeOwnTree, writeSmall } from './adapters/files.ts';
 export { loadFleet, readFleet } from './adapters/fleet-loader.ts';
 export { giveWay, SMALL_FILE_BYTES } from './adapters/give-way.ts';
 export { createHost } from './adapters/host.ts';

@@ -7,6 +7,7 @@ const LOST = {
   observer: 'observer-unreachable',
   router: 'router-unreachable',
   attendant: 'attendant-unreachable',
+  'file-server': 'file-server-unreachable',
 } as const satisfies Record<Helper, IncidentCode>;
 
 /** After a boot the observer is restarted like any target, beside all that a machine starts then. */

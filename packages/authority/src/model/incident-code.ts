@@ -14,6 +14,7 @@ export const INCIDENT_CODES = [
   'continuity-held',
   'engine-fault',
   'exchange-faults-repeated',
+  'file-server-unreachable',
   'fence-not-proven',
   'firewall-not-applied',
   'foreign-claim',

@@ -1,5 +1,5 @@
 /** A program beside the daemon that the whole fleet leans on. */
-export type Helper = 'observer' | 'router' | 'attendant';
+export type Helper = 'observer' | 'router' | 'attendant' | 'file-server';
 
 export type LinkStanding =
   /** Nobody has needed it yet. */

@@ -27,13 +27,13 @@ export interface CertificateService extends CertificateParts {
 /** The certificates that a fleet obtains by ACME. */
 export function composeCertificates(
   { fleet, machine, store, log }: Ground,
-  { acme, router }: Drivers,
+  { acme, router, sites }: Drivers,
   engine: EngineApi,
 ): CertificateService {
   const keeper = new CertificateKeeper({
     acme,
     authority: () => fleet.last.fleet.acme ?? null,
-    routeOf: async (target) => (await admittedDossier(store, target))?.plan.route ?? null,
+    routeOf: async (target) => (await admittedDossier(store, target))?.plan.route ?? sites.routes.routeOf(target),
     reload: async () => (await router.reloadCertificates()).ok,
     report: (target, detail) => engine.reportCertificates(target, detail),
     whereIs,

@@ -43,13 +43,19 @@ export async function stopObserver(ground: Ground, engine: EngineApi, by: Reques
   }
 }
 
-/** Asks the attendant and the router to exit, and answers their process ids. Neither is started again. */
-export async function stopHelpers({ attendant, router }: Drivers): Promise<Outcome<Record<string, number>>> {
+/** Asks the helpers to exit, and answers their process ids. None is started again. */
+export async function stopHelpers({ attendant, router, sites }: Drivers): Promise<Outcome<Record<string, number>>> {
   const routing = await router.look();
   if (!routing.ok) return routing;
   const attending = await attendant.stop();
   if (!attending.ok) return attending;
+  const serving = await sites.server.stop();
+  if (!serving.ok) return serving;
   const stopped = await router.stop();
   if (!stopped.ok) return stopped;
-  return ok({ router: routing.value.pid, ...(attending.value === null ? {} : { attendant: attending.value }) });
+  return ok({
+    router: routing.value.pid,
+    ...(attending.value === null ? {} : { attendant: attending.value }),
+    ...(serving.value === null ? {} : { 'file server': serving.value }),
+  });
 }

@@ -75,7 +75,7 @@ export async function digestFile(path: string, knownBytes?: number): Promise<Dig
 }
 
 /** Replaces a file atomically and durably: a reader sees the old bytes or the new ones, after a crash too. */
-export async function writeDurably(path: string, text: string, mode: number): Promise<void> {
+export async function writeDurably(path: string, text: string | Uint8Array, mode: number): Promise<void> {
   const temporary = `${path}.new`;
   await rm(temporary, { force: true });
   const file = await open(temporary, 'wx', mode);

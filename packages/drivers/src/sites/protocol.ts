@@ -1,0 +1,31 @@
+/** What the daemon asks of the file server on its control socket. */
+export interface FileServerProtocol {
+  readonly asks: {
+    readonly hello: object;
+    /** Serves a link on the target's port, which stays while the server runs. */
+    readonly serve: { readonly target: string; readonly link: string };
+    /** Whether the server's user can read a release and pass to its link. */
+    readonly reach: { readonly directory: string; readonly link: string };
+    readonly forget: { readonly target: string };
+    readonly stop: object;
+  };
+  readonly answers: {
+    /** `activation` names this one process, and no client of a route learns it. */
+    readonly hello: { readonly pid: number; readonly build: string; readonly activation: string };
+    readonly serve: { readonly port: number; readonly activation: string };
+    readonly reach: 'reached';
+    readonly forget: 'forgotten';
+    readonly stop: 'stopping';
+  };
+  readonly notice: object;
+}
+
+export const ACTIVATION_PREFIX = 'files';
+
+export const isFileServer = (activation: string): boolean => activation.startsWith(`${ACTIVATION_PREFIX}-`);
+
+/**
+ * Answered with the id of the release that the link names. The status is no success, because a route's observation
+ * keeps the body only of others, and no error, whose body a proxy may replace.
+ */
+export const OBSERVATION = { path: (activation: string): string => `/.idunn-${activation}`, status: 300 } as const;
