@@ -3,7 +3,8 @@ import { issue, launchCandidate, publishExpected } from './candidate/candidate.t
 import { materialize, planDeployment, seal } from './candidate/preparing.ts';
 import { prepareHandover } from './candidate/warming.ts';
 import { decideHandover } from './handover/handover.ts';
-import { handoverContext } from './handover/progress.ts';
+import { type HandoverContext, handoverContext } from './handover/progress.ts';
+import { decideMigration } from './migration/migrating.ts';
 import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
 import { beginRemoval, decideRemoving } from './operator/remove.ts';
@@ -61,7 +62,7 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
     case 'ready-observed':
     case 'route-published':
     case 'route-observed':
-      return decideHandover(handoverContext(tx, e, state, state.passage));
+      return migrateAndHandOver(handoverContext(tx, e, state, state.passage));
     case 'draining':
       return decideBy(drain(tx, e, state));
     case 'returning':
@@ -76,6 +77,8 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
       throw new Error('a complete transaction decides nothing');
   }
 }
+
+const migrateAndHandOver = (h: HandoverContext): Decision => decideMigration(h) ?? decideHandover(h);
 
 function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const { request } = tx;

@@ -158,7 +158,7 @@ export class TargetActor {
 
   /** What a person should look at, from what is known now. */
   causes(): Causes {
-    return causesOf(this.#faults, this.#concerns, this.runs.values());
+    return causesOf(this.#faults, this.#concerns, this.runs.values(), this.record?.value.cut);
   }
 
   concerned(concerns: readonly Concern[]): void {

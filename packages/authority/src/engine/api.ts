@@ -5,6 +5,7 @@ import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase } from '../model/phase.ts';
 import type { RouteCapabilities } from '../ports/route-port.ts';
 import type { EndedRun } from '../records/jobs.ts';
+import type { MigrationView } from '../records/migration.ts';
 import type { Requester } from '../records/requester.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { MovesApi, RegionTrouble } from './moves-api.ts';
@@ -93,6 +94,7 @@ export interface TransactionView {
     readonly note: string | null;
   }[];
   readonly waitingOn: WaitNote | null;
+  readonly migration?: MigrationView;
   readonly incarnation: IncarnationKey | null;
   readonly revision: string | null;
   /** What was read before each irreversible step (I8); `admittedAt: null` held. ISO 8601. */
@@ -122,6 +124,7 @@ export interface TransactionResult {
     readonly measured?: false;
   };
   readonly refusal: Refusal | null;
+  readonly migration?: MigrationView;
 }
 
 export interface IncarnationView {
@@ -249,6 +252,7 @@ export interface TargetView {
     readonly phase: string;
     readonly since: string;
     readonly waitingOn: WaitNote | null;
+    readonly migration?: MigrationView;
   } | null;
   readonly queued: readonly { readonly transaction: string; readonly actor: string; readonly since: string }[];
   readonly continuity: { readonly streak: number; readonly nextAttemptAt: string | null };

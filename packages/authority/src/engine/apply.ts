@@ -1,5 +1,6 @@
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
 import type { Entered, Persist } from '../decisions/steps/decision.ts';
+import { migrationView } from '../records/migration.ts';
 import { DRAINING_LIMIT, onDuty, RETAINED_LIMIT, type TargetRecord } from '../records/target.ts';
 import { FREEZE_LOG_LIMIT, PHASE_LOG_LIMIT, type TransactionRecord } from '../records/transaction.ts';
 
@@ -28,8 +29,9 @@ export function applyPersist(
   const thawedMs = decision.clock === 'thaw' && tx.clock.frozenSince !== null ? spanMs(tx.clock.frozenSince, now) : 0;
   const foreignMs = tx.foreignMs + queuedMs + thawedMs + (decision.foreignMs ?? 0);
   const ended = decision.leaves === 'end';
+  const changed = decision.migration === undefined ? tx : { ...tx, migration: decision.migration };
   const next: TransactionRecord = {
-    ...tx,
+    ...changed,
     begunAt,
     state: decision.state,
     since: decision.entered.length === 0 ? tx.since : now,
@@ -37,11 +39,11 @@ export function applyPersist(
     log: logged(tx.log, decision.entered, now),
     freezes: (decision.freeze === undefined ? tx.freezes : [...tx.freezes, decision.freeze]).slice(-FREEZE_LOG_LIMIT),
     foreignMs,
-    result: decision.result === undefined ? tx.result : concluded(tx, decision.result, now, foreignMs),
+    result: decision.result === undefined ? tx.result : concluded(changed, decision.result, now, foreignMs),
     ended: tx.ended || ended,
   };
   const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
-  const moved = upAgain({ ...target, ...decision.target, ...taken });
+  const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }), decision);
   return { tx: next, target: dequeued(moved, tx.id, decision.leaves), history: historyOf(tx, next, decision, now) };
 }
 
@@ -49,6 +51,13 @@ export function applyPersist(
 function upAgain(target: TargetRecord): TargetRecord {
   const { down, ...up } = target;
   return down === undefined || onDuty(target) === null ? target : up;
+}
+
+function withCut(target: TargetRecord, decision: Persist): TargetRecord {
+  const isAdmission = (decision.target?.admitted ?? null) !== null;
+  if (decision.cut === undefined && !isAdmission) return target;
+  const { cut: _, ...closed } = target;
+  return decision.cut === undefined || decision.cut === null ? closed : { ...closed, cut: decision.cut };
 }
 
 function nextClock(
@@ -101,6 +110,7 @@ function concluded(
     writeGapMs: result.writeGapMs ?? null,
     requests: result.requests ?? { held: 0, failed: 0, longestHoldMs: 0, measured: false },
     refusal: result.refusal,
+    ...migrationView(tx.migration),
   };
 }
 
@@ -140,6 +150,11 @@ function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Per
   if (decision.freeze !== undefined) {
     const { phase, record, admittedAt } = decision.freeze;
     lines.push(draft('transaction.freeze', { ...about, phase, record, admitted: admittedAt !== null }));
+  }
+  if (decision.migration !== undefined) {
+    const { failure, epoch = null } = decision.migration;
+    const { migration } = migrationView(decision.migration);
+    lines.push(draft('transaction.migration', { ...about, ...migration, epoch, failure: failure?.code ?? null }));
   }
   if (decision.target?.admitted !== undefined && decision.target.admitted !== null) {
     const { incarnation, epoch, document } = decision.target.admitted;

@@ -8,6 +8,7 @@ import { emptyRoute } from './empty-route.ts';
 import { erase } from './erase.ts';
 import { Journal } from './journal.ts';
 import { confirm, lease, speak } from './perform-lease.ts';
+import { accepting, migration, readState } from './perform-migration.ts';
 import { type Performing, planOf, unfit } from './performing.ts';
 
 /** Lines of a dead candidate's log that come with its refusal. */
@@ -49,6 +50,13 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     }
     case 'rehearse':
       return rehearse(context, effect);
+    case 'read-state':
+      return readState(context, effect);
+    case 'rehearse-migration':
+    case 'back-up':
+    case 'migrate':
+    case 'revoke-migration':
+      return migration(context, effect);
     case 'verify-backup':
     case 'replace-state':
       return restore(context, effect);
@@ -242,9 +250,10 @@ async function restore(
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
   const plan = await planOf(context, effect);
-  return effect.kind === 'verify-backup'
-    ? machine.restore.verify({ id: effect.restore, plan, file: effect.file }, signal)
-    : machine.restore.replace({ ...effect.request, plan }, signal);
+  if (effect.kind === 'verify-backup')
+    return machine.restore.verify({ id: effect.restore, plan, file: effect.file }, signal);
+  const { request, undoes } = effect;
+  return machine.restore.replace({ ...request, plan: undoes ? accepting(plan, request.stateSchema) : plan }, signal);
 }
 
 async function autopsy(

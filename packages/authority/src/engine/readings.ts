@@ -11,6 +11,7 @@ import type { TransactionRun } from './transaction-run.ts';
  * intent rests on; the handover goes on with them.
  */
 export function wantsMore(before: TransactionRecord, next: TransactionRecord): boolean {
+  if (before.migration !== next.migration) return true;
   if (before.state.phase === next.state.phase) return mayRunNow(before, next);
   // Something went wrong.
   if (next.state.phase === 'aborting' || next.state.phase === 'returning') return true;

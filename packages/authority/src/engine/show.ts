@@ -1,6 +1,7 @@
 import type { Moment } from '@idunn/kernel';
 import type { Entered, Wait } from '../decisions/steps/decision.ts';
 import type { BackPhase, Phase } from '../model/phase.ts';
+import { migrationView } from '../records/migration.ts';
 import { requesterIn } from '../records/requester.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TransactionEvent, TransactionView, WaitNote } from './api.ts';
@@ -76,6 +77,7 @@ export function transactionView(
       note,
     })),
     waitingOn: waiting === null ? null : noteOf(waiting, now),
+    ...migrationView(tx.migration),
     incarnation: incarnation ?? tx.result?.incarnation ?? null,
     revision: revision ?? tx.result?.revision ?? null,
     freezes: tx.freezes.map(({ phase, record, admittedAt }) => ({

@@ -9,6 +9,7 @@ import type { Freeze } from '../ports/freeze-port.ts';
 import { processesOf } from '../ports/handle.ts';
 import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RouteMember } from '../ports/route-port.ts';
+import { migrationView } from '../records/migration.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
 import type { DesiredRecord, TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
@@ -169,6 +170,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
             phase: run.tx.state.phase,
             since: isoAt(run.tx.since),
             waitingOn: run.waiting === null ? null : noteOf(run.waiting, now),
+            ...migrationView(run.tx.migration),
           },
     queued: queued
       .filter((one) => one !== null)

@@ -35,6 +35,8 @@ export const handoverSchema = z.strictObject({
   origin: leasePositionSchema.nullable(),
   /** Activations that read the nonce back through their own connections and signed it. */
   echoed: z.array(nameSchema).max(64).readonly(),
+  /** A migration lies between fence and grant: the predecessors end before it, and the successor starts after it. */
+  migrates: z.literal(true).exactOptional(),
   /** The Ready receipt that the route was published on, once that is recorded. */
   receipt: heldReceiptSchema.nullable().exactOptional(),
 });

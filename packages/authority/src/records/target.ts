@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { cutSchema, migratedSchema } from './migration.ts';
 import { arrivalSchema } from './move.ts';
 import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
@@ -62,6 +63,8 @@ export const targetSchema = z.strictObject({
   arrival: arrivalSchema.exactOptional(),
   /** When a restore last ended that had stopped every process. */
   restoredAt: momentSchema.exactOptional(),
+  cut: cutSchema.exactOptional(),
+  migrated: migratedSchema.exactOptional(),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first; the first one is at work. */

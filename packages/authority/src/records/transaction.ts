@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { OUTCOMES } from '../model/phase.ts';
 import { handoverSchema } from './handover.ts';
+import { migrationSchema, migrationViewSchema } from './migration.ts';
 import { arriveRequestSchema, leaveRequestSchema } from './move.ts';
 import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
 import { restoreIntentSchema, restoreRequestSchema } from './restore.ts';
@@ -97,6 +98,7 @@ export const resultSchema = z.strictObject({
   writeGapMs: z.number().nullable(),
   requests: requestsSchema,
   refusal: refusalSchema.nullable(),
+  migration: migrationViewSchema.exactOptional(),
 });
 
 /** Entries of a transaction's own log; the oldest are dropped beyond it, the history keeps them all. */
@@ -136,6 +138,8 @@ export const transactionSchema = z.strictObject({
   /** When it left the queue; `null` before. */
   begunAt: momentSchema.nullable(),
   state: deployStateSchema,
+  /** Absent unless the deployment changes the state. */
+  migration: migrationSchema.exactOptional(),
   /** When the state's phase was entered, and the clock of its deadline. */
   since: momentSchema,
   clock: z.strictObject({

@@ -1,6 +1,7 @@
 import type { Inspect, Inspected, TransactionAnswer } from '@idunn/client';
 import { authorizationLines } from './authorization.ts';
 import { renderDossier, section } from './dossier.ts';
+import { migrationText } from './migration.ts';
 import { renderRefusal } from './refusal.ts';
 import { renderTarget, truthTable } from './status.ts';
 import type { Style } from './style.ts';
@@ -41,7 +42,7 @@ function standing({ kind, value }: Inspected, nowMs: number, style: Style): stri
 }
 
 function transactionLines(transaction: TransactionAnswer, style: Style): string[] {
-  const { kind, target, actor, reason, phases, freezes, waitingOn, result } = transaction;
+  const { kind, target, actor, reason, phases, freezes, waitingOn, migration, result } = transaction;
   return [
     ...section(
       'Transaction',
@@ -56,6 +57,7 @@ function transactionLines(transaction: TransactionAnswer, style: Style): string[
           'freeze',
           `before ${phase}: ${record ?? 'none'}, ${admittedAt === null ? 'held' : `admitted at ${admittedAt}`}`,
         ]),
+        ...(migration === undefined ? [] : [['migration', migrationText(migration)] as const]),
         ...(waitingOn === null ? [] : [['waits on', `${waitingOn.what}; ${waitingOn.remedy}`] as const]),
         ...(result === null ? [] : [['outcome', `${result.outcome} after ${duration(result.durationMs)}`] as const]),
       ],

@@ -1,4 +1,5 @@
 import type { CommandRequest, OutcomeEvent } from '@idunn/client';
+import { migrationOutcome } from './migration.ts';
 import { renderRefusal } from './refusal.ts';
 import { type Style, signsOf } from './style.ts';
 import { duration, plural, short } from './words.ts';
@@ -7,7 +8,7 @@ import { duration, plural, short } from './words.ts';
 export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
   const reason = event.refusal === null ? [] : renderRefusal(event.refusal, style);
   if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
-  return [endHeadline(event, style, request) ?? headline(event, style), ...reason];
+  return [endHeadline(event, style, request) ?? headline(event, style), ...migrationOutcome(event), ...reason];
 }
 
 /** Of `idunn down` and `idunn remove`; `null` where the usual sentence fits. */

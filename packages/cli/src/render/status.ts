@@ -2,6 +2,7 @@ import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
 import { isReasonToLeave } from '../adopt/service.ts';
 import { OBSERVER } from '../observer-target.ts';
 import { jobLine } from './jobs.ts';
+import { migrationText } from './migration.ts';
 import { waitText } from './phases.ts';
 import { printable } from './print.ts';
 import { renderRegion } from './region.ts';
@@ -149,11 +150,12 @@ function askedLines({ asked = null, desired, down }: TargetStatus, nowMs: number
 
 function transactionLines({ transaction }: TargetStatus, style: Style): string[] {
   if (transaction === null) return [];
-  const { id, kind, actor, phase, since, waitingOn } = transaction;
+  const { id, kind, actor, phase, since, waitingOn, migration } = transaction;
   const by = actor === undefined ? '' : `, by ${actor}`;
   const line = `${kind}  ${style.bold(phase)} since ${timeOf(since)}${by}  ${style.dim(id)}`;
-  if (waitingOn === null) return [line];
-  return [line, `${style.note('waiting')} ${waitText(waitingOn)}`];
+  const lines = migration === undefined ? [line] : [line, `migration ${migrationText(migration)}`];
+  if (waitingOn === null) return lines;
+  return [...lines, `${style.note('waiting')} ${waitText(waitingOn)}`];
 }
 
 function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] {

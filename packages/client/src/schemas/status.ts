@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
 import { jobStatus } from './job.ts';
 import { regionAnswer } from './region.ts';
+import { migrationAnswer } from './transaction.ts';
 
 export const presenceState = z.enum(['warming', 'active', 'degraded', 'failed']);
 
@@ -30,6 +31,7 @@ const transaction = z.object({
   phase: z.string(),
   since: instant,
   waitingOn: waitNote.nullable(),
+  migration: z.exactOptional(migrationAnswer),
 });
 
 /** One word for a target, derived from everything below it. Never a guess: `unknown` is a word of its own. */

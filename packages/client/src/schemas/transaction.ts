@@ -1,6 +1,18 @@
 import { z } from 'zod';
 import { incarnationKey, instant, outcomeName, refusal, waitNote } from './common.ts';
 
+/** What a deployment does to the state. `step` is the last one that was completed. */
+export const migrationAnswer = z.object({
+  kind: z.enum(['migrate', 'fresh-root']),
+  from: z.string(),
+  to: z.string(),
+  reversible: z.boolean(),
+  step: z.string(),
+  expectedGapMs: z.number().nullable(),
+  tookMs: z.number().nullable(),
+  backup: z.string().nullable(),
+});
+
 /** How a transaction ended. Durations in milliseconds. */
 export const transactionResult = z.object({
   outcome: outcomeName,
@@ -20,6 +32,7 @@ export const transactionResult = z.object({
     measured: z.exactOptional(z.literal(false)),
   }),
   refusal: refusal.nullable(),
+  migration: z.exactOptional(migrationAnswer),
 });
 
 export const transactionAnswer = z.object({
@@ -37,6 +50,7 @@ export const transactionAnswer = z.object({
     z.object({ phase: z.string(), at: instant, tookMs: z.number().nullable(), note: z.string().nullable() }),
   ),
   waitingOn: waitNote.nullable(),
+  migration: z.exactOptional(migrationAnswer),
   incarnation: incarnationKey.nullable(),
   revision: z.string().nullable(),
   /**

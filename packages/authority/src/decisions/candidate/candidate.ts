@@ -3,6 +3,7 @@ import { isAfterBoot, type StateOf, type TransactionRecord } from '../../records
 import { heldBySomebody, keptApart } from '../checks/lease-at-hand.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { standsAlone } from '../checks/strategy.ts';
+import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
@@ -54,6 +55,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const { subject, plan, untilMs } = at;
   if (isPast(e, untilMs)) yield fail(tooLate(tx, e, state));
   if (state.phase === 'activation-issued') yield* awaitDisk(at);
+  if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);
   if (state.phase === 'activation-issued' && stopsFirst(e, plan)) return yield* prepareStop(at);
   const alone = tx.request.kind === 'continuity';
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone }, state.launch);
@@ -79,7 +81,8 @@ function* awaitDisk(at: CandidateContext): Steps {
 function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const { id } = state.launch;
   const plan = planOf(e, state.subject.plan);
-  const apart = standsAlone(plan) && state.phase === 'activation-issued' ? keptApart(e) : null;
+  const apart =
+    standsAlone(plan) || (tx.migration !== undefined && state.phase === 'activation-issued') ? keptApart(e) : null;
   const silent = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;
   const held = heldBySomebody(tx, e, plan, id) ?? apart ?? silent ?? observerAway(e, id);
   if (held !== null) return held;

@@ -10,6 +10,7 @@ import { judgeClaim } from '../checks/claim.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
+import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
@@ -43,7 +44,8 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
   const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   const { digest, extra } = planRecord(tx, plan);
-  return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), foreignMs: fetchMs, extra });
+  const change = yield* planMigration(tx, e, plan, digest);
+  return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, foreignMs: fetchMs, extra });
 }
 
 function choicesOf({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
@@ -130,11 +132,14 @@ export function* materialize(
 export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const { subject } = state;
   if (subject === null) return yield* build(tx, e, state);
-  const foreignMs = yield* rehearse(tx, e, subject);
+  const { migration } = tx;
+  // The rehearsal of a migration includes the start on the migrated copy.
+  if (migration !== undefined) yield* rehearseMigration(tx, e, subject, migration);
+  const foreignMs = migration === undefined ? yield* rehearse(tx, e, subject) : 0;
   yield* awaitObserverUp(e);
   yield* awaitDisclosure(e, null);
   const freeze = yield* passFreeze(tx, e, 'sealed');
-  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs });
+  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs, note: migration && forecast(migration) });
 }
 
 function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {

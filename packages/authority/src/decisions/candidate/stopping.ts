@@ -3,7 +3,7 @@ import { heldApart, incumbentsOf, runsBeside, unprovableEnd, untakeable } from '
 import { standsAlone } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { announce } from '../region/announce.ts';
-import type { Decision } from '../steps/decision.ts';
+import type { Persist } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { attempt, type Fallible, failOn } from '../steps/steps.ts';
 import {
@@ -26,7 +26,7 @@ const isHeldBySomebody = ({ rows }: DeployEvidence): boolean =>
   rows.kind === 'seen' && Object.values(rows.value).some(({ activation }) => activation !== null);
 
 /** Records the intent before the launch. The handover stops the incumbent and only then starts the candidate. */
-export function* prepareStop(at: CandidateContext): Fallible<Decision> {
+export function* prepareStop(at: CandidateContext): Fallible<Persist> {
   const { tx, e } = at;
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   yield* awaitManager(at);

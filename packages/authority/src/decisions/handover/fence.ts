@@ -4,6 +4,7 @@ import type { Deployable, Replica } from '../../records/replica.ts';
 import { exited } from '../candidate/launch.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
 import { handoverEndsFirst, speaksLease } from '../checks/strategy.ts';
+import { schemaAtGrant } from '../migration/cut.ts';
 import type { Decision } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, can, isGone, isRunning, planOf } from '../steps/evidence.ts';
@@ -39,8 +40,8 @@ export function* stopIncumbentWrites(h: HandoverContext): Fallible {
 /** One commit fences the incumbent and names the successor (I1). It is repeated until the rows show it. */
 export function* moveLease(h: HandoverContext): Steps<Decision> {
   const { move, successor } = h.handover;
-  if (move === null) throw new Error('only a target with state is fenced');
-  const effect = swapOf(successor.subject, h.plan, move);
+  if (move === null || h.plan.state === null) throw new Error('only a target with state is fenced');
+  const effect = { ...swapOf(successor.subject, h.plan, move), stateSchema: schemaAtGrant(h.e, h.plan.state) };
   const moving = waitingFor(h, 'the lease row to move');
   const answer = yield* retryForever(h.e, effect, moving);
   if (answer.kind !== 'busy') return repeat(h.e, effect, moving);

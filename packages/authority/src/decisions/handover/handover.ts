@@ -1,3 +1,4 @@
+import { recordProven } from '../migration/migrating.ts';
 import { giveWayIfStuck } from '../recovery/supersede.ts';
 import { isPast } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
@@ -31,6 +32,7 @@ function* handOver(h: HandoverContext): Fallible<Decision> {
   yield* passGate(h);
   yield* awaitActive(h, epoch);
   yield* inPhase('ready-observed', awaitReady(h, epoch));
+  yield* inPhase('ready-observed', recordProven(h));
   yield* inPhase('route-published', publishRoute(h));
   yield* inPhase('route-observed', observeRoute(h));
   yield* inPhase('route-observed', startCompanions(h));

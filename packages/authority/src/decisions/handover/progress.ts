@@ -6,6 +6,7 @@ import { type ObservedLaunch, type Replica, replicaOf } from '../../records/repl
 import type { HANDOVER_PHASES, StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { agreedPosition, readRows, samePosition } from '../checks/rows.ts';
 import { handoverEndsFirst, handoverStandsAlone } from '../checks/strategy.ts';
+import { limitMs } from '../migration/choose.ts';
 import { isExpired } from '../operator/withdrawing.ts';
 import { deadlineMs } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
@@ -66,11 +67,12 @@ function handoverDeadlineMs(h: Omit<HandoverContext, 'untilMs'>): number | null 
   const launchMs = handoverStandsAlone(e, handover) ? plan.deadlines.startMs + plan.deadlines.warmingMs : 0;
   const own = phaseRow(phase).deadline.at(-1);
   const enteredMs = e.marks.reached[phase];
-  const capMs = spanMs + launchMs + companionsMs(h);
+  const migratingMs = granted && tx.migration !== undefined ? limitMs(plan, tx.migration, 'start') : 0;
+  const capMs = spanMs + launchMs + migratingMs + companionsMs(h);
   if (own === undefined || enteredMs === undefined || handover.relaunches > 0) return capMs;
-  const beforeGrantMs = granted ? 0 : launchMs;
+  const startingMs = phase === 'write-lease-granted' ? migratingMs : granted ? 0 : launchMs;
   const withCompanionsMs = !granted || phase === 'route-observed' ? companionsMs(h) : 0;
-  return Math.min(capMs, enteredMs + plan.deadlines[own] + beforeGrantMs + withCompanionsMs);
+  return Math.min(capMs, enteredMs + plan.deadlines[own] + startingMs + withCompanionsMs);
 }
 
 /** The time that old companions and jobs may take to end, and new companions to settle, comes on top of a deadline. */

@@ -76,7 +76,10 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   const { e, handover } = h;
   if (mayAbort(h)) return yield* abandon(h, why, false);
   const endsFirst = handoverEndsFirst(e, handover);
-  const isHopeless = why.code !== 'candidate-exited' || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
+  // A service that ended in the middle of its own migration is not run on the result.
+  const isTorn = handover.migrates === true && e.target.cut?.whole === false;
+  const isSpent = isTorn || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
+  const isHopeless = why.code !== 'candidate-exited' || isSpent;
   // The restart controller begins a new transaction for each launch.
   if (h.kind === 'restart' || (isHopeless && !h.persistent)) return yield* abandon(h, why, true);
   const { launch } = handover.successor;

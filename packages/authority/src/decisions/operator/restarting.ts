@@ -3,16 +3,18 @@ import { deployableOf } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { issue } from '../candidate/candidate.ts';
+import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, wait } from '../steps/decision.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
-import { type Fallible, fail } from '../steps/steps.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { type Fallible, fail, failOn } from '../steps/steps.ts';
 import { passFreeze } from './freeze.ts';
 
 /** `idunn restart`: launches the release on duty again, and then hands over to it like a deployment (I9). */
 export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const replica = onDuty(e.target);
   if (replica === null) return yield fail(refusal('nothing-to-restart', `Nothing of ${tx.target} is admitted.`));
+  yield* failOn(whyUnfit(e.target, planOf(e, replica.plan), null));
   yield* awaitOtherRestart(tx, e);
   const freeze = yield* passFreeze(tx, e, 'planned');
   return { ...issue(tx, e, deployableOf(replica)), freeze };

@@ -1,11 +1,13 @@
-import { refusal } from '@idunn/kernel';
+import { type Digest, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
+import { launchOf } from '../../records/replica.ts';
 import type { RestoreIntent } from '../../records/restore.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { planRecord } from '../candidate/preparing.ts';
 import { isOwnClaim, judgeClaim } from '../checks/claim.ts';
 import { incumbentsOf, unprovableEnd } from '../checks/lease-at-hand.ts';
+import { unpublish } from '../recovery/clearing.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
@@ -58,8 +60,9 @@ function intentOf(
 
 /** The release that served last opens the state next. In a fresh fleet, that is what `idunn up` would deploy. */
 function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
-  const last = lastServed(e.target);
-  if (last !== null) return persist({ phase: 'planned', plan: last.plan });
+  // A candidate that failed after its migration may hold the lease, but the way back is that of the build before it.
+  const last = e.target.cut?.plan ?? lastServed(e.target)?.plan;
+  if (last !== undefined) return persist({ phase: 'planned', plan: last });
   const untilMs = deadlineMs(tx, 'planned', null);
   if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'No plan could be made in time.'));
   const what = 'the source and its plan';
@@ -87,19 +90,33 @@ export function* replaceState(
   const { outcome } = answered;
   // Continuity restarts it without a back-off: it was stopped on purpose, and a bad state may be why it kept dying.
   const target = { restoredAt: e.now };
-  const duty = onDuty(e.target);
   if (outcome.ok) {
+    const dropped = yield* dropMigrated(e, plan);
+    const duty = onDuty({ ...e.target, ...dropped });
     const { keptIn } = outcome.value;
     const kept = keptIn.length === 0 ? {} : { note: `the state before is kept in ${keptIn.join(' and ')}` };
     const extra = [{ kind: 'takeover', id: tx.target, value: null }] as const;
     const entered = [{ phase: 'complete', ...kept }] as const;
-    return conclude({ phase: 'complete' }, 'done', resultAbout(duty, null), { entered, target, extra });
+    return conclude({ phase: 'complete' }, 'done', resultAbout(duty, null), {
+      entered,
+      extra,
+      target: { ...target, ...dropped },
+      cut: null,
+    });
   }
   const { code, reason, remedy } = outcome.refusal;
   // A driver that threw may have begun (I10).
   if (code !== 'restore-unfinished' && code !== 'driver-fault') {
-    return conclude(state, 'aborted', resultAbout(duty, outcome.refusal), { target });
+    return conclude(state, 'aborted', resultAbout(onDuty(e.target), outcome.refusal), { target });
   }
   const unfinished = { wakeAtMs: retryAtMs(answered), incident: 'restore-unfinished' } as const;
   return retryAfter(e, effect, wait(`the replacement of the state: ${reason}`, remedy, unfinished));
+}
+
+/** A candidate that was stranded on the migrated state is not restarted on the restored one. */
+function* dropMigrated(e: DeployEvidence, plan: Digest): Steps<{ readonly stranded?: null }> {
+  const { cut, stranded } = e.target;
+  if (cut === undefined || stranded === null || stranded.plan === plan) return {};
+  yield* unpublish({ ...e, target: { ...e.target, stranded: null } }, stranded, launchOf(stranded));
+  return { stranded: null };
 }

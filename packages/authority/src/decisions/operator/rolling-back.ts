@@ -4,6 +4,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { checkedPlan } from '../candidate/preparing.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { chooseRelease, whyStateMovedOn } from '../checks/way-back.ts';
+import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, enter, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
@@ -27,6 +28,7 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
   const { plan } = yield* checkedPlan(tx, e, asked);
   // The rows say which schema the state has (I10).
   if (unread !== null && plan.state !== null) yield wait(unread, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
+  yield* failOn(whyUnfit(e.target, plan, null));
   yield* failOn(whyStateMovedOn(e.target, chosen.value, plan, e.rows));
   const entered = [
     { phase: 'materialized', note: 'not-applicable' },

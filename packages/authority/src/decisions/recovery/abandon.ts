@@ -10,8 +10,10 @@ import {
 } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import { type HandoverContext, mayBeTorn, mayHaveMoved, planFor, progressOf } from '../handover/progress.ts';
+import { fitsCut } from '../migration/cut.ts';
+import { wayOut } from '../migration/failing.ts';
 import { isExpired } from '../operator/withdrawing.ts';
-import { type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import { type Decision, enter, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 import { abort, withAutopsy } from './failing.ts';
@@ -30,6 +32,8 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
     return yield* abortHandover(e, { subject, launch, withdraw }, cause, isExpired(tx) ? 'expired' : 'aborted');
   }
   const why = yield* withAutopsy(e, launch, cause);
+  const way = tx.migration === undefined ? 'return' : wayOut(h, tx.migration, why);
+  if (way !== 'return') return way;
   // The next arrival mends rows that differ.
   if (mayBeTorn(h) && tx.request.kind !== 'arrive') return callOperator(state, subject, why);
   const remedy = whyBarred(e, handover);
@@ -52,6 +56,9 @@ export const callOperator = (state: HandoverContext['state'], build: Deployable 
 export function whyBarred(e: DeployEvidence, handover: Handover): string | null {
   const incumbent = handover.predecessors[0];
   const written = planFor(e, handover).state;
+  if (incumbent !== undefined && !fitsCut(e.target.cut, planOf(e, incumbent.plan))) {
+    return 'The incumbent cannot open the migrated state: deploy a mended build, or restore what idunn backup list shows.';
+  }
   if (incumbent === undefined || written === null || !mayHaveMoved(progressOf(e, handover), handover.origin))
     return null;
   const accepts = planOf(e, incumbent.plan).state?.accepts ?? [];
@@ -66,7 +73,7 @@ export function beginReturn(
   handover: Handover,
   why: Refusal,
   taking: Pick<Partial<TargetRecord>, 'takenBy'> = {},
-): Decision {
+): Persist {
   const incumbent = handover.predecessors[0];
   const candidate = { ...handover.successor, spent: handover.spent };
   const back = incumbent === undefined ? null : backwards(e, handover, incumbent);

@@ -7,6 +7,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { routeNames } from '../checks/member.ts';
 import { agreedPosition, readRows } from '../checks/rows.ts';
 import { interpreterChanged } from '../checks/sealed.ts';
+import { fitsCut } from '../migration/cut.ts';
 import { whyNotClaimed } from '../region/home.ts';
 import { earliest } from '../steps/decision.ts';
 import type { Effect } from '../steps/effects.ts';
@@ -39,6 +40,8 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   const e = { ...all, record: recordOfAdmission(all.record, all.target, all.now) };
   const replica = onDuty(e.target);
   if (replica === null || e.target.takenBy !== null || e.target.restart !== null) return rest();
+  // The cut has an incident of its own, which names the ways on.
+  if (!fitsCut(e.target.cut, e.plan)) return rest();
   if (isRelaunching(e.head, replica) || isTaking(e)) return rest();
   if (e.process.kind === 'unknown' && e.process.because === 'not read') return { kind: 'look', at: 'process' };
   const away = whyNotClaimed(e.target.target, e.home, e.plan);

@@ -6,6 +6,7 @@ import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
+import type { MigrationBackup, MigrationEnd, MigrationGrant } from '../../ports/migration-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { Replaced, ReplaceRequest, VerifiedBackup } from '../../ports/restore-port.ts';
 import type { RouteMember, RouteState, Staged } from '../../ports/route-port.ts';
@@ -38,6 +39,11 @@ export interface Confirmation {
 }
 
 export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
+
+/** A `MigrationGrant`, with digests in the place of documents. */
+export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations'> {
+  readonly subject: Deployable;
+}
 
 /** Every effect that a decision may ask for, and what it answers. Each is safe to repeat. */
 export interface EffectShapes {
@@ -111,7 +117,17 @@ export interface EffectShapes {
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
   /** `restore` is the id of the transaction. */
   'verify-backup': { asks: { restore: string; plan: Digest; file: string }; answers: VerifiedBackup };
-  'replace-state': { asks: { plan: Digest; request: Omit<ReplaceRequest, 'plan'> }; answers: Replaced };
+  /** `undoes`: the backup is of the schema that the plan's migration started from. */
+  'replace-state': { asks: { plan: Digest; request: Omit<ReplaceRequest, 'plan'>; undoes?: true }; answers: Replaced };
+  'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
+  'rehearse-migration': {
+    asks: Omit<MigrationAsks, 'id' | 'epoch'>;
+    answers: { expectedGapMs: number; tookMs: number };
+  };
+  'back-up': { asks: MigrationAsks; answers: MigrationBackup };
+  migrate: { asks: MigrationAsks; answers: MigrationEnd };
+  /** `null`: the grant was never spent. */
+  'revoke-migration': { asks: MigrationAsks; answers: MigrationEnd | null };
   retire: { asks: { activation: string }; answers: 'retired' };
   /** Leaves the plan's route without members, and reads it back. */
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
@@ -143,6 +159,9 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'materialize',
   'seal',
   'rehearse',
+  'rehearse-migration',
+  'back-up',
+  'migrate',
   'verify-backup',
   'replace-state',
   'open-channel',
@@ -159,6 +178,11 @@ export function effectKey(effect: Effect): string {
     case 'materialize':
     case 'seal':
     case 'rehearse':
+    case 'read-state':
+    case 'rehearse-migration':
+    case 'back-up':
+    case 'migrate':
+    case 'revoke-migration':
     case 'verify-backup':
     case 'replace-state':
     case 'prepare-lease':

@@ -1,0 +1,90 @@
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { Plan, PlannedMigration, StateContract, TransitionContract } from '@idunn/release';
+import type { Migration } from '../../records/migration.ts';
+
+/**
+ * What a build must do to a state of the schema `from`; `null`: nothing. A plan without `transition` compares no
+ * schemas. `isNew`: the build is not the one that served last.
+ */
+export function chooseMigration(plan: Plan, from: string, isNew: boolean): Outcome<Migration | null> {
+  const { state, transition } = plan;
+  if (state === null || transition === undefined) return ok(null);
+  const chosen = (kind: Migration['kind'], migrations: readonly number[]): Outcome<Migration> => {
+    const reversible = stepsOf(plan, { migrations }).every((one) => one.reversible);
+    const unknown = { expectedGapMs: null, tookMs: null, backup: null };
+    return ok({ kind, from, to: state.schema, migrations, reversible, step: 'planned', ...unknown });
+  };
+  const isAccepted = state.accepts.includes(from);
+  if (transition.kind === 'fresh-root' && !isAccepted) return chosen('fresh-root', []);
+  const chain = chainOf(transition, from, state.schema);
+  const why = chain.length > 0 ? whyNotRun(plan, transition, from, chain) : null;
+  if (why !== null) return refused(why);
+  // A binding that only asks for backups has not asked for schemas to be compared.
+  const compares = transition.kind !== 'none' || transition.migrations.some((one) => !one.from.includes(one.to));
+  if (chain.length === 0 && !isAccepted && compares) return refused(noPath(plan.target, state, from));
+  const { everyRelease } = transition;
+  const all = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
+  return all.length === 0 ? ok(null) : chosen('migrate', all);
+}
+
+/** Empty if no migrations lead from the one schema to the other. */
+function chainOf({ migrations }: TransitionContract, from: string, to: string): readonly number[] {
+  const chain: number[] = [];
+  let at = from;
+  while (at !== to) {
+    const here = at;
+    const place = migrations.findIndex((one) => one.from.includes(here));
+    const next = migrations[place];
+    if (next === undefined || chain.includes(place)) return [];
+    chain.push(place);
+    at = next.to;
+  }
+  return chain;
+}
+
+function whyNotRun(plan: Plan, transition: TransitionContract, from: string, chain: readonly number[]): Refusal | null {
+  const steps = stepsOf(plan, { migrations: chain });
+  const needs = `The state of ${plan.target} has the schema ${from}, and its migration to ${plan.state?.schema}`;
+  const notPermitted = (what: string, line: string): Refusal =>
+    refusal('migration-not-permitted', `${needs} ${what}.`, { remedy: `Set ${line} in [state] of the binding.` });
+  if (transition.kind !== 'migrate') return notPermitted('is not permitted', 'transition = "migrate"');
+  if (!transition.permitsIrreversible && steps.some(({ reversible }) => !reversible)) {
+    return notPermitted('is irreversible', 'irreversible_cut = "permit"');
+  }
+  const early = steps.find(({ run }, index) => run === null && steps.slice(index).some((one) => one.run !== null));
+  if (early === undefined) return null;
+  const reason = `${needs} needs the service to reach ${early.to} by itself before a program runs.`;
+  return refusal('migration-unsupported', reason, { remedy: `Deploy a build that writes ${early.to} first.` });
+}
+
+const noPath = (target: string, { schema, accepts }: StateContract, from: string): Refusal =>
+  refusal(
+    'migration-missing',
+    `The state of ${target} has the schema ${from}; the build opens ${accepts.join(', ')}.`,
+    {
+      remedy:
+        `Add a [[migration]] with from = ["${from}"] and to = "${schema}" to the recipe, or add "${from}" to ` +
+        'state.accepts. To begin with an empty state, set transition = "fresh-root" in the binding.',
+    },
+  );
+
+export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'>): readonly PlannedMigration[] =>
+  migrations.flatMap((place) => plan.transition?.migrations[place] ?? []);
+
+/** The service does a part of the migration itself, after its grant. */
+export const migratesAtStart = (plan: Plan, migration: Migration): boolean =>
+  stepsOf(plan, migration).some(({ run }) => run === null);
+
+/** The schema of the state once the programs have run, and before the service starts. */
+export function schemaAfterRun(plan: Plan, migration: Migration): string {
+  const steps = stepsOf(plan, migration);
+  const own = steps.findIndex(({ run }) => run === null);
+  return own === -1 ? migration.to : (steps[own - 1]?.to ?? migration.from);
+}
+
+/** The time limits of the programs together, or of what the service does at its start. */
+export const limitMs = (plan: Plan, migration: Migration, part: 'run' | 'start'): number =>
+  stepsOf(plan, migration).reduce(
+    (sum, one) => sum + ((one.run === null) === (part === 'start') ? one.timeoutMs : 0),
+    0,
+  );

@@ -1,0 +1,29 @@
+import type { Refusal } from '@idunn/kernel';
+import type { Migration } from '../../records/migration.ts';
+import type { HandoverContext } from '../handover/progress.ts';
+import { type Persist, persist, resultAbout } from '../steps/decision.ts';
+import { planOf } from '../steps/evidence.ts';
+import { fitsCut, givenUp, told } from './cut.ts';
+
+/**
+ * What follows when the candidate fails on the migrated state. The backup comes back only if no client can have
+ * written since. A service without a route finds its own work, so for it that ends with the grant.
+ */
+export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): Persist | 'return' {
+  const { e, plan, handover, state } = h;
+  const { cut } = e.target;
+  if (cut === undefined) throw new Error('a candidate is launched only after its cut');
+  const mayBeGranted = handover.held !== undefined || handover.move?.to.activation !== null;
+  const mayHaveServed = migration.step === 'proven' || (plan.route === null && mayBeGranted);
+  if (!cut.whole || (migration.reversible && !mayHaveServed)) {
+    const served = mayHaveServed ? ({ served: true } as const) : {};
+    return persist(state, { migration: { ...migration, ...served, failure: why }, clock: 'restart' });
+  }
+  const [incumbent] = handover.predecessors;
+  const fits = incumbent !== undefined && migration.kind === 'migrate' && fitsCut(cut, planOf(e, incumbent.plan));
+  if (fits) return 'return';
+  const lost = mayHaveServed ? 'A restore would drop what the candidate has written since. ' : '';
+  const stuck = givenUp(why, cut, plan, `${lost}The candidate is started again and again.`);
+  const result = { outcome: 'operator-required', ...resultAbout(handover.successor.subject, stuck) } as const;
+  return persist({ ...state, stuck }, { result, cut: told(cut, stuck) });
+}

@@ -1,0 +1,107 @@
+import { refusal } from '@idunn/kernel';
+import type { Cut, Migration } from '../../records/migration.ts';
+import { lastServed } from '../../records/target.ts';
+import { stopCompanions } from '../handover/companions.ts';
+import { stopPredecessors } from '../handover/fence.ts';
+import type { HandoverContext } from '../handover/progress.ts';
+import { holdRoute, keepHolding } from '../handover/route-hold.ts';
+import { expiredBy } from '../operator/withdrawing.ts';
+import { isPast } from '../steps/deadline.ts';
+import { type Decision, type Persist, persist } from '../steps/decision.ts';
+import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
+import { limitMs, migratesAtStart, schemaAfterRun, stepsOf } from './choose.ts';
+import { named } from './preparing.ts';
+import { awaitRows, finishMove, isVacant, vacate } from './rows.ts';
+import { grantOf, undo } from './undo.ts';
+
+/**
+ * The first half of a handover that migrates: fence, back up, run. `null` once the state is ready for the candidate,
+ * whose launch and grant are those of any handover. No freeze is read in between (I8).
+ */
+export function decideMigration(context: HandoverContext): Decision | null {
+  const { tx, state } = context;
+  const { migration } = tx;
+  if (migration === undefined) return null;
+  if (migration.failure === undefined && (migration.step === 'migrated' || migration.step === 'proven')) return null;
+  const h = { ...context, untilMs: tx.clock.startedAt.monotonicMs + spanMs(context, migration) };
+  if (migration.failure !== undefined) return undo(h, migration, migration.failure);
+  const next = decideBy(migrate(h, migration));
+  if (next.kind !== 'failure') return keepHolding(h, next);
+  return persist(state, { migration: { ...migration, failure: next.why }, clock: 'restart' });
+}
+
+/** Each step has a clock of its own. A copy of the state may take as long as a build. */
+function spanMs({ plan }: HandoverContext, migration: Migration): number {
+  const { handoverMs, stopMs, sealMs } = plan.deadlines;
+  if (migration.step === 'ran') return handoverMs;
+  return handoverMs + stopMs + sealMs + (migration.step === 'backed-up' ? limitMs(plan, migration, 'run') : 0);
+}
+
+function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> {
+  const { tx, e, untilMs } = h;
+  if (tx.withdrawal !== null && migration.step !== 'ran') yield fail(expiredBy(tx.withdrawal.actor, named(migration)));
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', `Time ran out in ${named(migration)}.`));
+  if (migration.step === 'rehearsed') return yield* fenceAndBackUp(h, migration);
+  yield* holdRoute(h);
+  if (migration.step === 'ran') return yield* recordSchema(h, migration);
+  const what = `${named(migration)}; its rehearsal took ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
+  const remedy = `it ends by itself; idunn expire ${tx.target} stops it`;
+  // The driver spends the grant before the program starts, so a repeat never runs it again (I6).
+  const end = yield* attempt(e, { kind: 'migrate', ...grantOf(h, migration) }, { what, remedy, untilMs });
+  const ran = { ...migration, tookMs: end.tookMs };
+  const changes = { clock: 'restart', foreignMs: end.tookMs } as const;
+  if (end.outcome === 'succeeded') return persist(h.state, { ...changes, migration: { ...ran, step: 'ran' } });
+  const how = end.outcome === 'failed' ? 'failed' : 'was interrupted';
+  const failure = refusal('migration-failed', `The run of ${named(migration)} ${how}: ${end.detail}`);
+  return persist(h.state, { ...changes, migration: { ...ran, failure } });
+}
+
+/** The cut is durable before the run may change anything, so that no old build starts on the result (I6). */
+function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Persist> {
+  const { tx, e, plan, progress } = h;
+  if (!isVacant(h)) {
+    const fenceMs = tx.clock.startedAt.monotonicMs + plan.deadlines.handoverMs + 2 * plan.deadlines.stopMs;
+    const fencing = { ...h, untilMs: fenceMs };
+    if (isPast(e, fenceMs)) yield fail(refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.'));
+    if (progress.at === 'unreadable') yield awaitRows(fencing, progress.detail);
+    yield* stopCompanions(fencing);
+    yield* holdRoute(fencing);
+    yield* stopPredecessors(fencing);
+    yield* finishMove(fencing, migration.from);
+  }
+  yield* holdRoute(h);
+  const backingUp = { what: `the backup before ${named(migration)}`, untilMs: h.untilMs, failFast: true };
+  const { file: backup, digest } = yield* attempt(e, { kind: 'back-up', ...grantOf(h, migration) }, backingUp);
+  const { from, to } = migration;
+  const earlier = e.target.cut;
+  const first = { transaction: tx.id, from, backup, plan: lastServed(e.target)?.plan ?? null };
+  // The way back from a half-migrated state stays the backup that was taken before its first migration.
+  const cut: Cut = { ...first, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
+  const next = { ...migration, step: 'backed-up', backup, digest, ...(earlier && { earlier }) } as const;
+  return persist(h.state, { migration: next, cut, clock: 'restart' });
+}
+
+/** The row says which schema the state has, also if the candidate never gets it. */
+function* recordSchema(h: HandoverContext, migration: Migration): Steps<Persist> {
+  const { plan } = h;
+  yield* vacate(h, schemaAfterRun(plan, migration));
+  const next = { ...migration, step: 'migrated' } as const;
+  const changes = migratesAtStart(plan, migration) ? {} : completion(h, migration);
+  return persist(h.state, { ...changes, migration: next, clock: 'restart' });
+}
+
+/** The state is wholly of the new schema. */
+function completion({ e: { target }, plan }: HandoverContext, migration: Migration): Partial<Persist> {
+  const { to } = migration;
+  const passed = [...(target.migrated?.left ?? []), ...stepsOf(plan, migration).flatMap(({ from }) => from)];
+  const left = [...new Set(passed)].filter((schema) => schema !== to).slice(-64);
+  const cut = target.cut === undefined ? {} : { cut: { ...target.cut, whole: true } };
+  return { ...cut, target: { migrated: { left, to } } };
+}
+
+/** Durable before the route is published: from then on a restore could drop writes that clients saw acknowledged. */
+export function* recordProven(h: HandoverContext): Steps {
+  const { migration } = h.tx;
+  if (migration?.step !== 'migrated' || h.kind !== 'deployment') return;
+  yield persist(h.state, { ...completion(h, migration), migration: { ...migration, step: 'proven' } });
+}

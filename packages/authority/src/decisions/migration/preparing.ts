@@ -1,0 +1,116 @@
+import { type Digest, refusal } from '@idunn/kernel';
+import type { Plan, StateContract } from '@idunn/release';
+import type { Migration } from '../../records/migration.ts';
+import type { Deployable } from '../../records/replica.ts';
+import { lastServed } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
+import { prepareStop } from '../candidate/stopping.ts';
+import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { type Decision, persist, wait } from '../steps/decision.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { attempt, type Fallible, fail, failOn, repeat } from '../steps/steps.ts';
+import { chooseMigration, limitMs } from './choose.ts';
+import { whyUnfit } from './cut.ts';
+
+/** `planned`: what the deployment does to the state. A refusal here costs neither a build nor a gap (I7). */
+export function* planMigration(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  plan: Plan,
+  digest: Digest,
+): Fallible<{ readonly migration?: Migration }> {
+  const found = plan.transition === undefined ? null : yield* stateAtHand(tx, e, plan);
+  const isNew = lastServed(e.target)?.plan !== digest || e.target.cut !== undefined;
+  const chosen = found === null ? null : chooseMigration(plan, found.schema, isNew);
+  if (chosen?.ok === false) return yield fail(chosen.refusal);
+  const migration = chosen?.value ?? null;
+  yield* failOn(whyUnfit(e.target, plan, migration));
+  if (migration === null || found === null || plan.state === null) return {};
+  // One backup must fit the build before and the build after.
+  if (layoutOf(found.state) !== layoutOf(plan.state)) {
+    const reason = `The build changes the stores of ${tx.target}, or where its lease lies, and also needs a migration.`;
+    const remedy = 'Deploy the two changes apart. For the one of the stores, leave out what runs at every release.';
+    yield fail(refusal('migration-unsupported', reason, { remedy }));
+  }
+  return { migration };
+}
+
+const layoutOf = ({ root, lease, stores }: StateContract): string =>
+  JSON.stringify([root, lease, stores.map(({ kind, path }) => `${kind} ${path}`).toSorted()]);
+
+/** The schema in the lease rows, where the build that served last keeps them; `null` for a state that nobody wrote. */
+function* stateAtHand(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  plan: Plan,
+): Fallible<{ readonly schema: string; readonly state: StateContract } | null> {
+  const untilMs = deadlineMs(tx, 'planned', null);
+  const what = 'the schema in the lease rows';
+  const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;
+  const effect = last === null ? null : ({ kind: 'read-state', plan: last } as const);
+  const before = effect === null ? null : yield* attempt(e, effect, { what, untilMs });
+  const { state, rows } =
+    before !== null && before.state?.root === plan.state?.root ? before : { ...plan, rows: e.rows };
+  if (state === null || rows.kind === 'absent') return null;
+  if (rows.kind === 'unknown') {
+    const unread = { what: `${what}: ${rows.because}`, untilMs };
+    if (effect !== null && rows !== e.rows) yield repeat(e, effect, unread);
+    return yield wait(unread.what, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
+  }
+  const [row] = Object.values(rows.value);
+  return row === undefined || row.epoch === 0 ? null : { schema: row.stateSchema, state };
+}
+
+/** `sealed`: the migration runs on a copy while the incumbent serves (I7). Its time is the expected gap. */
+export function* rehearseMigration(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+  migration: Migration,
+): Fallible {
+  if (migration.step !== 'planned') return;
+  const { from, migrations } = migration;
+  const plan = planOf(e, subject.plan);
+  const sealMs = deadlineMs(tx, 'sealed', plan);
+  const untilMs = sealMs === null ? null : sealMs + limitMs(plan, migration, 'run') + limitMs(plan, migration, 'start');
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The rehearsal of the migration did not end in time.'));
+  const what = `the rehearsal of ${named(migration)} on a copy of the state`;
+  const effect = { kind: 'rehearse-migration', subject, from, migrations } as const;
+  const { expectedGapMs, tookMs } = yield* attempt(e, effect, { what, untilMs, failFast: true });
+  yield persist(tx.state, { migration: { ...migration, step: 'rehearsed', expectedGapMs }, foreignMs: tookMs });
+}
+
+export const forecast = (migration: Migration): string =>
+  `${named(migration)}: expected gap ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
+
+export function named({ kind, from, to }: Migration): string {
+  if (kind === 'fresh-root') return `the fresh root of ${to} in place of ${from}`;
+  return from === to ? `the migration of ${to}` : `the migration from ${from} to ${to}`;
+}
+
+/**
+ * `activation-issued`: the intent. Its move leads to nobody, under the epoch of the single-use grant. The candidate
+ * starts only afterwards, because it may not open the old schema and must not hold a database that is replaced.
+ */
+export function* intendMigration(at: CandidateContext, migration: Migration): Fallible<Decision> {
+  const { tx, e } = at;
+  const { draining, restart } = e.target;
+  yield* awaitRestart(at);
+  yield* blockedBy(at, isRestarting(tx, e, true) ? `${restart}, which is being cleared away` : null);
+  yield* blockedBy(at, draining.length > 0 ? `${draining.length} earlier processes that are still leaving` : null);
+  const intent = yield* prepareStop(at);
+  const other = e.rows.kind === 'seen' && Object.values(e.rows.value).find((row) => row.stateSchema !== migration.from);
+  if (typeof other === 'object') {
+    const reason = `The state had the schema ${migration.from} at planning, and has ${other.stateSchema} now.`;
+    yield fail(refusal('lease-row-unexpected', reason, { remedy: `Run idunn up ${tx.target} again.` }));
+  }
+  const { state } = intent;
+  const epoch = intent.target?.highestEpoch;
+  if (state.phase !== 'incumbent-fenced' || state.passage.origin === null || epoch === undefined) {
+    throw new Error('a migration has a lease to move');
+  }
+  const move = { from: state.passage.origin, to: { epoch, activation: null } };
+  const passage = { ...state.passage, move, migrates: true } as const;
+  return { ...intent, state: { ...state, passage }, migration: { ...migration, epoch } };
+}

@@ -1,0 +1,110 @@
+import type { Refusal } from '@idunn/kernel';
+import type { Cut, Migration } from '../../records/migration.ts';
+import type { HandoverContext } from '../handover/progress.ts';
+import { holdRoute, keepHolding } from '../handover/route-hold.ts';
+import { beginReturn } from '../recovery/abandon.ts';
+import { spend, unpublish } from '../recovery/clearing.ts';
+import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
+import type { MigrationAsks } from '../steps/effects.ts';
+import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
+import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
+import { schemaAfterRun } from './choose.ts';
+import { fitsCut, givenUp, told } from './cut.ts';
+import { finishMove, vacate } from './rows.ts';
+
+/** The single-use grant. The record binds it to source, release, schema, epoch and incarnation. */
+export function grantOf({ tx, handover }: HandoverContext, { from, migrations, epoch }: Migration): MigrationAsks {
+  if (epoch === undefined) throw new Error('a migration is granted only by its intent');
+  return { subject: handover.successor.subject, from, migrations, id: `${tx.id}-migration`, epoch };
+}
+
+/** A failed deployment that no client has reached: the state goes back if it may, and otherwise nothing serves. */
+export const undo = (h: HandoverContext, migration: Migration, why: Refusal): Decision =>
+  keepHolding(h, decideBy(undoSteps(h, migration, why)));
+
+function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Steps<Decision> {
+  const { e, plan, handover, state } = h;
+  if (migration.step === 'restored') return yield* resume(h, migration, why);
+  if (migration.restoreEpoch !== undefined) return yield* restore(h, migration, why, migration.restoreEpoch);
+  yield* spend(e, handover.successor.launch, plan, { wholeTree: true, graceMs: plan.deadlines.relinquishMs });
+  if (!(yield* mayHaveChanged(h, migration))) {
+    if (h.progress.at === 'moving' && !isPast(e, h.untilMs)) yield* finishMove(h, migration.from);
+    return yield* resume(h, migration, why);
+  }
+  if (!migration.reversible) return yield* halt(h, migration, why, 'The migration is irreversible, so nothing serves.');
+  if (migration.served) return yield* halt(h, migration, why, 'The candidate may have worked, so nothing is restored.');
+  const restoreEpoch = Math.max(e.target.highestEpoch, handover.move?.to.epoch ?? 0) + 1;
+  return persist(state, { migration: { ...migration, restoreEpoch }, target: { highestEpoch: restoreEpoch } });
+}
+
+/** Voids the grant and sees its processes gone. The state is untouched only if the grant was never spent (I10). */
+function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolean> {
+  const { e } = h;
+  if (migration.step !== 'rehearsed' && migration.step !== 'backed-up') return true;
+  const grant = grantOf(h, migration);
+  const effect = { kind: 'revoke-migration', ...grant } as const;
+  const answered = yield* ask(e, effect);
+  const what = 'every process of the migration to be gone';
+  if (!answered.outcome.ok) {
+    const later = { wakeAtMs: retryAtMs(answered), incident: 'fence-not-proven' } as const;
+    return yield retryAfter(e, effect, wait(`${what}: ${answered.outcome.refusal.reason}`, 'idunn doctor', later));
+  }
+  if (isRunning(e, { kind: 'migrate', ...grant })) yield wait(what, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+  return answered.outcome.value !== null;
+}
+
+/** The backup comes back like any other: every process gone, and rows that name nobody under the next epoch. */
+function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch: number): Steps<Decision> {
+  const { tx, e, handover } = h;
+  const { backup: file, digest, from: stateSchema, earlier = null } = migration;
+  if (file === null || digest === undefined) throw new Error('nothing runs without a backup');
+  const by = { id: tx.id, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
+  const request = { ...by, file, digest, epoch, stateSchema, over: null };
+  const effect = { kind: 'replace-state', plan: handover.successor.subject.plan, request, undoes: true } as const;
+  if (answerTo(e, effect) === undefined) yield* holdRoute(h);
+  if (isRunning(e, effect)) yield wait(`the restore of ${file}`, 'it ends by itself');
+  const answered = yield* ask(e, effect);
+  if (answered.outcome.ok) {
+    const row = { epoch, activation: null };
+    const state = { ...h.state, passage: { ...handover, move: { from: row, to: row } } };
+    return persist(state, { migration: { ...migration, step: 'restored' }, cut: earlier });
+  }
+  const { code, reason, remedy } = answered.outcome.refusal;
+  // A driver that threw may have begun (I10).
+  if (code !== 'restore-unfinished' && code !== 'driver-fault') {
+    return yield* halt(h, migration, why, `The restore failed, so nothing serves: ${reason}`);
+  }
+  const unfinished = { wakeAtMs: retryAtMs(answered), incident: 'restore-unfinished' } as const;
+  return retryAfter(e, effect, wait(`the restore of ${file}: ${reason}`, remedy, unfinished));
+}
+
+/** The state is as it was at the fence. The incumbent returns, unless an earlier migration had shut it out. */
+function* resume(h: HandoverContext, migration: Migration, why: Refusal): Steps<Decision> {
+  const { e, handover } = h;
+  const cut = migration.backup === null ? e.target.cut : migration.earlier;
+  const [incumbent] = handover.predecessors;
+  if (cut !== undefined && (incumbent === undefined || !fitsCut(cut, planOf(e, incumbent.plan)))) {
+    return yield* giveUp(h, givenUp(why, cut, h.plan, 'Nothing serves.'), cut);
+  }
+  return { ...beginReturn(e, handover, why), cut: cut ?? null };
+}
+
+/** Fails closed. The row names nobody and says the last schema that was reached, where a mended build goes on. */
+function* halt(h: HandoverContext, migration: Migration, why: Refusal, because: string): Steps<Decision> {
+  const { e, plan } = h;
+  const { cut } = e.target;
+  if (cut === undefined) throw new Error('nothing runs before its cut is recorded');
+  const isWritable = h.progress.at !== 'unreadable' && !isPast(e, h.untilMs);
+  if (migration.step === 'migrated' && isWritable) yield* vacate(h, schemaAfterRun(plan, migration));
+  return yield* giveUp(h, givenUp(why, cut, plan, because), cut);
+}
+
+/** Frees the target for `idunn restore` or `idunn up`. Its cut keeps the incident open, and continuity at rest. */
+function* giveUp(h: HandoverContext, why: Refusal, cut: Cut): Steps<Decision> {
+  const { e, plan, state } = h;
+  const { subject, launch } = h.handover.successor;
+  if (plan.route !== null) yield* bestEffort(e, { kind: 'empty-route', plan: subject.plan }, 'an empty route');
+  yield* unpublish(e, subject, launch);
+  return conclude(state, 'operator-required', resultAbout(subject, why), { cut: told(cut, why) });
+}

@@ -1,0 +1,32 @@
+import type { OutcomeEvent } from '@idunn/client';
+import { printable } from './print.ts';
+import { duration } from './words.ts';
+
+type Migration = NonNullable<OutcomeEvent['migration']>;
+
+const changeOf = ({ kind, from, to }: Migration): string =>
+  kind === 'fresh-root' ? `fresh root of ${to} in place of ${from}` : from === to ? to : `${from} to ${to}`;
+
+/** A migration in one line, for `status` and `inspect`. */
+export function migrationText(migration: Migration): string {
+  const { step, reversible, expectedGapMs, tookMs, backup } = migration;
+  const parts = [
+    reversible ? step : `${step}, irreversible`,
+    ...(expectedGapMs === null ? [] : [`expected gap ${duration(expectedGapMs)}`]),
+    ...(tookMs === null ? [] : [`ran ${duration(tookMs)}`]),
+    ...(backup === null ? [] : [`backup ${backup}`]),
+  ];
+  return printable(`${changeOf(migration)}: ${parts.join(', ')}`);
+}
+
+/** What became of the state. Where an operator is required, the refusal says it. */
+export function migrationOutcome({ migration, outcome }: OutcomeEvent): string[] {
+  if (migration === undefined || outcome === 'operator-required') return [];
+  const { kind, from, to, step, backup } = migration;
+  const before = `the state before is in ${backup}`;
+  if (step === 'restored') return [printable(`The state is back at ${from}, restored from ${backup}.`)];
+  if (step !== 'migrated' && step !== 'proven') return outcome === 'rolled-back' ? ['The state was not changed.'] : [];
+  if (outcome !== 'admitted') return [printable(`The state keeps the schema ${to} and every write; ${before}.`)];
+  if (kind === 'fresh-root') return [printable(`The state began empty as ${to}; ${before}.`)];
+  return [printable(`The state is migrated${from === to ? '' : ` from ${from} to ${to}`}; ${before}.`)];
+}
