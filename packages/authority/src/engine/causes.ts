@@ -1,6 +1,6 @@
 import type { Concern } from '../decisions/restart/restart-steps.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
-import type { Cut } from '../records/migration.ts';
+import type { OpenCut } from '../records/migration.ts';
 import type { Causes } from './incident-book.ts';
 import type { TransactionRun } from './transaction-run.ts';
 
@@ -9,7 +9,7 @@ export function causesOf(
   faults: ReadonlyMap<IncidentCode, string>,
   concerns: readonly Concern[],
   runs: Iterable<Pick<TransactionRun, 'tx' | 'waiting'>>,
-  cut?: Cut,
+  cut?: OpenCut,
 ): Causes {
   const causes = new Map(faults);
   if (cut?.why !== undefined) causes.set('operator-required', `${cut.why.reason} ${cut.why.remedy}`);

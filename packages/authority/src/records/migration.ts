@@ -17,7 +17,7 @@ export const cutSchema = z.strictObject({
   /** Idunn has given up: what is where, and what leads on. */
   why: refusalSchema.exactOptional(),
 });
-export type Cut = z.infer<typeof cutSchema>;
+export type OpenCut = z.infer<typeof cutSchema>;
 
 /** The schemas that migrations have left behind, and the one that they led to. */
 export const migratedSchema = z.strictObject({ left: z.array(nameSchema).max(64).readonly(), to: nameSchema });

@@ -1,11 +1,11 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
-import type { Cut, Migration } from '../../records/migration.ts';
+import type { Migration, OpenCut } from '../../records/migration.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { CommonEvidence } from '../steps/evidence.ts';
 
 /** While a cut is open, a build starts only on a whole state whose schema it accepts. */
-export const fitsCut = (cut: Cut | undefined, { state }: Plan): boolean =>
+export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
   cut === undefined || (cut.whole && state?.accepts.includes(cut.to) === true);
 
 /** Why a command may not start this build. A half-migrated state takes only a build that migrates it again. */
@@ -18,15 +18,18 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
 }
 
 /** The cause of a failure, with what is where and the commands that lead on. */
-export const givenUp = (cause: Refusal, cut: Cut, { target, state }: Plan, more: string): Refusal => ({
+export const givenUp = (cause: Refusal, cut: OpenCut, { target, state }: Plan, more: string): Refusal => ({
   ...cause,
   reason: `${cause.reason} ${whereabouts(cut, state)} ${more}`,
   remedy: waysOn(target, cut),
 });
 
-export const told = (cut: Cut, { code, reason, remedy }: Refusal): Cut => ({ ...cut, why: { code, reason, remedy } });
+export const told = (cut: OpenCut, { code, reason, remedy }: Refusal): OpenCut => ({
+  ...cut,
+  why: { code, reason, remedy },
+});
 
-function whereabouts({ whole, from, to, backup }: Cut, state: StateContract | null): string {
+function whereabouts({ whole, from, to, backup }: OpenCut, state: StateContract | null): string {
   const how = whole ? `has the schema ${to}` : `may be half migrated from ${from} to ${to}`;
   return `The state${state === null ? '' : ` in ${state.root}`} ${how}; ${backup} holds it as it was at the fence.`;
 }
@@ -34,7 +37,7 @@ function whereabouts({ whole, from, to, backup }: Cut, state: StateContract | nu
 const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
-const waysOn = (target: string, { backup }: Cut): string =>
+const waysOn = (target: string, { backup }: OpenCut): string =>
   `To go back, run: idunn restore ${target} --from ${shellWord(backup)} ; to go on, commit a mended build and run: ` +
   `idunn up ${target} ; idunn logs ${target} shows the output.`;
 

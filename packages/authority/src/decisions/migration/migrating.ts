@@ -1,5 +1,5 @@
 import { refusal } from '@idunn/kernel';
-import type { Cut, Migration } from '../../records/migration.ts';
+import type { Migration, OpenCut } from '../../records/migration.ts';
 import { lastServed } from '../../records/target.ts';
 import { stopCompanions } from '../handover/companions.ts';
 import { stopPredecessors } from '../handover/fence.ts';
@@ -76,7 +76,7 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const earlier = e.target.cut;
   const first = { transaction: tx.id, from, backup, plan: lastServed(e.target)?.plan ?? null };
   // The way back from a half-migrated state stays the backup that was taken before its first migration.
-  const cut: Cut = { ...first, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
+  const cut: OpenCut = { ...first, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
   const next = { ...migration, step: 'backed-up', backup, digest, ...(earlier && { earlier }) } as const;
   return persist(h.state, { migration: next, cut, clock: 'restart' });
 }

@@ -1,5 +1,5 @@
 import type { Refusal } from '@idunn/kernel';
-import type { Cut, Migration } from '../../records/migration.ts';
+import type { Migration, OpenCut } from '../../records/migration.ts';
 import type { HandoverContext } from '../handover/progress.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { beginReturn } from '../recovery/abandon.ts';
@@ -101,7 +101,7 @@ function* halt(h: HandoverContext, migration: Migration, why: Refusal, because: 
 }
 
 /** Frees the target for `idunn restore` or `idunn up`. Its cut keeps the incident open, and continuity at rest. */
-function* giveUp(h: HandoverContext, why: Refusal, cut: Cut): Steps<Decision> {
+function* giveUp(h: HandoverContext, why: Refusal, cut: OpenCut): Steps<Decision> {
   const { e, plan, state } = h;
   const { subject, launch } = h.handover.successor;
   if (plan.route !== null) yield* bestEffort(e, { kind: 'empty-route', plan: subject.plan }, 'an empty route');

@@ -2,7 +2,7 @@ import type { Digest, Moment, Refusal } from '@idunn/kernel';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase } from '../../model/phase.ts';
 import type { KindName, RecordOf } from '../../records/kinds.ts';
-import type { Cut, Migration } from '../../records/migration.ts';
+import type { Migration, OpenCut } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { DeployState, ResultRecord } from '../../records/transaction.ts';
@@ -30,7 +30,7 @@ export interface Persist {
   readonly target?: Partial<TargetRecord>;
   readonly migration?: Migration;
   /** `null` closes the target's cut. So does an admission. */
-  readonly cut?: Cut | null;
+  readonly cut?: OpenCut | null;
   readonly extra?: readonly ExtraWrite[];
   readonly freeze?: { readonly phase: Phase; readonly record: Digest | null; readonly admittedAt: Moment | null };
   /** `keep` unless said: a phase's clock runs on, stops for a freeze, goes on after it, or begins anew. */

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
+import type { LeaseRows } from '../../ports/lease-port.ts';
+import { answered, evidence, NEW, OLD, rows, transaction } from '../../testing/samples.ts';
+import { decideBy } from '../steps/steps.ts';
+import { planWith, stepOf } from '../testing/migration.ts';
+import { planMigration } from './preparing.ts';
+
+function planned(read: Evidence<LeaseRows>, state = OLD.plan.state): string | undefined {
+  const answers = answered([
+    { kind: 'read-state', plan: OLD.subject.plan },
+    { state, rows: read },
+  ]);
+  const tx = transaction({ phase: 'planned' });
+  const next = decideBy(planMigration(tx, evidence({ answers }), planWith([stepOf(1, 2)]), NEW.subject.plan));
+  if (!('kind' in next)) return next.migration?.from;
+  return next.kind === 'failure' ? next.why.code : next.kind;
+}
+
+test('I10: the schema comes from the rows; unread rows wait, and an empty state is not migrated', () => {
+  const reads = [seen(rows(4, 'act-old')), unknown('I/O error'), absent, seen(rows(0, null))];
+  assert.deepEqual(
+    reads.map((read) => planned(read)),
+    ['events-v1', 'wait', undefined, undefined],
+  );
+});
+
+test('a migration that comes with other stores is refused', () => {
+  const state = OLD.plan.state && { ...OLD.plan.state, stores: [] };
+  assert.equal(planned(seen(rows(4, 'act-old')), state), 'migration-unsupported');
+});
