@@ -41,6 +41,7 @@ import {
 } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP, seen, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { bindProvider } from '@idunn/readiness';
 import {
   type AuthorizationBook,
   accessTo,
@@ -65,6 +66,7 @@ import { admitDrivers } from './admit-drivers.ts';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
 import { withImages } from './containers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
+import { admittedNodes } from './graph/admitted.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { managersOn } from './managers.ts';
@@ -200,6 +202,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     authorizations,
     builds,
     served: (target) => servedLast(ground.store, target),
+    bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(ground.store)),
     runner,
     key: authority.signingKey,
     signer: async (target) => {

@@ -17,6 +17,7 @@ import { ExecBook } from './exec/book.ts';
 import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { forwardedCheck } from './forwarded-check.ts';
+import { createGraph } from './graph/graph.ts';
 import { type DaemonHost, type Ground, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
@@ -148,6 +149,7 @@ export function apiParts(
       onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
     secrets: secretParts(ground),
+    graph: createGraph(ground, drivers.release),
     pushes: pushParts(ground, drivers.source),
     attended: () => attendedByTarget(drivers.attendant, machine.clock),
     certificates,

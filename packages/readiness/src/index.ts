@@ -5,6 +5,10 @@ export {
   type Obstacle,
   type Present,
 } from './correlation/correlate.ts';
+export { bindProvider } from './graph/choose.ts';
+export { clashOf, Neighbours } from './graph/clash.ts';
+export { type Dependency, type GraphNode, hardDependencies, needText, shortfall } from './graph/node.ts';
+export { type Declared, orderAdmitted, type ResolvedOrder, resolveGraph } from './graph/resolve.ts';
 export { lineReader, MAX_LINE_BYTES } from './link/lines.ts';
 export {
   ackSchema,

@@ -47,6 +47,8 @@ export type { NotifierFile } from './fleet/schema.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
 export type * from './model/drivers.ts';
 export { PROTECTIONS } from './model/drivers.ts';
+export type * from './model/graph.ts';
+export { nodeOf } from './model/graph.ts';
 export type * from './model/migration.ts';
 export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
 export type * from './model/plan.ts';

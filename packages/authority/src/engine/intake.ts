@@ -161,6 +161,7 @@ function requestOf(command: Command): Exclude<TransactionRecord['request'], { ki
         kind: 'up',
         ref: command.ref,
         ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
+        ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
         ...(command.noCache === undefined ? {} : { noCache: true }),
       };
     case 'rollback':

@@ -7,6 +7,8 @@ export interface OrderedTarget {
   readonly after: readonly string[];
   /** Who needs it, where the command did not name it. */
   readonly neededBy: readonly string[];
+  /** For its `up` command: the dependents that lose what they need until they are deployed too. Absent: none. */
+  readonly movesWith?: readonly string[];
 }
 
 export interface DeploymentOrder {
@@ -18,6 +20,8 @@ export interface DeploymentOrder {
 
 /** Resolves the capability graph. It changes nothing, and a refusal names the whole path. */
 export interface GraphPort {
+  /** Whether `orderUp` could add anybody to this target. It fetches nothing. */
+  mayLackProviders(target: string): Promise<boolean>;
   /** These targets as their sources are now, and the providers that they lack. */
   orderUp(
     asked: readonly { readonly target: string; readonly ref: string | null }[],

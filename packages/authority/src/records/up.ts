@@ -8,6 +8,8 @@ export const upRequestSchema = z.strictObject({
   artifacts: z.exactOptional(
     z.array(z.strictObject({ id: nameSchema, sha256: digestSchema, url: z.string().max(2_048).nullable() })).max(256),
   ),
+  /** Dependents that are deployed next, so that this release may drop what their admitted releases need. */
+  movesWith: z.exactOptional(z.array(nameSchema).max(1_024).readonly()),
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
 });

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { digest, rollout } from './common.ts';
 import { manager, proxy } from './drivers.ts';
+import { graphContract } from './graph.ts';
 
 const listenAddress = z.object({ host: z.string(), port: z.int() });
 const limits = z.object({
@@ -41,10 +42,11 @@ const program = z.discriminatedUnion('kind', [
 const anySecret = {
   name: z.string(),
   variables: z.exactOptional(z.array(z.string())),
+  around: z.exactOptional(z.record(z.string(), z.object({ before: z.string(), after: z.string() }))),
   carriedFor: z.exactOptional(z.string()),
 };
 const fileSecret = z.object({ ...anySecret, file: z.string() });
-const storedSecret = z.object({ ...anySecret, storedFor: z.string() });
+const storedSecret = z.object({ ...anySecret, storedFor: z.string(), storedAs: z.exactOptional(z.string()) });
 const secret = z.union([
   fileSecret,
   storedSecret,
@@ -329,6 +331,7 @@ export const plan = z.object({
     })
     .nullable(),
   capabilities: z.array(z.object({ name: z.string(), schema: z.string(), compatible: z.array(z.string()) })),
+  graph: z.exactOptional(graphContract),
   rollout,
   deadlines,
   drainMs: z.number(),
@@ -369,7 +372,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 
 /** The plan of a static release: how it is built, and `site` in place of all that is about a process. */
 export const staticPlan = plan
-  .omit({ launch: true, health: true, continuity: true, state: true })
+  .omit({ launch: true, health: true, continuity: true, state: true, graph: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),

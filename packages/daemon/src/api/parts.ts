@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { EngineApi, Requester } from '@idunn/authority';
+import type { EngineApi, GraphPort, Requester } from '@idunn/authority';
 import type {
   AdoptionRequest,
   AnyPlanAnswer,
@@ -124,6 +124,7 @@ export interface ApiParts {
   readonly execs: ExecService;
   readonly secrets: SecretParts;
   readonly pushes: PushParts;
+  readonly graph: GraphPort;
   readonly ending: EndingParts;
   /** What was read last of the programs that are attended, by target. */
   attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;

@@ -1,11 +1,14 @@
 import type { Command, EngineApi, EngineEvent, OperationReceipt, TargetView, TransactionView } from '@idunn/authority';
 import type { AuthorizationAnswer } from '@idunn/client';
 import { type Clock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { orderAdmitted } from '@idunn/readiness';
 import type { ApiParts } from '../api/parts.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const digestOf = (digit: string): `sha256:${string}` => `sha256:${digit.repeat(64)}`;
 export const INCARNATION = `ghostlight@${digestOf('a')}` as const;
+
+const unordered = (targets: readonly string[]) => orderAdmitted(targets, new Map());
 
 export const clock: Clock = { wallMs: () => Date.parse(AT), monotonicMs: () => 0, bootId: 'boot-1' };
 
@@ -149,6 +152,11 @@ export function fakeParts(engine: EngineApi): ApiParts {
     pushes: {
       known: () => Promise.resolve(ok([])),
       take: () => Promise.resolve(refused(refusal('push-not-admitted', 'no pushes here'))),
+    },
+    graph: {
+      mayLackProviders: () => Promise.resolve(false),
+      orderUp: (asked) => Promise.resolve(ok(unordered(asked.map(({ target }) => target)))),
+      orderAdmitted: (targets) => Promise.resolve(unordered(targets)),
     },
     runsAs: () => Promise.resolve({}),
     version: () =>

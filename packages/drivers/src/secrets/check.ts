@@ -9,7 +9,9 @@ export async function checkReadable(
   secrets: readonly SecretGrant[],
   sources: SecretSources,
 ): Promise<Outcome<'readable'>> {
-  const asked = withCommandSecrets(secrets).flatMap((secret) => ('storedFor' in secret ? [secret.name] : []));
+  const asked = withCommandSecrets(secrets).flatMap((secret) =>
+    'storedFor' in secret && secret.storedFor === target ? [secret.name] : [],
+  );
   const stored = asked.length === 0 ? [] : ((await sources.secretStore?.list(target)) ?? []);
   const missing = [...new Set(asked)].filter((name) => !stored.some((one) => one.name === name));
   if (missing.length > 0) return notSet(target, missing);

@@ -46,7 +46,8 @@ async function readOrCarried(secret: SecretGrant, sources: SecretSources): Promi
 async function readSource(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
   if ('file' in secret) return readSecretFile(secret.file, `The file ${secret.file} of secret ${secret.name}`);
   if ('storedFor' in secret) {
-    return sources.secretStore?.read(secret.storedFor, secret.name) ?? notSet(secret.storedFor, [secret.name]);
+    const { storedFor, storedAs = secret.name } = secret;
+    return sources.secretStore?.read(storedFor, storedAs) ?? notSet(storedFor, [storedAs]);
   }
   const needed = await gatherSecrets(secret.secrets, sources);
   if (!needed.ok) return needed;
@@ -72,14 +73,18 @@ export async function gatherSecrets(
   return ok(values);
 }
 
-/** The environment variables that the secrets are bound to. */
+const URL_START = /^[a-z][\w+.:-]*:\/\//i;
+
+/** The environment variables that the secrets are bound to. Inside a URL a value is percent-encoded. */
 export const variablesOf = (secrets: readonly SecretGrant[], values: readonly SecretValue[]): Record<string, string> =>
   Object.fromEntries(
-    secrets.flatMap(({ name, variables = [] }) =>
+    secrets.flatMap(({ name, variables = [], around = {} }) =>
       variables.map((variable) => {
         const value = values.find((one) => one.name === name);
         if (value === undefined) throw new Error(`the value of secret ${name} is not kept`);
-        return [variable, bareLine(value.bytes).toString()];
+        const text = bareLine(value.bytes).toString();
+        const { before = '', after = '' } = Object.hasOwn(around, variable) ? { ...around[variable] } : {};
+        return [variable, before + (URL_START.test(before) ? encodeURIComponent(text) : text) + after];
       }),
     ),
   );

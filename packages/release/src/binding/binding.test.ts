@@ -165,10 +165,6 @@ const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'state.group': ['root = "/srv/ghostlight"', 'root = "/s"\ngroup = "g"'],
   'workload.user': ['[endpoint]', '[workload]\nuser = "app"\n[endpoint]'],
   'workload.group': ['[endpoint]', '[workload]\ngroup = "app"\n[endpoint]'],
-  'external_capability.*': [
-    '[endpoint]',
-    '[[external_capability]]\nname = "c"\nschema = "c/1"\nendpoint = "e"\n[endpoint]',
-  ],
   'route.protocol': ['[route]', '[route]\nprotocol = "tcp"'],
   trust: ['[endpoint]', '[trust]\nanchors = "/a"\n[endpoint]'],
 };

@@ -4,6 +4,7 @@ import type { Sections } from '../configuration/sections.ts';
 import { checkProxy } from '../proxies/check.ts';
 import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
+import { checkGraph } from './check-graph.ts';
 import { checkFirewall } from './firewall.ts';
 import type { BindingShape } from './schema.ts';
 import { checkSecretTables } from './secrets.ts';
@@ -21,6 +22,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkStaticBinding(document, binding),
     ...checkInterpreters(document, binding),
     ...checkSecretTables(document, binding.secret),
+    ...checkGraph(document, binding),
     ...checkEndpoint(document, binding),
     ...checkRoute(document, binding),
     ...checkProxy(document, binding),

@@ -23,6 +23,7 @@ import { span } from '../configuration/span.ts';
 import { PROTECTIONS } from '../model/drivers.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { accessShape, origin } from './access.ts';
+import { externalCapability, graphShape } from './graph.ts';
 import { prebuiltTable } from './prebuilt.ts';
 import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
 
@@ -260,8 +261,6 @@ const region = z.strictObject({
   files: z.union([z.literal('continuous'), span('1s', '1d')], '"continuous", or a time such as "15m"').prefault('15m'),
 });
 
-const externalCapability = z.strictObject({ name: contractName, schema: contractName, endpoint: word });
-
 /** The whole vocabulary of a binding, by top-level field. */
 export const bindingShape = {
   schema: z.literal('idunn.binding/v1'),
@@ -281,6 +280,7 @@ export const bindingShape = {
   secret: z.record(secretName, secretTable).default({}),
   capabilities: list(contractName),
   external_capability: list(externalCapability),
+  ...graphShape,
   endpoint: endpoint.optional(),
   route: route.optional(),
   signer: z.strictObject({ public_key: publicKey }).optional(),

@@ -4,6 +4,5 @@ import { isNot, type Unsupported } from '../configuration/features.ts';
 export const unsupportedInBinding: readonly Unsupported[] = [
   { at: ['replicas'], when: isNot(1), feature: 'more than one replica' },
   { at: ['roots', '*'], feature: 'roots of one target (the directories of fleet.toml hold for all)' },
-  { at: ['external_capability', '*'], feature: 'external capability bindings' },
   { at: ['trust'], feature: 'trust-anchor stores (each target has its one signer)' },
 ];

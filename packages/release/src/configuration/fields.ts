@@ -116,7 +116,8 @@ export const slotName = z
   .regex(
     SLOT,
     'a slot is state-root, state-path:ID, endpoint-host, endpoint-port, endpoint-socket, ' +
-      'activation-directory, artifact:ID, operator:ID, secret-file:NAME, secret-directory',
+      'activation-directory, artifact:ID, operator:ID, secret-file:NAME, secret-directory, ' +
+      'dependency-host:NAME, dependency-port:NAME, dependency-secret:NAME',
   );
 
 export const launchWord = z.union([word, z.strictObject({ slot: slotName })], 'a text, or { slot = "…" }');

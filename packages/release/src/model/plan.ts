@@ -1,6 +1,7 @@
 import type { Digest } from '@idunn/kernel';
 import type { Schedule } from '../schedule/schedule.ts';
 import type { ManagerContract, ProxyContract } from './drivers.ts';
+import type { GraphContract } from './graph.ts';
 import type { TransitionContract } from './migration.ts';
 import type { PrebuiltContract } from './prebuilt.ts';
 import type { LaunchProgram, LaunchValue } from './program.ts';
@@ -34,6 +35,8 @@ export interface Plan {
   readonly rehearsal: RehearsalContract | null;
   readonly route: RouteContract | null;
   readonly capabilities: readonly PlannedCapability[];
+  /** Absent: it needs nothing, and names no other target. */
+  readonly graph?: GraphContract;
   readonly rollout: RolloutContract;
   readonly deadlines: PhaseDeadlines;
   /** How long the incumbent may finish what it holds, in milliseconds. */

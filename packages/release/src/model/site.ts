@@ -8,6 +8,7 @@ type OfProcess =
   | 'state'
   | 'rehearsal'
   | 'capabilities'
+  | 'graph'
   | 'rollout'
   | 'region'
   | 'transition';

@@ -25,6 +25,8 @@ import { checkEnd } from './check-holding.ts';
 import { checkHost } from './check-host.ts';
 import { checkRehearsal } from './check-rehearsal.ts';
 import { checkCompanions } from './companions.ts';
+import { checkRelations } from './declaration.ts';
+import { type GraphInputs, withGraph } from './graph.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
@@ -36,7 +38,7 @@ import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 import { checkCarry, checkKind, compileSite } from './site.ts';
 import { checkTransition, compileTransition } from './transition.ts';
 
-export interface PlanInputs {
+export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
   readonly fleet: Fleet;
   readonly machine: string;
   readonly binding: BindingDocument;
@@ -74,6 +76,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
     ...checkTransition(asked, bound),
+    ...checkRelations(asked, bound),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),
   ];
   if (faults.length > 0) return refusedFaults(faults);
@@ -98,7 +101,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const rehearsal = startKindOf({ health, state }) === 'gated' ? compileRehearsal(binding) : null;
   const exposed = rehearsal === null ? [] : checkRehearsal(bound, launch, state, hostFacts);
   if (exposed.length > 0) return refusedFaults(exposed);
-  return ok({
+  const plan: Plan = {
     schema: 'idunn.plan/v1',
     ...common,
     launch,
@@ -111,7 +114,8 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     rollout,
     ...compileRegion(binding),
     ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
-  });
+  };
+  return withGraph(plan, inputs);
 }
 
 /** What the plan of a service and that of a static release both have. */

@@ -49,7 +49,10 @@ export function boundSecrets(binding: Binding): readonly SecretGrant[] {
   const referred = holders.flatMap(({ environment = {} }) => referredBy(environment).map(([, name]) => name));
   const origins = [binding.source, ...binding.source.submodule];
   const credentials = origins.flatMap(({ deploy_key: key, token }) => (key ?? token)?.secret ?? []);
-  return compileSecrets(binding, {}, [...new Set([...Object.keys(binding.secret), ...referred, ...credentials])]);
+  const given = [...binding.external_capability, ...(binding.credential ?? [])].flatMap(({ secret }) => secret ?? []);
+  return compileSecrets(binding, {}, [
+    ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given]),
+  ]);
 }
 
 /** Whether a binding still offers the service a secret of an earlier plan, from the same source (I11). */

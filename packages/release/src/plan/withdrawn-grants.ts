@@ -10,6 +10,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import { type Plan, programsOf } from '../model/plan.ts';
 import type { SecretGrant } from '../model/secret.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
+import { stillGrantsCredential, stillGrantsDependency } from './graph.ts';
 import type { HostFacts } from './host-facts.ts';
 import { checkIdentity, compileIdentity } from './identity.ts';
 import { stillGrantsManager } from './managers/managers.ts';
@@ -37,7 +38,8 @@ export function withdrawnGrants(
     ...(isStaticPlan(plan)
       ? siteGrants(plan, fleet, binding)
       : [
-          ...launchGrants(plan, binding, host),
+          ...launchGrants(plan, fleet, binding, host),
+          ...graphGrants(plan, fleet, binding),
           ...placeGrants(plan, fleet, binding),
           ...processControls(plan, binding),
         ]),
@@ -49,7 +51,8 @@ export function withdrawnGrants(
   );
 }
 
-function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: HostFacts): readonly Grant[] {
+function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFacts): readonly Grant[] {
+  const { launch, capabilities } = plan;
   const interpreters = Object.values(binding.interpreter);
   const limit = (name: 'memory_bytes' | 'processes' | 'open_files' | 'cpu_millis', had: number | null): Grant => [
     ['limits', name],
@@ -70,7 +73,7 @@ function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: Ho
     ...launch.secrets.map(
       (secret): Grant => [
         ['secret', secret.name],
-        stillGrantsSecret(binding, secret),
+        stillGrantsSecret(binding, secret) || stillGrantsCredential(fleet, binding, plan, secret),
         `reads it from ${sourceIn(secret)}`,
       ],
     ),
@@ -88,6 +91,15 @@ function launchGrants({ launch, capabilities }: Plan, binding: Binding, host: Ho
     limit('cpu_millis', launch.limits.cpuMillis ?? null),
   ];
 }
+
+const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly Grant[] => [
+  ...(graph?.dependencies ?? []).map(
+    (one): Grant => [['uses'], stillGrantsDependency(fleet, binding, one), `needs ${one.capability} where it was then`],
+  ),
+  ...(graph?.conflicts ?? []).map(
+    (name): Grant => [['peers'], binding.peers?.includes(name) === true, `conflicts with ${name}`],
+  ),
+];
 
 const sourceIn = (secret: SecretGrant): string =>
   'file' in secret ? secret.file : 'command' in secret ? secret.command.join(' ') : 'the stored secrets';

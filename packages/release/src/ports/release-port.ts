@@ -1,4 +1,5 @@
 import type { Digest, Outcome } from '@idunn/kernel';
+import type { Declaration } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
@@ -57,6 +58,8 @@ export interface ReleasePort {
     signal: AbortSignal,
     progress: ReleaseProgress,
   ): Promise<Outcome<SealedRelease & { readonly stepsMs: number }>>;
+  /** What the source says of the target's place among the others. Without it, no target has one. */
+  declare?(request: Pick<PlanOrder, 'target' | 'ref'>, signal: AbortSignal): Promise<Outcome<Declaration>>;
   /** The installed release, verified against its completion record; refused when missing or altered (F13). */
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
   /** Deletes stages and releases that no record names, keeping `keep` (F4). */

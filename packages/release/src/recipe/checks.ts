@@ -21,6 +21,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...duplicates(document, ['state', 'store'], recipe.state?.store),
     ...duplicates(document, ['state', 'store'], recipe.state?.store, 'path'),
     ...duplicates(document, ['capability'], recipe.capability, 'name'),
+    ...duplicates(document, ['dependency'], recipe.dependency, 'capability'),
     ...checkProduct(document, recipe),
     ...checkRunners(document, recipe),
     ...checkSteps(document, recipe),

@@ -112,13 +112,10 @@ test('I11: an input is https without credentials, an environment name is never o
 
 const asks: Readonly<Record<string, string>> = {
   'runner.*.network': '[runner.net]\nprograms = ["node"]\nnetwork = "registry"\n',
-  'dependency.*': '[[dependency]]\nkind = "required"\ncapability = "clock"\nschema = "clock/1"\n',
-  ordering: '[ordering]\nafter = ["almanac"]\n',
 };
 const swaps: Readonly<Record<string, readonly [string, string]>> = {
   'service.protocol': ['protocol = "http"', 'protocol = "tcp"'],
   'state.store.*.kind': ['kind = "sqlite"', 'kind = "postgres"'],
-  'conflicts.*': ['target = "ghostlight"', 'target = "ghostlight"\nconflicts = ["almanac"]'],
 };
 
 for (const { at, feature } of unsupportedInRecipe) {
@@ -143,7 +140,7 @@ for (const { at, feature } of unsupportedInRecipe) {
 test('all six kinds of dependency are vocabulary', () => {
   for (const kind of ['bootstrap', 'required', 'optional', 'shared-infrastructure', 'private', 'external']) {
     const text = `${example}\n[[dependency]]\nkind = "${kind}"\ncapability = "c"\nschema = "c/1"\nprovider = "odin"\n`;
-    assert.equal(refusalOf(parseRecipe(text, 'r')).code, 'feature-not-yet-supported');
+    assert.ok(parseRecipe(text, 'r').ok);
   }
 });
 

@@ -20,6 +20,7 @@ import {
   word,
 } from '../configuration/fields.ts';
 import type { Path } from '../configuration/path.ts';
+import { DEPENDENCY_KINDS } from '../model/graph.ts';
 
 const LIST_LIMIT = 256;
 const MEBIBYTE = 1_048_576;
@@ -171,7 +172,7 @@ const migration = job
 const capability = z.strictObject({ name: contractName, schema: contractName, compatible: list(contractName) });
 
 const dependency = z.strictObject({
-  kind: z.enum(['bootstrap', 'required', 'optional', 'shared-infrastructure', 'private', 'external']),
+  kind: z.enum(DEPENDENCY_KINDS),
   capability: contractName,
   schema: contractName,
   /** Names a provider only where its identity itself is the contract. */

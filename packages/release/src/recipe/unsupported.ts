@@ -3,7 +3,4 @@ import { isNot, type Unsupported } from '../configuration/features.ts';
 /** What a recipe can ask for and this version does not act on yet. */
 export const unsupportedInRecipe: readonly Unsupported[] = [
   { at: ['state', 'store', '*', 'kind'], when: isNot('sqlite', 'files'), feature: 'stores in PostgreSQL' },
-  { at: ['dependency', '*'], feature: 'capability dependencies' },
-  { at: ['ordering'], feature: 'startup ordering' },
-  { at: ['conflicts', '*'], feature: 'conflicts' },
 ];

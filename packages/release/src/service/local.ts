@@ -33,6 +33,7 @@ export interface LocalReleaseOptions {
   readonly builds?: CarriedBuilds;
   /** Without it nothing has served yet. */
   readonly served?: ReleaseServicePorts['served'];
+  readonly bindProvider?: ReleaseServicePorts['bindProvider'];
   readonly key: SigningKey;
   /** The enrolled service signer of a target. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
@@ -89,6 +90,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Require
     stepCache: createStepCache({ cache: directories.cache, stages, digests, clock }),
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
+    bindProvider: options.bindProvider,
     stages: createStages(stages),
     releases: createReleaseStore({ directory: directories.releases, stages, digests }),
     installed: (options.installed ?? []).map((installed) => {

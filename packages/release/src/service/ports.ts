@@ -1,8 +1,9 @@
-import type { Clock, Digest, Ids, SigningKey } from '@idunn/kernel';
+import type { Clock, Digest, Ids, Outcome, SigningKey } from '@idunn/kernel';
 import type { AuthorizationBook } from '../authorization/book.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import type { OpenDependency } from '../model/graph.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { InputPort } from '../ports/input-port.ts';
@@ -23,6 +24,8 @@ export interface ReleaseServicePorts {
   readonly stepCache: StepCachePort;
   /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
   readonly served: (target: string) => Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;
+  /** Chooses among the candidates by what is admitted; `null`: none, for an optional dependency. */
+  readonly bindProvider?: ((target: string, need: OpenDependency) => Promise<Outcome<string | null>>) | undefined;
   readonly host: HostPort;
   readonly stages: StagePort;
   readonly releases: ReleaseStorePort;

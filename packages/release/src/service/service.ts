@@ -14,6 +14,7 @@ import { withCredentials } from '../source/access.ts';
 import { selectSource } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { createCollector } from './collect.ts';
+import { chooseProviders, declare } from './declare.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { fetchPrebuilt } from './prebuilt.ts';
 import { checkRetained } from './retained.ts';
@@ -64,8 +65,11 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
     const facts = withCredentials(bound.binding, resolved.value.facts);
     const recipe = parseRecipe(Buffer.from(bytes, 'base64'), facts.recipePath);
     if (!recipe.ok) return recipe;
+    const providers = await chooseProviders(ports, fleet, recipe.value.recipe, bound.binding);
+    if (!providers.ok) return providers;
     const machine = ports.machine;
-    const compiled = compileAnyPlan({ fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts });
+    const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts };
+    const compiled = compileAnyPlan({ ...inputs, providers: providers.value });
     if (!compiled.ok) return compiled;
     const served = (await ports.served(target))?.plan ?? null;
     const chosen = withChoices(compiled.value, bound.binding, choices, served);
@@ -159,6 +163,9 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
         if (!sealed.ok) collector.letGo(planned.target);
         return sealed;
       }),
+
+    declare: (order, signal) =>
+      lanes(order.target, () => orDiskRefusal(`Reading ${order.target}`, () => declare(ports, order, signal))),
 
     installed: (release: Digest): Promise<Outcome<SealedRelease>> =>
       orDiskRefusal('Reading the release', () => ports.releases.verify(release)),

@@ -1,0 +1,59 @@
+import type { GraphPort } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import { type Declared, type GraphNode, orderAdmitted, type ResolvedOrder, resolveGraph } from '@idunn/readiness';
+import { atOnce, type Fleet, type ReleasePort } from '@idunn/release';
+import type { Ground } from '../ground.ts';
+import { admittedNodes } from './admitted.ts';
+
+/** Sources that are fetched at once. */
+const FETCHES_AT_ONCE = 4;
+
+type Asked = Parameters<GraphPort['orderUp']>[0];
+type Declare = (target: string) => Promise<Declared>;
+
+/** Reads each source at most once, and none whose binding ties it to no other target. */
+export function declarations(fleet: Fleet, release: ReleasePort, asked: Asked, signal: AbortSignal): Declare {
+  const used = new Set([...fleet.bindings.values()].flatMap(({ binding }) => binding.uses ?? []));
+  const refs = new Map(asked.map(({ target, ref }) => [target, ref]));
+  const read = new Map<string, Promise<Declared>>();
+  const declare: Declare = async (target) => {
+    const { uses = [], peers = [], capabilities = [] } = fleet.bindings.get(target)?.binding ?? {};
+    const isTied = uses.length + peers.length > 0 || capabilities.some((name) => used.has(name));
+    if (isTied || !refs.has(target)) {
+      const ref = refs.get(target) ?? null;
+      const declared = await release.declare?.({ target, ...(ref === null ? {} : { ref }) }, signal);
+      if (declared !== undefined) return declared;
+    }
+    return ok({ target, capabilities: [], address: null, dependencies: [], after: [], before: [], conflicts: [] });
+  };
+  return (target) => {
+    const reading = read.get(target) ?? declare(target);
+    read.set(target, reading);
+    return reading;
+  };
+}
+
+export async function resolveWith(
+  declare: Declare,
+  asked: readonly string[],
+  admitted: ReadonlyMap<string, GraphNode>,
+): Promise<Outcome<ResolvedOrder>> {
+  await atOnce(FETCHES_AT_ONCE, asked, async (target) => void (await declare(target)));
+  const resolving = resolveGraph(asked, admitted);
+  let step = resolving.next();
+  while (step.done !== true) step = resolving.next(await declare(step.value));
+  return step.value;
+}
+
+/** The resolver over the fleet's sources and records. */
+export function createGraph({ fleet, store }: Pick<Ground, 'fleet' | 'store'>, release: ReleasePort): GraphPort {
+  return {
+    mayLackProviders: async (target) => (fleet.last.fleet.bindings.get(target)?.binding.uses?.length ?? 0) > 0,
+    async orderUp(asked, signal) {
+      const declare = declarations((await fleet.read()).fleet, release, asked, signal);
+      const targets = asked.map(({ target }) => target);
+      return resolveWith(declare, targets, await admittedNodes(store));
+    },
+    orderAdmitted: async (targets) => orderAdmitted(targets, await admittedNodes(store)),
+  };
+}

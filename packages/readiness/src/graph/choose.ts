@@ -1,0 +1,80 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type GraphNode, hardDependencies, type Need, needText, type OpenNeed, offers, shortfall } from './node.ts';
+
+type Offering = GraphNode<Need>;
+
+/** Chooses providers, and keeps track of whom each one serves. */
+export class Chooser {
+  readonly #admitted: ReadonlyMap<string, GraphNode>;
+  /** By provider and capability: each dependent, and whether it wants the provider for itself. */
+  readonly #users = new Map<string, Map<string, boolean>>();
+  readonly #private = new Set<string>();
+
+  constructor(admitted: ReadonlyMap<string, GraphNode>) {
+    this.#admitted = admitted;
+    for (const node of admitted.values()) {
+      for (const need of hardDependencies(node)) this.take(node.target, need, need.provider);
+    }
+  }
+
+  take(target: string, { kind, capability }: Need, provider: string): void {
+    const key = `${provider} ${capability}`;
+    this.#users.set(key, (this.#users.get(key) ?? new Map()).set(target, kind === 'private'));
+    if (kind === 'private') this.#private.add(key);
+  }
+
+  /** Those of `nodes` that could meet the need. The provider that the target has already goes before all others. */
+  fitting(target: string, need: Need, nodes: readonly Offering[]): readonly string[] {
+    const fit = nodes.filter((node) => offers(node, need)).map((node) => node.target);
+    const had = this.#admitted.get(target)?.dependencies.find((one) => one.capability === need.capability)?.provider;
+    if (typeof had === 'string' && fit.includes(had)) return [had];
+    return fit.filter((provider) => this.#rival(target, need, provider) === null);
+  }
+
+  /** The only one of `fit`. `nodes` are all the candidates that were looked at. */
+  only(target: string, need: Need, fit: readonly string[], nodes: readonly Offering[]): Outcome<string> {
+    const start = `${target} → needs ${needText(need)}`;
+    const [first] = fit;
+    if (fit.length > 1) return refused(refusal('provider-ambiguous', `${start} → ${fit.join(' or ')}.`));
+    if (first !== undefined) return ok(first);
+    const taken = nodes.find((node) => offers(node, need))?.target;
+    if (taken !== undefined) {
+      const why = `which ${this.#rival(target, need, taken)} uses too, and the dependency is private`;
+      return refused(refusal('provider-taken', `${start} → ${taken}, ${why}.`));
+    }
+    if (nodes.length === 0) return refused(refusal('provider-missing', `${start}, which no target provides.`));
+    const lacks = nodes.map((node) => `${node.target}, which ${shortfall(node, need)}`).join('; or ');
+    const running = nodes.find((node) => this.#admitted.get(node.target) === node)?.target;
+    const remedy = `If a newer commit of ${running} serves it, run idunn up ${running} ${target}.`;
+    return refused(refusal('provider-incompatible', `${start} → ${lacks}.`, running === undefined ? {} : { remedy }));
+  }
+
+  #rival(target: string, { kind, capability }: Need, provider: string): string | null {
+    const key = `${provider} ${capability}`;
+    if (kind === 'optional' || (kind !== 'private' && !this.#private.has(key))) return null;
+    for (const [user, isPrivate] of this.#users.get(key) ?? []) {
+      if (user !== target && (isPrivate || kind === 'private')) return user;
+    }
+    return null;
+  }
+}
+
+/**
+ * The provider that a plan binds, by what is admitted alone. A sole candidate is bound as it is, because it may be on
+ * its way: the transaction waits for it.
+ */
+export function bindProvider(
+  target: string,
+  need: OpenNeed,
+  admitted: ReadonlyMap<string, GraphNode>,
+): Outcome<string | null> {
+  const nodes = need.candidates.flatMap((name) => admitted.get(name) ?? []);
+  const [sole] = need.candidates.length === 1 ? need.candidates : [];
+  if (sole !== undefined && (need.kind !== 'optional' || nodes.length === 0)) return ok(sole);
+  const chooser = new Chooser(admitted);
+  const fit = chooser.fitting(target, need, nodes);
+  if (fit.length === 0 && need.kind === 'optional') return ok(null);
+  if (fit.length > 0 || nodes.length === need.candidates.length) return chooser.only(target, need, fit, nodes);
+  const reason = `${target} → needs ${needText(need)}, and none of ${need.candidates.join(', ')} runs with it for it.`;
+  return refused(refusal('provider-missing', reason, { remedy: `Run idunn up ${target}, which deploys one first.` }));
+}

@@ -1,0 +1,69 @@
+/** docs/dependencies.md gives the meaning of each kind. */
+export type DependencyKind = 'bootstrap' | 'required' | 'optional' | 'shared-infrastructure' | 'private' | 'external';
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface Need {
+  readonly kind: DependencyKind;
+  readonly capability: string;
+  readonly schema: string;
+}
+
+/** A need that is bound. Without a provider it is external, or optional and unmet. */
+export interface Dependency extends Need {
+  readonly provider: string | null;
+  /** What the dependent was told. */
+  readonly address?: Address;
+}
+
+/** A need that is not bound yet, with the targets that the bindings allow to meet it. */
+export interface OpenNeed extends Need {
+  readonly candidates: readonly string[];
+}
+
+/** One release of a target, as far as other targets are concerned. */
+export interface GraphNode<D extends Need = Dependency> {
+  readonly target: string;
+  readonly capabilities: readonly {
+    readonly name: string;
+    readonly schema: string;
+    readonly compatible: readonly string[];
+  }[];
+  /** Where its stable route is reached from this machine. */
+  readonly address: Address | null;
+  readonly dependencies: readonly D[];
+  readonly after: readonly string[];
+  readonly before: readonly string[];
+  readonly conflicts: readonly string[];
+}
+
+type Offering = Pick<GraphNode, 'target' | 'capabilities' | 'address'>;
+
+const schemasOf = ({ capabilities }: Offering, capability: string): readonly string[] =>
+  capabilities.filter(({ name }) => name === capability).flatMap(({ schema, compatible }) => [schema, ...compatible]);
+
+export const offers = (node: Offering, { capability, schema }: Need): boolean =>
+  schemasOf(node, capability).includes(schema);
+
+/** A schema is usually named after its capability, which is then not said twice. */
+export const needText = ({ capability, schema }: Need): string =>
+  schema.startsWith(`${capability}/`) ? schema : `${capability} (${schema})`;
+
+/** Why a release cannot serve a need, as the rest of a sentence about it; `null` if it can. */
+export function shortfall(node: Offering, need: Need & Pick<Dependency, 'address'>): string | null {
+  const schemas = schemasOf(node, need.capability);
+  if (schemas.length === 0) return `does not provide ${need.capability}`;
+  if (!schemas.includes(need.schema)) return `serves only ${schemas.join(', ')}`;
+  const { address } = need;
+  if (address === undefined || (address.host === node.address?.host && address.port === node.address.port)) return null;
+  return `is not routed at ${address.host}:${address.port}`;
+}
+
+/** The dependencies on targets of the fleet that can hold something up. */
+export const hardDependencies = ({ dependencies }: GraphNode): readonly (Dependency & { provider: string })[] =>
+  dependencies.flatMap(({ provider, ...need }) =>
+    provider === null || need.kind === 'optional' ? [] : [{ ...need, provider }],
+  );

@@ -1,0 +1,193 @@
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { Chooser } from './choose.ts';
+import { clashOf, Neighbours } from './clash.ts';
+import { type Dependency, type GraphNode, hardDependencies, type Need, needText, type OpenNeed } from './node.ts';
+import { type Precedence, sortTargets } from './sort.ts';
+
+/** What the source of a target declares now, or why that cannot be deployed. */
+export type Declared = Outcome<GraphNode<OpenNeed>>;
+
+/** Yields each target whose declaration it needs, at most once, and goes on with the answer. */
+type Reading<T> = Generator<string, T, Declared>;
+
+export interface ResolvedOrder {
+  /** What is deployed, each after those that it waits for. */
+  readonly targets: readonly {
+    readonly target: string;
+    readonly after: readonly string[];
+    readonly neededBy: readonly string[];
+    /** Admitted dependents that it leaves unserved until they are deployed too. Absent: none. */
+    readonly movesWith?: readonly string[];
+  }[];
+  readonly reused: readonly { readonly target: string; readonly neededBy: readonly string[] }[];
+}
+
+/** The deployments that bring `asked` up over what is admitted. The cost is linear in targets and dependencies. */
+export function resolveGraph(
+  asked: readonly string[],
+  admitted: ReadonlyMap<string, GraphNode>,
+): Reading<Outcome<ResolvedOrder>> {
+  return new Resolver(new Set(asked), admitted).resolve();
+}
+
+class Resolver {
+  readonly #asked: ReadonlySet<string>;
+  readonly #admitted: ReadonlyMap<string, GraphNode>;
+  readonly #chooser: Chooser;
+  readonly #declared = new Map<string, Declared>();
+  /** Every target that was reached, with those that need it. The first of them is its way back to an asked one. */
+  readonly #reached = new Map<string, Map<string, Need>>();
+  /** The releases that are to come. */
+  readonly #coming = new Map<string, GraphNode>();
+
+  constructor(asked: ReadonlySet<string>, admitted: ReadonlyMap<string, GraphNode>) {
+    this.#asked = asked;
+    this.#admitted = admitted;
+    this.#chooser = new Chooser(admitted);
+    for (const target of asked) this.#reached.set(target, new Map());
+  }
+
+  *resolve(): Reading<Outcome<ResolvedOrder>> {
+    // A map's iterator also visits what is added meanwhile.
+    for (const target of this.#reached.keys()) {
+      const why = yield* this.#visit(target);
+      if (why !== null) return this.#refuse(target, why);
+    }
+    const movesWith = this.#checkClashes();
+    return movesWith.ok ? this.#order(movesWith.value) : movesWith;
+  }
+
+  #moves(target: string): boolean {
+    return this.#asked.has(target) || !this.#admitted.has(target);
+  }
+
+  /** The release that a target has once the command is through. */
+  *#release(target: string): Reading<Declared | Outcome<GraphNode>> {
+    const admitted = this.#admitted.get(target);
+    if (admitted !== undefined && !this.#asked.has(target)) return ok(admitted);
+    const declared = this.#declared.get(target) ?? (yield target);
+    this.#declared.set(target, declared);
+    return declared;
+  }
+
+  *#visit(target: string): Reading<Refusal | null> {
+    const release = yield* this.#release(target);
+    // Nobody needs it, or that one would have been refused. Its own transaction says what is wrong.
+    if (!release.ok) return null;
+    const dependencies: Dependency[] = [];
+    for (const need of release.value.dependencies) {
+      const candidates = 'candidates' in need ? need.candidates : need.provider === null ? null : [need.provider];
+      if (need.kind === 'optional' || candidates === null) continue;
+      const provider = yield* this.#provider(target, { ...need, candidates });
+      if (!provider.ok) return provider.refusal;
+      this.#chooser.take(target, need, provider.value);
+      this.#reached.set(provider.value, (this.#reached.get(provider.value) ?? new Map()).set(target, need));
+      dependencies.push({ ...need, provider: provider.value });
+    }
+    if (this.#moves(target)) this.#coming.set(target, { ...release.value, dependencies });
+    return null;
+  }
+
+  /** A provider that runs or comes anyway is reused. Only where none fits is the source of the others read. */
+  *#provider(target: string, need: OpenNeed): Reading<Outcome<string>> {
+    const isThere = (name: string): boolean => this.#admitted.has(name) || this.#reached.has(name);
+    const nodes: GraphNode<Need>[] = [];
+    for (const names of [need.candidates.filter(isThere), need.candidates.filter((name) => !isThere(name))]) {
+      for (const name of names) {
+        const release = yield* this.#release(name);
+        if (release.ok) nodes.push(release.value);
+        else {
+          const reason = `${target} → needs ${needText(need)} → ${name}: ${release.refusal.reason}`;
+          return refused({ ...release.refusal, reason });
+        }
+      }
+      const fit = this.#chooser.fitting(target, need, nodes);
+      if (fit.length > 0) return this.#chooser.only(target, need, fit, nodes);
+    }
+    return this.#chooser.only(target, need, [], nodes);
+  }
+
+  /** Answers, by provider, the admitted dependents that must move with it. */
+  #checkClashes(): Outcome<ReadonlyMap<string, readonly string[]>> {
+    const neighbours = new Neighbours();
+    for (const node of [...this.#admitted.values(), ...this.#coming.values()]) neighbours.add(node);
+    const movesWith = new Map<string, string[]>();
+    for (const [target, node] of this.#coming) {
+      for (const name of neighbours.of(node)) {
+        const [before, next] = [this.#admitted.get(name), this.#coming.get(name)];
+        const other = next ?? before;
+        const why = other === undefined ? null : clashOf(node, other);
+        if (why !== null) return this.#refuse(target, why);
+        if (before === undefined || next === undefined || clashOf(node, before)?.code !== 'provider-in-use') continue;
+        push(movesWith, target, name);
+      }
+    }
+    return ok(movesWith);
+  }
+
+  #order(movesWith: ReadonlyMap<string, readonly string[]>): Outcome<ResolvedOrder> {
+    const edges = new Map<string, Precedence[]>();
+    const comes = (target: string): boolean => this.#reached.has(target) && this.#moves(target);
+    for (const target of this.#reached.keys()) {
+      const coming = this.#coming.get(target);
+      const node = this.#moves(target) ? coming : this.#admitted.get(target);
+      for (const edge of node === undefined ? [] : needEdges(node)) push(edges, target, edge);
+      if (coming !== undefined) addOrdering(edges, coming, comes);
+    }
+    const { sorted, cycle } = sortTargets(this.#reached.keys(), (target) => edges.get(target) ?? []);
+    if (cycle !== null) return refused(refusal('dependency-cycle', `${cycle}.`));
+    const neededBy = (target: string) =>
+      this.#asked.has(target) ? [] : [...(this.#reached.get(target)?.keys() ?? [])];
+    const targets = sorted.filter(comes).map((target) => {
+      const after = [...new Set(edges.get(target)?.map(({ to }) => to))].filter(comes);
+      const moving = movesWith.get(target);
+      return { target, after, neededBy: neededBy(target), ...(moving === undefined ? {} : { movesWith: moving }) };
+    });
+    const reused = sorted.filter((target) => !comes(target)).map((target) => ({ target, neededBy: neededBy(target) }));
+    return ok({ targets, reused });
+  }
+
+  /** Puts the way from an asked target in front of a reason that begins with `target`. */
+  #refuse(target: string, why: Refusal): Outcome<never> {
+    const steps: string[] = [];
+    for (let at = target; !this.#asked.has(at); ) {
+      const [first] = this.#reached.get(at) ?? [];
+      if (first === undefined) throw new Error(`nobody needs ${at}`);
+      steps.push(`${first[0]} → needs ${needText(first[1])} → `);
+      [at] = first;
+    }
+    return refused({ ...why, reason: steps.toReversed().join('') + why.reason });
+  }
+}
+
+function push<T>(lists: Map<string, T[]>, key: string, item: T): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
+  else list.push(item);
+}
+
+const needEdges = (node: GraphNode): readonly Precedence[] =>
+  hardDependencies(node).map((need) => ({ to: need.provider, label: `needs ${needText(need)}` }));
+
+/** `[ordering]` holds only between targets of one command. */
+function addOrdering(edges: Map<string, Precedence[]>, node: GraphNode, isIn: (target: string) => boolean): void {
+  for (const to of node.after.filter(isIn)) push(edges, node.target, { to, label: 'comes after' });
+  for (const later of node.before.filter(isIn)) push(edges, later, { to: node.target, label: 'comes after' });
+}
+
+/** Exactly these targets, providers first. It refuses nothing: of a cycle, one edge is left out. */
+export function orderAdmitted(targets: readonly string[], admitted: ReadonlyMap<string, GraphNode>): ResolvedOrder {
+  const asked = new Set(targets);
+  const edges = new Map<string, Precedence[]>();
+  for (const node of [...asked].flatMap((target) => admitted.get(target) ?? [])) {
+    for (const edge of needEdges(node)) if (asked.has(edge.to)) push(edges, node.target, edge);
+    addOrdering(edges, node, (target) => asked.has(target));
+  }
+  const earlier = new Set<string>();
+  const ordered = sortTargets(asked, (target) => edges.get(target) ?? []).sorted.map((target) => {
+    const after = [...new Set(edges.get(target)?.map(({ to }) => to))].filter((to) => earlier.has(to));
+    earlier.add(target);
+    return { target, after, neededBy: [] };
+  });
+  return { targets: ordered, reused: [] };
+}

@@ -1,0 +1,22 @@
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Sections } from '../configuration/sections.ts';
+import { duplicates } from '../recipe/checks.ts';
+import type { BindingShape } from './schema.ts';
+
+export function checkGraph(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
+  const { external_capability: external = [], credential = [], capabilities } = binding;
+  return [
+    ...duplicates(document, ['external_capability'], external, 'name'),
+    // I4: an address is configuration, and only a probe shows that somebody answers there.
+    ...external.flatMap(({ name, health: probe }, index) => {
+      const message = `external_capability "${name}" has no health, such as health = { kind = "tcp" }`;
+      return probe === undefined ? faultAt(document, ['external_capability', index], 'missing-field', message) : [];
+    }),
+    ...credential.flatMap(({ capability }, index) => {
+      if (capabilities?.includes(capability) !== false) return [];
+      const message = `credential for "${capability}", which is not among capabilities`;
+      return faultAt(document, ['credential', index, 'capability'], 'undefined-reference', message);
+    }),
+  ];
+}

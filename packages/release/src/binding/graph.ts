@@ -1,0 +1,48 @@
+import { z } from 'zod';
+import { contractName, durationMs, port, secretName, target } from '../configuration/fields.ts';
+
+const LIST_LIMIT = 256;
+
+const endpoint = z
+  .string()
+  .max(260)
+  .regex(/^(?:[\w.-]+|\[[\da-f:.]+\]):[1-9]\d{0,4}$/i, { message: 'host:port, as "db.internal:5432"', abort: true })
+  .refine((text) => addressOf(text).port <= 65_535, 'a port of at most 65535');
+
+export function addressOf(text: string): { readonly host: string; readonly port: number } {
+  const colon = text.lastIndexOf(':');
+  return { host: text.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(text.slice(colon + 1)) };
+}
+
+const probed = { port: port.optional(), timeout_ms: durationMs(10_000).default(2_000) };
+const health = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('tcp'), ...probed }),
+  z.strictObject({
+    kind: z.literal('http'),
+    path: z.string().regex(/^\/[\u0021-\u007e]{0,1023}$/, 'a path that begins with a slash, in printable ASCII'),
+    status: z.array(z.int().min(100).max(599)).min(1).max(LIST_LIMIT).default([200]),
+    ...probed,
+  }),
+]);
+
+/** A provider outside the fleet. `secret` is a secret of this binding. */
+export const externalCapability = z.strictObject({
+  name: contractName,
+  schema: contractName,
+  compatible: z.array(contractName).max(LIST_LIMIT).optional(),
+  endpoint,
+  health: health.optional(),
+  secret: secretName.optional(),
+});
+
+export const graphShape = {
+  /** The capabilities that the service may get from targets of the fleet. */
+  uses: z.array(contractName).max(LIST_LIMIT).optional(),
+  /** The targets that its recipe may name in `[ordering]` and `conflicts`. */
+  peers: z.array(target).max(LIST_LIMIT).optional(),
+  /** The secrets of this binding that dependents get. */
+  credential: z
+    .array(z.strictObject({ capability: contractName, secret: secretName, targets: z.array(target).max(1_024) }))
+    .max(LIST_LIMIT)
+    .optional(),
+} as const;

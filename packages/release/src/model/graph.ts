@@ -1,0 +1,81 @@
+export const DEPENDENCY_KINDS = [
+  'bootstrap',
+  'required',
+  'optional',
+  'shared-infrastructure',
+  'private',
+  'external',
+] as const;
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+interface Offering {
+  readonly target: string;
+  readonly capabilities: readonly {
+    readonly name: string;
+    readonly schema: string;
+    readonly compatible: readonly string[];
+  }[];
+}
+
+type Routed = { readonly listen: Address } | null;
+
+/** How a service stands to other targets. */
+export interface GraphContract {
+  readonly dependencies: readonly PlannedDependency[];
+  readonly after: readonly string[];
+  readonly before: readonly string[];
+  readonly conflicts: readonly string[];
+}
+
+export interface PlannedDependency {
+  readonly kind: (typeof DEPENDENCY_KINDS)[number];
+  readonly capability: string;
+  readonly schema: string;
+  /** The target that meets it; `null` for one outside the fleet, and for an optional one that nobody meets. */
+  readonly provider: string | null;
+  /** The provider's stable route, or the external endpoint. Absent: there is neither. */
+  readonly address?: Address;
+  /** Only a provider outside the fleet has one. */
+  readonly probe?: ExternalProbe;
+}
+
+export type ExternalProbe = { readonly address: Address; readonly timeoutMs: number } & (
+  | { readonly kind: 'tcp' }
+  | { readonly kind: 'http'; readonly path: string; readonly statuses: readonly number[] }
+);
+
+/** A dependency that a target of the fleet must meet, with those that the bindings allow to. */
+export interface OpenDependency extends Pick<PlannedDependency, 'kind' | 'capability' | 'schema'> {
+  readonly candidates: readonly string[];
+}
+
+/** What a recipe says of its target's place among the others, under its binding. */
+export interface Declaration extends Omit<GraphContract, 'dependencies'>, Offering {
+  readonly address: Address | null;
+  readonly dependencies: readonly OpenDependency[];
+}
+
+const LOOPBACK: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
+
+/** Where a program of this machine reaches a route. */
+export const reachedAt = (route: Routed | undefined): Address | null =>
+  route ? { host: LOOPBACK[route.listen.host] ?? route.listen.host, port: route.listen.port } : null;
+
+const UNRELATED: GraphContract = { dependencies: [], after: [], before: [], conflicts: [] };
+
+/** A plan as the capability graph sees it. */
+export const nodeOf = ({
+  target,
+  capabilities,
+  route,
+  graph,
+}: Offering & { readonly route: Routed; readonly graph?: GraphContract }) => ({
+  target,
+  capabilities,
+  address: reachedAt(route),
+  ...(graph ?? UNRELATED),
+});

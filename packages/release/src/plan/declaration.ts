@@ -1,0 +1,97 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Path } from '../configuration/path.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { type Declaration, reachedAt } from '../model/graph.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+
+export const externalOf = (binding: Binding, capability: string): Binding['external_capability'][number] | undefined =>
+  binding.external_capability.find(({ name }) => name === capability);
+
+/** A dependency holds its provider to a schema, and a conflict keeps a target down. So both need a grant (I11). */
+export function checkRelations({ recipe, document }: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
+  const { binding } = bound;
+  const faults: ConfigFault[] = [];
+  const not = (path: Path, grant: Path, message: string, code: ConfigFault['code'] = 'not-admitted'): void =>
+    void faults.push(faultAt(document, path, code, message, bound.document.place(grant)));
+  recipe.dependency.forEach(({ kind, capability, schema, provider }, index) => {
+    const at = ['dependency', index];
+    const external = externalOf(binding, capability);
+    if (external === undefined) {
+      if (kind === 'external')
+        not(at, ['external_capability'], `the binding has no [[external_capability]] "${capability}"`);
+      else if (!binding.uses?.includes(capability)) {
+        not(at, ['uses'], `the binding does not admit the dependency: add uses = ["${capability}"] to it`);
+      }
+    } else if (provider !== undefined) {
+      not([...at, 'provider'], ['external_capability'], `the binding takes "${capability}" from outside the fleet`);
+    } else if (external.schema !== schema && !external.compatible?.includes(schema)) {
+      const message = `${recipe.target} needs ${schema}, and ${external.endpoint} is bound as ${external.schema}`;
+      not([...at, 'schema'], ['external_capability'], message, 'provider-incompatible');
+    }
+  });
+  const { after = [], before = [] } = recipe.ordering ?? {};
+  const lists = [
+    [['ordering', 'after'], after],
+    [['ordering', 'before'], before],
+    [['conflicts'], recipe.conflicts],
+  ] as const;
+  for (const [at, names] of lists) {
+    names.forEach((name, index) => {
+      if (name === recipe.target) not([...at, index], ['target'], `"${name}" is this target itself`, 'invalid-value');
+      else if (!binding.peers?.includes(name)) {
+        not([...at, index], ['peers'], `the binding does not let the recipe name it: add peers = ["${name}"] to it`);
+      }
+    });
+  }
+  if (binding.region !== undefined && isRelated(recipe)) {
+    const at = recipe.dependency.length > 0 ? ['dependency', 0] : [recipe.ordering ? 'ordering' : 'conflicts'];
+    not(
+      at,
+      ['region'],
+      'dependencies, ordering and conflicts in a region: not yet supported',
+      'feature-not-yet-supported',
+    );
+  }
+  return faults;
+}
+
+export const isRelated = ({ dependency, ordering, conflicts }: Recipe): boolean =>
+  dependency.length + conflicts.length + (ordering?.after.length ?? 0) + (ordering?.before.length ?? 0) > 0;
+
+const offerings = new WeakMap<Fleet['bindings'], ReadonlyMap<string, readonly string[]>>();
+
+/** The targets whose bindings let them provide a capability. A service of a region may be on another machine. */
+function offering({ bindings }: Fleet, capability: string): readonly string[] {
+  const known = offerings.get(bindings);
+  if (known !== undefined) return known.get(capability) ?? [];
+  const index = new Map<string, string[]>();
+  for (const [target, { binding }] of bindings) {
+    for (const name of binding.region === undefined ? new Set(binding.capabilities) : []) {
+      index.set(name, [...(index.get(name) ?? []), target]);
+    }
+  }
+  offerings.set(bindings, index);
+  return index.get(capability) ?? [];
+}
+
+/** What the binding takes from outside the fleet is left out: it orders nothing. */
+export function declarationOf(fleet: Fleet, recipe: Recipe, binding: Binding): Declaration {
+  const { target } = binding;
+  const open = recipe.dependency.filter(({ capability }) => externalOf(binding, capability) === undefined);
+  return {
+    target,
+    capabilities: recipe.capability,
+    address: reachedAt(binding.route),
+    dependencies: open.map(({ kind, capability, schema, provider }) => {
+      const candidates = offering(fleet, capability).filter((one) => one !== target && one === (provider ?? one));
+      return { kind, capability, schema, candidates };
+    }),
+    after: recipe.ordering?.after ?? [],
+    before: recipe.ordering?.before ?? [],
+    conflicts: recipe.conflicts,
+  };
+}

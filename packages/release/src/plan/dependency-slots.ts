@@ -1,0 +1,111 @@
+import { type Outcome, ok } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
+import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
+import type { PlannedDependency } from '../model/graph.ts';
+import type { LaunchPart, LaunchValue, Plan } from '../model/plan.ts';
+import type { SecretGrant } from '../model/secret.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+
+export interface Documents {
+  readonly recipe: RecipeDocument;
+  readonly binding: BindingDocument;
+}
+
+type Not = (slot: string, why: string) => void;
+
+const SLOT = /^dependency-(host|port|secret):(.+)$/;
+const partsOf = (value: LaunchValue): readonly LaunchPart[] => ('parts' in value ? value.parts : [value]);
+const textOf = (parts: readonly LaunchPart[]): string =>
+  parts.map((one) => ('literal' in one ? one.literal : '')).join('');
+
+/**
+ * Fills the slots of dependencies. An address becomes text. A variable with a credential leaves the environment and
+ * becomes a variable of that secret, so that its value is put together only at the start (F30).
+ */
+export function fillDependencies(
+  plan: Plan,
+  { recipe, binding }: Documents,
+  credentialOf: (dependency: PlannedDependency) => SecretGrant | null,
+): Outcome<Plan> {
+  const faults: ConfigFault[] = [];
+  const secrets = new Map(plan.launch.secrets.map((secret) => [secret.name, secret]));
+  const environment: Record<string, LaunchValue> = {};
+  for (const [variable, asked] of Object.entries(plan.launch.environment)) {
+    const not: Not = (slot, why) =>
+      void faults.push(faultAt(binding.document, ['environment', variable], 'not-admitted', `slot "${slot}" ${why}`));
+    const value = fill(plan, asked, not);
+    const parts = partsOf(value);
+    const at = parts.findIndex((part) => 'slot' in part && SLOT.test(part.slot));
+    const part = parts[at];
+    if (part === undefined || 'literal' in part) {
+      environment[variable] = value;
+      continue;
+    }
+    const dependency = dependencyOf(plan, part.slot);
+    const granted = dependency === undefined ? null : credentialOf(dependency);
+    if (granted === null) {
+      const { provider = null } = dependency ?? {};
+      const grant = `a [[credential]] for "${plan.target}" in the binding of ${provider}`;
+      not(part.slot, `needs ${provider === null ? 'a secret in the [[external_capability]]' : grant}`);
+      continue;
+    }
+    if (parts.filter((one) => 'slot' in one).length > 1) not(part.slot, 'can stand only beside text and addresses');
+    if (parts.length > 1 && plan.health.kind === 'attended' && plan.health.probe.kind === 'command') {
+      not(part.slot, 'must be the whole value where health is probed by a command');
+    }
+    if (dependency?.provider !== null && plan.launch.secrets.some(({ name }) => name === granted.name)) {
+      not(part.slot, `needs the name "${granted.name}", which a secret of this binding has`);
+    }
+    const { variables = [], around } = secrets.get(granted.name) ?? {};
+    const text = { before: textOf(parts.slice(0, at)), after: textOf(parts.slice(at + 1)) };
+    const all = parts.length === 1 ? around : { ...around, [variable]: text };
+    secrets.set(granted.name, { ...granted, variables: [...variables, variable], ...(all && { around: all }) });
+  }
+  const not: Not = (slot, why) =>
+    void faults.push(faultAt(recipe.document, ['service'], 'undefined-reference', `slot "${slot}" ${why}`));
+  const filled = mapWords({ ...plan, launch: { ...plan.launch, environment: {} } }, (word) => {
+    const value = fill(plan, word, not);
+    for (const part of partsOf(value)) {
+      if ('slot' in part && SLOT.test(part.slot))
+        not(part.slot, 'cannot stand in arguments, which every user can read');
+    }
+    return value;
+  });
+  if (faults.length > 0) return refusedFaults(faults);
+  const { unasked = [], ...rest } = filled;
+  const left = unasked.filter((name) => !name.startsWith('secret.') || !secrets.has(name.slice('secret.'.length)));
+  const launch = { ...filled.launch, environment, secrets: [...secrets.values()] };
+  return ok({ ...rest, launch, ...(left.length === 0 ? {} : { unasked: left }) });
+}
+
+const dependencyOf = ({ graph }: Plan, slot: string): PlannedDependency | undefined =>
+  graph?.dependencies.find(({ capability }) => capability === SLOT.exec(slot)?.[2]);
+
+/** Leaves only the slots of credentials. A word that names an optional dependency which nobody meets becomes empty. */
+function fill(plan: Plan, value: LaunchValue, not: Not): LaunchValue {
+  const parts: LaunchPart[] = [];
+  for (const part of partsOf(value)) {
+    const [slot, what, name] = ('slot' in part ? SLOT.exec(part.slot) : null) ?? [];
+    const { address, provider } = (slot === undefined ? null : dependencyOf(plan, slot)) ?? {};
+    if (slot === undefined) parts.push(part);
+    else if (provider === undefined) not(slot, `needs a [[dependency]] on "${name}" in the recipe`);
+    else if (provider === null && address === undefined) return { literal: '' };
+    else if (what === 'secret') parts.push(part);
+    else if (address === undefined) not(slot, `needs a [route] in the binding of ${provider}`);
+    else if (what === 'port') parts.push({ literal: String(address.port) });
+    else parts.push({ literal: address.host.includes(':') && 'parts' in value ? `[${address.host}]` : address.host });
+  }
+  if (parts.every((part) => 'literal' in part)) return { literal: textOf(parts) };
+  return 'parts' in value ? { parts } : value;
+}
+
+/** Changes every word of a plan that has a slot, wherever it stands. */
+function mapWords<T>(value: T, change: (word: LaunchValue) => LaunchValue): T {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item: unknown) => mapWords(item, change)) as T;
+  const isWord =
+    ('parts' in value && Array.isArray(value.parts)) || ('slot' in value && typeof value.slot === 'string');
+  if (isWord && Object.keys(value).length === 1) return change(value as LaunchValue) as T;
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, mapWords(item, change)])) as T;
+}

@@ -1,0 +1,88 @@
+import { digestJson, type Outcome, refusal, refused } from '@idunn/kernel';
+import { addressOf } from '../binding/graph.ts';
+import type { Binding } from '../binding/schema.ts';
+import { isStaticBinding } from '../binding/static.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { type PlannedDependency, reachedAt } from '../model/graph.ts';
+import type { Plan } from '../model/plan.ts';
+import type { SecretGrant } from '../model/secret.ts';
+import { declarationOf, externalOf, isRelated } from './declaration.ts';
+import { type Documents, fillDependencies } from './dependency-slots.ts';
+import { compileSecrets } from './secrets.ts';
+
+export interface GraphInputs extends Documents {
+  readonly fleet: Fleet;
+  /** By capability. Where none is named, the first target whose binding may provide it is taken. */
+  readonly providers?: Readonly<Record<string, string | null>>;
+}
+
+/** The plan with its dependencies bound, and their addresses and credentials in its launch. */
+export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
+  const { fleet, providers = {} } = inputs;
+  const { recipe } = inputs.recipe;
+  const { binding } = inputs.binding;
+  const { dependencies: open, after, before, conflicts } = declarationOf(fleet, recipe, binding);
+  const site = conflicts.find((name) => isStaticBinding(fleet.bindings.get(name)?.binding ?? {}));
+  if (site !== undefined) {
+    return refused(
+      refusal('not-a-service', `${plan.target} conflicts with ${site}, a static release without a process.`),
+    );
+  }
+  const dependencies: PlannedDependency[] = [];
+  for (const { kind, capability, schema, provider: named } of recipe.dependency) {
+    const candidates = open.find((one) => one.capability === capability)?.candidates;
+    const provider = Object.hasOwn(providers, capability) ? providers[capability] : candidates?.[0];
+    if (candidates?.length === 0 && kind !== 'optional') {
+      const who = named === undefined ? 'no binding of the fleet lists' : `no binding of ${named} lists`;
+      const reason = `${plan.target} → needs ${schema}, and ${who} "${capability}" under capabilities.`;
+      return refused(refusal('provider-missing', reason));
+    }
+    dependencies.push(bind(fleet, binding, { kind, capability, schema, provider: provider ?? null }));
+  }
+  const graph = isRelated(recipe) ? { graph: { dependencies, after, before, conflicts } } : {};
+  return fillDependencies({ ...plan, ...graph }, inputs, (dependency) => credentialOf(fleet, binding, dependency));
+}
+
+function bind(fleet: Fleet, binding: Binding, dependency: PlannedDependency): PlannedDependency {
+  const { kind, capability, schema, provider } = dependency;
+  const need = { kind, capability, schema, provider };
+  const { endpoint, health } = externalOf(binding, capability) ?? {};
+  if (endpoint === undefined || health === undefined) {
+    const address = provider === null ? null : reachedAt(fleet.bindings.get(provider)?.binding.route);
+    return address === null ? need : { ...need, address };
+  }
+  const address = addressOf(endpoint);
+  const probed = { address: { ...address, port: health.port ?? address.port }, timeoutMs: health.timeout_ms };
+  const asked =
+    health.kind === 'tcp' ? { kind: health.kind } : { kind: health.kind, path: health.path, statuses: health.status };
+  return { ...need, address, probe: { ...asked, ...probed } };
+}
+
+/** The secret that the bindings give this dependent. A provider's own is granted by the provider's binding (I11). */
+function credentialOf(fleet: Fleet, binding: Binding, { capability, provider }: PlannedDependency): SecretGrant | null {
+  const owner = provider === null ? binding : fleet.bindings.get(provider)?.binding;
+  const name =
+    provider === null
+      ? externalOf(binding, capability)?.secret
+      : owner?.credential?.find((one) => one.capability === capability && one.targets.includes(binding.target))?.secret;
+  const [secret] = owner === undefined || name === undefined ? [] : compileSecrets(owner, {}, [name]);
+  if (secret === undefined || provider === null) return secret ?? null;
+  // The dependent may have a secret of the same name.
+  const own = `${provider}.${secret.name}`.slice(0, 100);
+  return { ...secret, name: own, ...('storedFor' in secret ? { storedAs: secret.name } : {}) };
+}
+
+/** Whether today's bindings give a plan this secret as the credential of a dependency. */
+export function stillGrantsCredential(fleet: Fleet, binding: Binding, plan: Plan, secret: SecretGrant): boolean {
+  const { variables: _, around: __, ...source } = secret;
+  const granted = (plan.graph?.dependencies ?? []).map((one) => credentialOf(fleet, binding, one));
+  return granted.some((one) => one !== null && digestJson(one) === digestJson(source));
+}
+
+/** Whether today's bindings would bind a dependency of an earlier plan in the same way. */
+export function stillGrantsDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): boolean {
+  const { capability, provider, address } = dependency;
+  const now = bind(fleet, binding, dependency);
+  const isSamePlace = now.address?.host === address?.host && now.address?.port === address?.port;
+  return isSamePlace && (provider === null || binding.uses?.includes(capability) === true);
+}

@@ -1,0 +1,62 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Binding } from '../binding/schema.ts';
+import { refusedFaults } from '../configuration/fault.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { Declaration } from '../model/graph.ts';
+import { checkAdmission } from '../plan/admit.ts';
+import { checkCapacity } from '../plan/check-capacity.ts';
+import { checkRelations, declarationOf } from '../plan/declaration.ts';
+import { hostQuestions } from '../plan/host-facts.ts';
+import type { PlanOrder } from '../ports/release-port.ts';
+import { parseRecipe } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+import { selectSource } from '../source/selection.ts';
+import type { ReleaseServicePorts } from './ports.ts';
+
+/** What a target's source declares now. It is refused if its binding or this machine cannot give what it needs. */
+export async function declare(
+  ports: ReleaseServicePorts,
+  { target, ref }: Pick<PlanOrder, 'target' | 'ref'>,
+  signal: AbortSignal,
+): Promise<Outcome<Declaration>> {
+  const fleet = ports.fleet();
+  const bound = fleet.bindings.get(target);
+  if (bound === undefined) {
+    return refused(refusal('target-unknown', `The fleet ${fleet.id} has no valid binding for ${target}.`));
+  }
+  const { binding } = bound;
+  const isSigned = binding.source.selection === 'signed-authorization';
+  const authorized = isSigned ? await ports.authorizations.current(binding) : ok(null);
+  const request = authorized.ok ? selectSource(binding, ref, authorized.value) : authorized;
+  const resolved = request.ok ? await ports.source.resolve(request.value, signal) : request;
+  if (!resolved.ok) return resolved;
+  const parsed = parseRecipe(Buffer.from(resolved.value.recipe, 'base64'), resolved.value.facts.recipePath);
+  if (!parsed.ok) return parsed;
+  const { recipe } = parsed.value;
+  const isSized = Object.keys(recipe.capacity).length > 0;
+  const faults = [
+    ...checkRelations(parsed.value, bound),
+    // A binding of prebuilt artifacts admits no runner.
+    ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, bound),
+    ...(isSized ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
+  ];
+  return faults.length > 0 ? refusedFaults(faults) : ok(declarationOf(fleet, recipe, binding));
+}
+
+/** The provider of each dependency that the bindings alone do not settle, by capability. */
+export async function chooseProviders(
+  { bindProvider }: ReleaseServicePorts,
+  fleet: Fleet,
+  recipe: Recipe,
+  binding: Binding,
+): Promise<Outcome<Record<string, string | null>>> {
+  const providers: Record<string, string | null> = {};
+  for (const need of declarationOf(fleet, recipe, binding).dependencies) {
+    const isOpen = need.candidates.length > (need.kind === 'optional' ? 0 : 1);
+    if (!isOpen || bindProvider === undefined || !binding.uses?.includes(need.capability)) continue;
+    const bound = await bindProvider(binding.target, need);
+    if (!bound.ok) return bound;
+    providers[need.capability] = bound.value;
+  }
+  return ok(providers);
+}
