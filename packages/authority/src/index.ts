@@ -4,12 +4,14 @@ export { chooseRelease, whyStateMovedOn } from './decisions/checks/way-back.ts';
 export { decide } from './decisions/decide.ts';
 export { decideContinuity } from './decisions/restart/continuity.ts';
 export type { ContinuityDecision, ContinuityEvidence } from './decisions/restart/restart-steps.ts';
+export { chooseFlip, hasNoProcess, whyMoved } from './decisions/site/flips.ts';
 export type { Decision, Persist, Wait } from './decisions/steps/decision.ts';
 export type { Effect, EffectKind } from './decisions/steps/effects.ts';
 export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } from './decisions/steps/evidence.ts';
 export type * from './engine/api.ts';
 export { createEngine } from './engine/create-engine.ts';
 export type * from './engine/moves-api.ts';
+export type * from './engine/site-api.ts';
 export {
   type Memory,
   Stepper,
@@ -48,7 +50,8 @@ export type * from './ports/workload-port.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';
 export { RECEIPT_LIMIT } from './records/receipts.ts';
 export { askedEntry, requesterIn } from './records/requester.ts';
-export { type Admission, lastServed, QUEUE_LIMIT, type TargetRecord } from './records/target.ts';
+export type { SiteFlip } from './records/site.ts';
+export { type Admission, flipsOf, lastServed, QUEUE_LIMIT, servedSite, type TargetRecord } from './records/target.ts';
 export type { TransactionRecord } from './records/transaction.ts';
 export { createStops, type StopPlaces, stopFile } from './stops/port.ts';
 export { readStop, type StopFile } from './stops/read.ts';

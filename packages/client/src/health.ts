@@ -4,6 +4,7 @@ import type { IncarnationStatus, TargetHealth, TargetStatus } from './schemas/st
 /** One word for a target. Never-run, unknown, waiting and healthy are never confused (I4, I10). */
 export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
   if (target.transaction !== null) return target.transaction.waitingOn === null ? 'deploying' : 'waiting';
+  if (target.static !== null) return staticHealth(target.static, target.incidents.length > 0);
   if (target.admitted === null) return target.incidents.length > 0 ? 'unhealthy' : neverOrDown(target);
   if (target.route?.absent !== undefined && target.route.members.length === 0) return 'unhealthy';
   const current = target.incarnations.find((one) => one.incarnation === target.admitted?.incarnation);
@@ -12,6 +13,14 @@ export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>
   }
   const isPartial = target.admitted.companions?.some(({ state }) => state !== 'running') === true;
   return presentHealth(current, isPartial || target.incidents.length > 0);
+}
+
+/** What clients get counts: the answer of the route, or the link where another server reads it. */
+function staticHealth(site: DeepReadonly<NonNullable<TargetStatus['static']>>, incident: boolean): TargetHealth {
+  const seen = site.served ?? site.linked;
+  if (seen.state === 'unknown') return 'unknown';
+  if (seen.state !== 'release') return 'unhealthy';
+  return incident || seen.directory !== site.directory ? 'degraded' : 'healthy';
 }
 
 function presentHealth(current: DeepReadonly<IncarnationStatus>, incident: boolean): TargetHealth {

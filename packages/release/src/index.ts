@@ -62,7 +62,7 @@ export type * from './model/source-facts.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
-export { driverNamesOf } from './plan/driver-names.ts';
+export { driverNamesOf, routeDriverOf } from './plan/driver-names.ts';
 export {
   addressName,
   type Bar,

@@ -21,13 +21,14 @@ import { decideReturning } from './recovery/returning.ts';
 import { arrivalEnds, beginArrival, wakeWhenDue } from './region/arrive.ts';
 import { awayFromHome, underClaim } from './region/guard.ts';
 import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
+import { decideSite } from './site/decide-site.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
 import { can, type DeployEvidence } from './steps/evidence.ts';
 import { decideBy, type Fallible } from './steps/steps.ts';
 
 /** The next step of a transaction. Pure: it cannot act or read a clock, so the same inputs give the same step. */
 export function decide(tx: TransactionRecord, e: DeployEvidence): Decision {
-  const interruption = afterReboot(tx, e) ?? decideWithdrawn(tx, e) ?? arrivalEnds(tx, e);
+  const interruption = afterReboot(tx, e) ?? decideSite(tx, e) ?? decideWithdrawn(tx, e) ?? arrivalEnds(tx, e);
   if (interruption !== null) return interruption;
   if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
   return awayFromHome(tx, e) ?? underClaim(tx, e, decideAtHome(tx, e));
@@ -73,8 +74,10 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
       return decideBy(decideStopping(tx, e, state));
     case 'removing':
       return decideBy(decideRemoving(tx, e, state));
+    case 'sealing':
+    case 'flipping':
     case 'complete':
-      throw new Error('a complete transaction decides nothing');
+      throw new Error(`a service decides nothing in ${state.phase}`);
   }
 }
 

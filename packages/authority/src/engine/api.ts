@@ -2,13 +2,14 @@ import type { Outcome, Refusal } from '@idunn/kernel';
 import type { Disagreement, IncarnationKey, PresenceState } from '@idunn/readiness';
 import type { RolloutContract } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
-import type { BackPhase, OutcomeName, Phase } from '../model/phase.ts';
+import type { BackPhase, OutcomeName, Phase, SitePhase } from '../model/phase.ts';
 import type { RouteCapabilities } from '../ports/route-port.ts';
 import type { EndedRun } from '../records/jobs.ts';
 import type { MigrationView } from '../records/migration.ts';
 import type { Requester } from '../records/requester.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { MovesApi, RegionTrouble } from './moves-api.ts';
+import type { FlipView, StaticView } from './site-api.ts';
 
 export type { Requester };
 
@@ -49,7 +50,7 @@ export interface OperationReceipt {
   readonly ahead: readonly {
     readonly transaction: string;
     readonly actor: string;
-    readonly phase: Phase | BackPhase | 'queued';
+    readonly phase: Phase | BackPhase | SitePhase | 'queued';
   }[];
   /** True when the operation id was seen before and nothing new was begun. */
   readonly repeated: boolean;
@@ -84,11 +85,11 @@ export interface TransactionView {
   readonly actor: string;
   readonly tenant: string;
   readonly reason?: string;
-  readonly phase: Phase | BackPhase | 'queued';
+  readonly phase: Phase | BackPhase | SitePhase | 'queued';
   /** ISO 8601, when the phase was entered. */
   readonly since: string;
   readonly phases: readonly {
-    readonly phase: Phase | BackPhase;
+    readonly phase: Phase | BackPhase | SitePhase;
     readonly at: string;
     readonly tookMs: number | null;
     readonly note: string | null;
@@ -99,7 +100,7 @@ export interface TransactionView {
   readonly revision: string | null;
   /** What was read before each irreversible step (I8); `admittedAt: null` held. ISO 8601. */
   readonly freezes: readonly {
-    readonly phase: Phase;
+    readonly phase: Phase | SitePhase;
     readonly record: string | null;
     readonly admittedAt: string | null;
   }[];
@@ -123,6 +124,8 @@ export interface TransactionResult {
     /** Nobody counted: the numbers say nothing. */
     readonly measured?: false;
   };
+  /** Of a static release: the target's newest flip when the transaction ended. */
+  readonly static?: FlipView;
   readonly refusal: Refusal | null;
   readonly migration?: MigrationView;
 }
@@ -235,7 +238,7 @@ export interface TargetView {
       readonly expiresAt: string | null;
     }[];
   } | null;
-  readonly static: null;
+  readonly static: StaticView | null;
   /** How what is admitted makes room for the next, with the reason of an outage by design; `null` before. */
   readonly rollout: RolloutContract | null;
   /** Who asked for what is desired, `null` before the first time. */
@@ -285,7 +288,7 @@ export type TransactionEvent = { readonly at: string; readonly target: string; r
   /** Twice for each phase: when it begins, `tookMs` null, and when it has ended, with the time that it took. */
   | {
       readonly event: 'phase';
-      readonly phase: Phase | BackPhase;
+      readonly phase: Phase | BackPhase | SitePhase;
       readonly tookMs: number | null;
       readonly note: string | null;
     }

@@ -1,8 +1,13 @@
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
 import type { Entered, Persist } from '../decisions/steps/decision.ts';
 import { migrationView } from '../records/migration.ts';
-import { DRAINING_LIMIT, onDuty, RETAINED_LIMIT, type TargetRecord } from '../records/target.ts';
-import { FREEZE_LOG_LIMIT, PHASE_LOG_LIMIT, type TransactionRecord } from '../records/transaction.ts';
+import { DRAINING_LIMIT, flipsOf, onDuty, RETAINED_LIMIT, type TargetRecord } from '../records/target.ts';
+import {
+  FREEZE_LOG_LIMIT,
+  PHASE_LOG_LIMIT,
+  type ResultRecord,
+  type TransactionRecord,
+} from '../records/transaction.ts';
 
 /** What a decision makes durable, worked out before anything is written. */
 export interface AppliedDecision {
@@ -30,6 +35,9 @@ export function applyPersist(
   const foreignMs = tx.foreignMs + queuedMs + thawedMs + (decision.foreignMs ?? 0);
   const ended = decision.leaves === 'end';
   const changed = decision.migration === undefined ? tx : { ...tx, migration: decision.migration };
+  const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
+  const isFlipped = decision.target?.flips !== undefined;
+  const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }, isFlipped), decision);
   const next: TransactionRecord = {
     ...changed,
     begunAt,
@@ -39,18 +47,26 @@ export function applyPersist(
     log: logged(tx.log, decision.entered, now),
     freezes: (decision.freeze === undefined ? tx.freezes : [...tx.freezes, decision.freeze]).slice(-FREEZE_LOG_LIMIT),
     foreignMs,
-    result: decision.result === undefined ? tx.result : concluded(changed, decision.result, now, foreignMs),
+    result:
+      decision.result === undefined
+        ? tx.result
+        : { ...concluded(changed, decision.result, now, foreignMs), ...newestFlip(moved) },
     ended: tx.ended || ended,
   };
-  const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
-  const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }), decision);
   return { tx: next, target: dequeued(moved, tx.id, decision.leaves), history: historyOf(tx, next, decision, now) };
 }
 
-/** A target stops being down in the commit that puts a replica on duty. */
-function upAgain(target: TargetRecord): TargetRecord {
+/** A target stops being down in the commit that puts a replica on duty, or records a flip. */
+function upAgain(target: TargetRecord, isFlipped: boolean): TargetRecord {
   const { down, ...up } = target;
-  return down === undefined || onDuty(target) === null ? target : up;
+  return down === undefined || (onDuty(target) === null && !isFlipped) ? target : up;
+}
+
+function newestFlip(target: TargetRecord): Pick<ResultRecord, 'static'> {
+  const [flip] = flipsOf(target);
+  if (flip === undefined) return {};
+  const { directory, previous, carried } = flip;
+  return { static: { directory, previous, carried } };
 }
 
 function withCut(target: TargetRecord, decision: Persist): TargetRecord {
@@ -99,7 +115,7 @@ function concluded(
   result: NonNullable<Persist['result']>,
   now: Moment,
   foreignMs: number,
-): TransactionRecord['result'] {
+): ResultRecord {
   const durationMs = spanMs(tx.intakeAt, now);
   return {
     outcome: result.outcome,
@@ -142,7 +158,8 @@ function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Per
     body,
   });
   const about = { transaction: tx.id, target: tx.target };
-  const subject = 'subject' in next.state ? next.state.subject : null;
+  const { state } = next;
+  const subject = 'subject' in state ? state.subject : state.phase === 'flipping' ? state.site : null;
   const tried = subject === null ? {} : { revision: subject.revision };
   const lines = decision.entered.map(({ phase, note }) =>
     draft('transaction.phase', { ...about, phase, note: note ?? null, ...tried }),
@@ -159,6 +176,10 @@ function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Per
   if (decision.target?.admitted !== undefined && decision.target.admitted !== null) {
     const { incarnation, epoch, document } = decision.target.admitted;
     lines.push(draft('target.admitted', { ...about, incarnation, epoch, activation: document.activation }));
+  }
+  if (state.phase === 'flipping' && state.step !== 'intended' && decision.result === undefined) {
+    const { step, site, previous, carried } = state;
+    lines.push(draft('transaction.flip', { ...about, step, ...site, previous, carried }));
   }
   if (decision.result !== undefined) {
     lines.push(draft('transaction.outcome', { ...about, ...(next.result as unknown as { [name: string]: Json }) }));

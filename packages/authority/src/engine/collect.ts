@@ -1,5 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import type { SealedRelease } from '@idunn/release';
+import { flipsOf } from '../records/target.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 import type { EngineCore } from './core.ts';
 
@@ -13,7 +14,7 @@ export async function releasesToKeep(core: EngineCore): Promise<readonly Digest[
     const plan = target.admitted === null ? null : await core.library.plan(target.admitted.plan);
     const retained = target.retained.slice(0, plan?.retainReleases ?? target.retained.length);
     for (const release of retained) keep.add(release);
-    for (const { release } of target.admissions ?? []) keep.add(release);
+    for (const { release } of [...(target.admissions ?? []), ...flipsOf(target)]) keep.add(release);
     for (const id of [...target.queue, ...target.draining]) {
       const tx = await core.journal.read('transaction', id);
       for (const release of releasesIn(tx?.value.state)) keep.add(release);

@@ -27,6 +27,7 @@ import { MoveBook } from './move-book.ts';
 import { troubleReporter } from './region-troubles.ts';
 import { RouteWatch } from './route-watch.ts';
 import { isoAt, transactionView } from './show.ts';
+import { SiteWatch } from './site-watch.ts';
 import { StopBook } from './stop-book.ts';
 import { VerdictWatch } from './verdict-watch.ts';
 import { targetView } from './views.ts';
@@ -96,6 +97,7 @@ export function createEngine(
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
       routes.lookAt(actors.get(target));
+      sites.lookAt(actors.get(target));
       links.look();
       // The observer's admission is what its dependents wait for.
       if (target === options.observerTarget) for (const actor of actors.values()) actor.wake();
@@ -114,6 +116,7 @@ export function createEngine(
   const jobs = new JobBook(core);
   const moves = new MoveBook(core, actorOf);
   const routes = new RouteWatch(core, () => actors.values());
+  const sites = new SiteWatch(core);
   const verdicts = new VerdictWatch(core, () => actors.values());
   const links = new LinkWatch(core, () => {
     const { observerTarget } = options;
@@ -228,6 +231,7 @@ export function createEngine(
       await takeUp(core, found);
       stops.start();
       routes.start();
+      for (const { actor } of found) sites.lookAt(actor);
       const observer = targets.find(({ value }) => value.target === options.observerTarget)?.value.admitted ?? null;
       links.start(observer !== null && observer.runningSince.bootId !== moment(ports.clock).bootId);
       verdicts.start();
@@ -302,6 +306,7 @@ export function createEngine(
       for (const actor of actors.values()) actor.abortAll();
       moves.stop();
       routes.stop();
+      sites.stop();
       links.stop();
       verdicts.stop();
       await Promise.all([stops.stop(), jobs.stop()]);
@@ -336,4 +341,4 @@ function portsIn(part: unknown): readonly number[] {
 }
 
 const builds = (actor: TargetActor): boolean =>
-  [...actor.runs.values()].some(({ tx }) => tx.state.phase === 'materialized' || tx.state.phase === 'sealed');
+  [...actor.runs.values()].some(({ tx }) => ['materialized', 'sealed', 'sealing'].includes(tx.state.phase));

@@ -5,6 +5,7 @@ import { capabilitiesFor } from '../ports/capabilities.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { EngineCore } from './core.ts';
 import { NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
+import { readSite } from './read-site.ts';
 import { planAtHand } from './readings.ts';
 import type { RunReadings, TransactionRun } from './transaction-run.ts';
 
@@ -24,11 +25,14 @@ export async function gather(
   const context = core.reader;
   const readings = freshReadings(core, run, plan) ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
+  const site = readSite(core, run, target);
+  const ofSite = site === null ? null : await site;
   const slots = words(context, run, target, readings);
   run.hear(slots);
   return {
     ...readings,
     ...stop,
+    ...ofSite,
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
     home: core.ports.home?.standing(target.target),

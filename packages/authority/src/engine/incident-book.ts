@@ -32,6 +32,7 @@ export type IncidentSource =
   | 'binding'
   | 'region'
   | 'route'
+  | 'site'
   | 'verdicts'
   | 'links';
 

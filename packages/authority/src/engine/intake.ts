@@ -1,12 +1,13 @@
 import { canonicalJson, type Mutation, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { chooseRelease } from '../decisions/checks/way-back.ts';
 import { whyNotHome } from '../decisions/region/home.ts';
+import { chooseFlip, hasNoProcess } from '../decisions/site/flips.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { MoveRequest } from '../records/move.ts';
 import type { OperationRecord } from '../records/operation.ts';
 import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../records/receipts.ts';
 import { askedEntry, requesterIn } from '../records/requester.ts';
-import { onDuty, QUEUE_LIMIT, type TargetRecord } from '../records/target.ts';
+import { flipsOf, onDuty, QUEUE_LIMIT, servedSite, type TargetRecord } from '../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../records/transaction.ts';
 import type { Command, OperationReceipt, Requester } from './api.ts';
 import { type Journal, put, type Versioned } from './journal.ts';
@@ -68,6 +69,9 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     if (last?.value.request.kind === 'remove') {
       return refused(refusal('target-being-removed', `${last.value.id} is removing ${command.target}.`));
     }
+    const isOfProcess = ['restart', 'restore', 'takeover'].includes(command.kind);
+    if (isOfProcess && servedSite(target) !== null)
+      return refused(hasNoProcess(command.target, `idunn ${command.kind}`));
     const nothing = command.kind === 'restart' && onDuty(target) === null && target.move === undefined;
     if (nothing && target.down !== undefined) {
       const remedy = `Run idunn up ${command.target} to start it again.`;
@@ -189,7 +193,7 @@ async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string |
     if (kind !== 'up' && kind !== 'rollback') continue;
     return refusal('rollback-ambiguous', `${id} may change which release of ${target.target} is the previous one.`);
   }
-  const chosen = chooseRelease(target, to);
+  const chosen = flipsOf(target).length === 0 ? chooseRelease(target, to) : chooseFlip(target, to);
   return chosen.ok ? null : chosen.refusal;
 }
 

@@ -1,5 +1,5 @@
 import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, startKindOf } from '@idunn/release';
+import { isStaticPlan, type Plan, startKindOf } from '@idunn/release';
 import { standsAlone } from '../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../decisions/steps/effects.ts';
 import type { ChannelPort } from '../ports/channel-port.ts';
@@ -9,7 +9,8 @@ import { erase } from './erase.ts';
 import { Journal } from './journal.ts';
 import { confirm, lease, speak } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
-import { type Performing, planOf, unfit } from './performing.ts';
+import { eraseSites, performSite } from './perform-site.ts';
+import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 
 /** Lines of a dead candidate's log that come with its refusal. */
 const LAST_LINES = 20;
@@ -31,19 +32,21 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
   switch (effect.kind) {
     case 'plan': {
       const { ref, retained, choices } = effect;
-      const again = retained === undefined ? {} : { retained: { ...retained, plan: await planOf(context, retained) } };
+      const again =
+        retained === undefined ? {} : { retained: { ...retained, plan: await anyPlanOf(context, retained) } };
       const asked = { target, ...(ref === null ? {} : { ref }), ...(choices === undefined ? {} : { choices }) };
-      const planned = await machine.release.plan({ ...asked, ...again }, signal);
-      if (!planned.ok || effect.running === undefined) return planned;
+      const order = { ...asked, ...again };
+      const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
+      if (!planned.ok || effect.running === undefined || isStaticPlan(planned.value.plan)) return planned;
       const changed = await machine.workload.secretsChanged?.(effect.running, planned.value.plan.launch);
       return changed === true ? ok({ ...planned.value, otherSecrets: true }) : planned;
     }
     case 'materialize': {
-      const staged = await machine.release.materialize(await planOf(context, effect), signal, progress);
+      const staged = await machine.release.materialize(await anyPlanOf(context, effect), signal, progress);
       return staged.ok ? ok({ stage: staged.value.stage, fetchMs: staged.value.fetchMs }) : staged;
     }
     case 'seal': {
-      const sealed = await machine.release.seal(await planOf(context, effect), signal, progress);
+      const sealed = await machine.release.seal(await anyPlanOf(context, effect), signal, progress);
       if (!sealed.ok) return sealed;
       const { stepsMs, ...release } = sealed.value;
       return ok({ release, stepsMs });
@@ -100,15 +103,24 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       return spare === null ? ok('retired') : handle(context, { kind: 'retire', activation: spare.activation });
     }
     case 'read-freeze': {
-      const plan = effect.plan === null ? null : await context.library.plan(effect.plan);
+      const plan = effect.plan === null ? null : await context.library.anyPlan(effect.plan);
       return ok(await ports.freeze.read(target, plan?.steward ?? null));
     }
     case 'announce': {
       const { plan, release } = effect;
       return ports.home === undefined ? unfit(effect) : ports.home.announce(target, { plan, release });
     }
-    case 'erase':
-      return erase(context, effect);
+    case 'erase': {
+      const sites = effect.part === 'files' ? await eraseSites(context) : null;
+      return sites?.ok === false ? sites : erase(context, effect);
+    }
+    case 'install-site':
+    case 'check-site':
+    case 'flip-site':
+    case 'serve-site':
+    case 'withdraw-site':
+    case 'prune-site':
+      return performSite(context, effect);
     case 'confirm':
       return confirm(context, effect);
     case 'autopsy':

@@ -1,4 +1,4 @@
-import { type Plan } from '@idunn/release';
+import type { AnyPlan, Plan } from '@idunn/release';
 import type { EffectKind } from '../decisions/steps/effects.ts';
 import { type FleetPorts, type MachinePorts } from '../ports/engine-ports.ts';
 import type { Library } from './library.ts';
@@ -20,6 +20,12 @@ export async function planOf(
   { plan }: { readonly plan: Parameters<Library['plan']>[0] },
 ): Promise<Plan> {
   const found = await library.plan(plan);
+  if (found === null) throw new Error(`the plan ${plan} is not recorded`);
+  return found;
+}
+
+export async function anyPlanOf(...[{ library }, { plan }]: Parameters<typeof planOf>): Promise<AnyPlan> {
+  const found = await library.anyPlan(plan);
   if (found === null) throw new Error(`the plan ${plan} is not recorded`);
   return found;
 }

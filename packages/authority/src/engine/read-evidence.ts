@@ -47,6 +47,7 @@ export function readingsOf(
 ): { readonly reads: readonly EvidenceSource[]; readonly each: boolean } {
   const { phase } = tx.state;
   if (phase === 'queued' || phase === 'removing') return { reads: [], each: true };
+  if (phase === 'sealing' || phase === 'flipping') return { reads: [], each: true };
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
   if (phase === 'stopping') return { reads: ['rows', 'others'], each: true };
   // A reader of the rows would be in the way of a migration that needs its database alone.
@@ -290,6 +291,8 @@ function namedActivations(tx: TransactionRecord, target: TargetRecord): readonly
     case 'draining':
     case 'stopping':
     case 'removing':
+    case 'sealing':
+    case 'flipping':
     case 'complete':
       return incumbents;
   }

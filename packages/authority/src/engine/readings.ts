@@ -1,4 +1,5 @@
 import type { Plan } from '@idunn/release';
+import { plannedSite } from '../decisions/site/site-steps.ts';
 import type { Effect, EffectAnswer, EffectResult } from '../decisions/steps/effects.ts';
 import type { DeployEvidence } from '../decisions/steps/evidence.ts';
 import type { SwapAnswer } from '../ports/lease-port.ts';
@@ -29,6 +30,7 @@ const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean 
 export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']): Plan | null {
   const { state } = run.tx;
   if (state.phase === 'planned' && state.plan === undefined) {
+    if (plannedSite(run.effects.answers) !== null) return null;
     const answer = run.effects.answers['plan'];
     return answer?.outcome.ok === true ? (answer.outcome.value as EffectResult<'plan'>).plan : null;
   }

@@ -92,6 +92,8 @@ export function transactionView(
 function deployableIn({ state }: TransactionRecord) {
   if ('candidate' in state) return state.candidate.subject;
   if ('passage' in state) return state.passage.successor.subject;
+  if (state.phase === 'sealing' || state.phase === 'flipping')
+    return state.site && { ...state.site, incarnation: null };
   if ('admitted' in state) return state.admitted;
   return 'subject' in state ? state.subject : null;
 }

@@ -1,5 +1,5 @@
 import { type Code, catalogue, type Evidence, type Moment, moment } from '@idunn/kernel';
-import { driverNamesOf, type Plan, type Steward } from '@idunn/release';
+import { type AnyPlan, driverNamesOf, type Plan, type Steward } from '@idunn/release';
 import { routeTroubles } from '../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome } from '../decisions/region/home.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
@@ -11,13 +11,14 @@ import type { LeaseRows } from '../ports/lease-port.ts';
 import type { RouteMember } from '../ports/route-port.ts';
 import { migrationView } from '../records/migration.ts';
 import type { Deployable, Launch, Replica } from '../records/replica.ts';
-import type { DesiredRecord, TargetRecord } from '../records/target.ts';
+import { type DesiredRecord, flipsOf, type TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { IncarnationView, StopView, TargetView } from './api.ts';
 import { companionsView } from './companions.ts';
 import type { EngineCore } from './core.ts';
 import { isoAt, isoAtMs, kindOf, noteOf } from './show.ts';
+import { observeSite } from './site-watch.ts';
 
 /** A target with no record yet: never deployed. What stops it is known all the same. */
 async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
@@ -99,7 +100,13 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const head = record.queue[0];
   const shown = head ?? record.restart ?? undefined;
   const run = shown === undefined ? undefined : actor.runs.get(shown);
-  const steward = await stewardOf(core, run?.tx, plan);
+  const [flip] = flipsOf(record);
+  const site = flip === undefined ? null : await observeSite(core, record);
+  const steward = await stewardOf(
+    core,
+    run?.tx,
+    plan ?? (flip === undefined ? null : await core.library.anyPlan(flip.plan)),
+  );
   const { lease, workload } = machineFor(ports, target);
   const [rows, route, stops, process, companions, managed] = await Promise.all([
     state === null ? null : lease.read(state),
@@ -118,7 +125,9 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   if (admitted !== null && contract !== null && route !== null) unread.push(...routeTroubles(contract, route));
   if (process?.kind === 'unknown') unread.push({ code: 'incumbent-unseen', detail: process.because });
   if (managed?.kind === 'unknown') unread.push({ code: 'manager-unreachable', detail: managed.because });
-  const causes = new Map<Code, string>([...core.incidents.causes(target), ...actor.causes()]);
+  // What was just read of a site replaces what its watch saw earlier.
+  const known = [...core.incidents.causes(target)].filter(([code]) => !code.startsWith('site-'));
+  const causes = new Map<Code, string>([...known, ...actor.causes(), ...(site?.causes ?? [])]);
   const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
   const { waiting } = actor.restarts;
   return {
@@ -157,7 +166,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
           }
         : null,
     ...(plan === null ? {} : driversOf(ports, plan)),
-    static: null,
+    static: site?.view ?? null,
     rollout: admitted === null ? null : (plan?.rollout ?? null),
     asked: desired === null ? null : await askedOf(core, desired.value),
     transaction:
@@ -216,21 +225,22 @@ function awayOf({ ports }: EngineCore, target: string, admitted: Plan | null): P
   return away === null ? {} : { away };
 }
 
-function downOf({ down }: TargetRecord): Pick<TargetView, 'down'> {
+function downOf(record: TargetRecord): Pick<TargetView, 'down'> {
+  const { down } = record;
   if (down === undefined) return {};
   const { last, at, tenant: _, ...by } = down;
-  return { down: { ...by, since: isoAt(at), revision: last?.revision ?? null } };
+  return { down: { ...by, since: isoAt(at), revision: (last ?? flipsOf(record)[0])?.revision ?? null } };
 }
 
 /** Whose second freeze counts: of the deployment at work, as it was planned, else of what is admitted (I8). */
 export async function stewardOf(
-  { library }: { readonly library: Pick<EngineCore['library'], 'plan'> },
+  { library }: { readonly library: Pick<EngineCore['library'], 'anyPlan'> },
   tx: TransactionRecord | undefined,
-  admitted: Plan | null,
+  admitted: AnyPlan | null,
 ): Promise<Steward | null> {
   const subject = tx === undefined ? null : (candidateOf(tx)?.subject ?? null);
   const digest = subject?.plan ?? (tx !== undefined && 'plan' in tx.state ? tx.state.plan : null);
-  const plan = digest === null ? null : await library.plan(digest);
+  const plan = digest === null ? null : await library.anyPlan(digest);
   return (plan ?? admitted)?.steward ?? null;
 }
 

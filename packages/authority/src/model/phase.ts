@@ -23,6 +23,9 @@ export type Phase = (typeof PHASES)[number];
 /** Phases that lead to no admission: the way back before the fence and after it, and the end of a target. */
 export type BackPhase = 'aborting' | 'returning' | 'stopping' | 'removing';
 
+/** A static release has these two between `planned` and `complete`. */
+export type SitePhase = 'sealing' | 'flipping';
+
 export const OUTCOMES = [
   'admitted',
   /** Continuity brought back what was admitted. */

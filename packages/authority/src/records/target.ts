@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { cutSchema, migratedSchema } from './migration.ts';
 import { arrivalSchema } from './move.ts';
 import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
+import { flipSchema, type SiteFlip } from './site.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** Commands that may wait behind the one at work, per target. */
@@ -76,6 +77,8 @@ export const targetSchema = z.strictObject({
     .array(nameSchema)
     .max(DRAINING_LIMIT + 1)
     .readonly(),
+  /** Of a static release: the last flip to each directory that is kept, the newest first. */
+  flips: z.exactOptional(z.array(flipSchema).max(RETAINED_LIMIT).readonly()),
   /** Releases kept beside the admissions, the latest candidate's first. */
   retained: z.array(digestSchema).max(RETAINED_LIMIT).readonly(),
   /** The latest first, each release once. Absent in older records, and before the first admission. */
@@ -100,6 +103,14 @@ export const onDuty = ({ stranded, admitted }: TargetRecord): Replica | null => 
 
 /** The release on duty, or the one that was on duty when the target was taken down. */
 export const lastServed = (target: TargetRecord): Deployable | null => onDuty(target) ?? target.down?.last ?? null;
+
+/** The flips of a static release, the newest first; none once the target has served as a service since. */
+export const flipsOf = (target: TargetRecord): readonly SiteFlip[] =>
+  lastServed(target) === null ? (target.flips ?? []) : [];
+
+/** The newest flip of a static release that is not down. */
+export const servedSite = (target: TargetRecord): SiteFlip | null =>
+  target.down === undefined ? (flipsOf(target)[0] ?? null) : null;
 
 /** The admitted process is the one that a restore of this boot has stopped. */
 export const isStoppedByRestore = ({ admitted, restoredAt }: TargetRecord): boolean =>

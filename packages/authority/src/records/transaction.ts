@@ -5,6 +5,7 @@ import { migrationSchema, migrationViewSchema } from './migration.ts';
 import { arriveRequestSchema, leaveRequestSchema } from './move.ts';
 import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
 import { restoreIntentSchema, restoreRequestSchema } from './restore.ts';
+import { flippingSchema, flipResultSchema, sealingSchema } from './site.ts';
 import { upRequestSchema } from './up.ts';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
@@ -49,6 +50,8 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
   /** Admitted; what was displaced leaves one by one. `fence-cleared` is the commit that entered here. */
   z.strictObject({ ...phase('draining'), admitted: replicaSchema, leaving: z.array(replicaSchema).max(8).readonly() }),
   z.strictObject({ ...phase('complete') }),
+  sealingSchema,
+  flippingSchema,
   /** The target is taken, and all of its processes end. `plan`: of the release that served last, if one did. */
   z.strictObject({
     ...phase('stopping'),
@@ -70,6 +73,8 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     gone: z.boolean(),
     /** A handover that was begun and never committed: the incumbent is told to go on. */
     withdraw: z.strictObject({ activation: nameSchema.nullable(), requestId: nameSchema }).nullable(),
+    /** The plan of a static release whose directory may exist. */
+    site: digestSchema.exactOptional(),
   }),
   z.strictObject({
     ...phase('returning'),
@@ -97,6 +102,7 @@ export const resultSchema = z.strictObject({
   ownMs: z.number().nonnegative(),
   writeGapMs: z.number().nullable(),
   requests: requestsSchema,
+  static: flipResultSchema.exactOptional(),
   refusal: refusalSchema.nullable(),
   migration: migrationViewSchema.exactOptional(),
 });

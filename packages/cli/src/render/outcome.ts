@@ -1,12 +1,15 @@
 import type { CommandRequest, OutcomeEvent } from '@idunn/client';
 import { migrationOutcome } from './migration.ts';
 import { renderRefusal } from './refusal.ts';
+import { siteHeadline } from './site.ts';
 import { type Style, signsOf } from './style.ts';
 import { duration, plural, short } from './words.ts';
 
 /** The end of a transaction: one sentence that says what is admitted now, then the reason if it did not go well. */
 export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
   const reason = event.refusal === null ? [] : renderRefusal(event.refusal, style);
+  const ofSite = siteHeadline(event, style, request);
+  if (ofSite !== null) return [ofSite, ...reason];
   if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
   return [endHeadline(event, style, request) ?? headline(event, style), ...migrationOutcome(event), ...reason];
 }

@@ -6,6 +6,7 @@ import { migrationText } from './migration.ts';
 import { waitText } from './phases.ts';
 import { printable } from './print.ts';
 import { renderRegion } from './region.ts';
+import { siteHead, siteLines } from './site.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
 import { table, widthOf } from './table.ts';
 import { ago, plural, short, timeOf } from './words.ts';
@@ -84,7 +85,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     style.bold(target.target),
     isStopping(target) ? style.bold('stopping') : healthMark(target.health, style),
     ...(admitted === null
-      ? []
+      ? siteHead(target.static, nowMs)
       : [
           `revision ${short(admitted.revision)}`,
           `admitted ${ago(admitted.admittedAt, nowMs)}`,
@@ -102,6 +103,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...target.queued.map(({ transaction, actor, since }) => `queued  ${transaction} by ${actor}, ${ago(since, nowMs)}`),
     ...target.freezes.map((freeze) => `${style.note('frozen')}  ${stopText(freeze, nowMs)}`),
     ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
+    ...siteLines(target.static, style),
     ...authorityLines(target, signs),
     ...driverLines(target),
     ...(target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : []),

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
 import { jobStatus } from './job.ts';
 import { regionAnswer } from './region.ts';
+import { staticStatus } from './site.ts';
 import { migrationAnswer } from './transaction.ts';
 
 export const presenceState = z.enum(['warming', 'active', 'degraded', 'failed']);
@@ -151,7 +152,8 @@ export const targetStatus = z.object({
   ),
   /** The user of the admitted process and how far that separates it; left out where it is the daemon's own. */
   runsAs: z.exactOptional(z.object({ uid: z.int(), separation: z.enum(['user-per-target', 'user-per-workload']) })),
-  static: z.null(),
+  /** `null` for a service, and while a static release is down. */
+  static: staticStatus.nullable(),
   /** Of what is admitted. */
   rollout: rollout.nullable(),
   /** Who asked for what is desired, and when; `ref` is `null` where the binding's own was meant. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { incarnationKey, instant, outcomeName, refusal, waitNote } from './common.ts';
+import { flip } from './site.ts';
 
 /** What a deployment does to the state. `step` is the last one that was completed. */
 export const migrationAnswer = z.object({
@@ -31,6 +32,8 @@ export const transactionResult = z.object({
     longestHoldMs: z.number(),
     measured: z.exactOptional(z.literal(false)),
   }),
+  /** Of a static release: the target's newest flip when the transaction ended. */
+  static: z.exactOptional(flip),
   refusal: refusal.nullable(),
   migration: z.exactOptional(migrationAnswer),
 });

@@ -21,6 +21,7 @@ import { replicasErrors } from './replicas.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
 import { setupErrors } from './setup.ts';
+import { siteFlipErrors } from './site-flips.ts';
 import { sitePlansErrors } from './site-plans.ts';
 import { siteServerErrors } from './site-server.ts';
 import { sitesErrors } from './sites.ts';
@@ -36,7 +37,7 @@ export const catalogueByRoom = {
   drivers: driversErrors,
   'optional drivers': optionalDriversErrors,
   backup: backupErrors,
-  'static releases': { ...sitePlansErrors, ...sitesErrors, ...siteServerErrors },
+  'static releases': { ...sitePlansErrors, ...sitesErrors, ...siteFlipErrors, ...siteServerErrors },
   migrations: { ...migrationsErrors, ...migrationRunsErrors },
   graph: graphErrors,
   batches: batchesErrors,
@@ -65,6 +66,7 @@ const parts = {
   ...backupErrors,
   ...sitePlansErrors,
   ...sitesErrors,
+  ...siteFlipErrors,
   ...siteServerErrors,
   ...migrationsErrors,
   ...migrationRunsErrors,

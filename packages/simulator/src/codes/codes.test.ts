@@ -63,6 +63,13 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'route-certificate-expiring': 'the simulated proxy serves no TLS',
   'route-certificate-unusable': 'the simulated proxy serves no TLS',
   'router-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',
+  'site-flip-unfinished': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'site-has-no-process': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'site-link-unexpected': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'site-moved': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'site-route-disagrees': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'site-unsupported': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'target-kind-changed': 'these courses have no static release; sites/sites.test.ts reaches it',
   'stop-not-durable': 'the answer to those who write stops without the engine',
   'stop-not-written': 'the answer to those who write stops without the engine',
 };

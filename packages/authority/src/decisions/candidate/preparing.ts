@@ -1,9 +1,9 @@
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
-import { awaitsCarriedBuild, type BuildChoices, type Plan, type Planned, whyIncomplete } from '@idunn/release';
+import { type AnyPlan, awaitsCarriedBuild, type BuildChoices, type Planned, whyIncomplete } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
-import type { Admitted } from '../../records/target.ts';
+import { type Admitted, servedSite } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
@@ -12,6 +12,7 @@ import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { passFreeze } from '../operator/freeze.ts';
+import { kindChanged } from '../site/flips.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
@@ -24,16 +25,16 @@ const UNCHANGED_WORD_MS = 5_000;
 const RESTART_SOON_MS = 500;
 
 /** Every decision in `planned` needs the plan's digest, and a plan never changes. */
-const digests = new WeakMap<Plan, Digest>();
+const digests = new WeakMap<AnyPlan, Digest>();
 
-function planDigest(plan: Plan): Digest {
+function planDigest(plan: AnyPlan): Digest {
   const digest = digests.get(plan) ?? digestJson(plan);
   digests.set(plan, digest);
   return digest;
 }
 
 /** The plan's digest, and the write that stores the plan under it. */
-export function planRecord(tx: TransactionRecord, plan: Plan): { digest: Digest; extra: readonly ExtraWrite[] } {
+export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Digest; extra: readonly ExtraWrite[] } {
   const digest = planDigest(plan);
   const value = { schema: 'idunn.plan-record/v1', digest, target: tx.target, plan } as const;
   return { digest, extra: [{ kind: 'plan', id: digest, value }] };
@@ -66,6 +67,7 @@ export function* checkedPlan(
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', untilMs, failFast: true };
   const { plan, fetchMs, otherSecrets } = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
+  if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {
     yield fail(refusal('gate-unsupported', `The workload driver cannot hold ${tx.target} back until its grant.`));
   }
@@ -86,7 +88,7 @@ export function* checkedPlan(
 }
 
 /** A commit that was named and the same commit as the head of its ref run alike. */
-function isSamePlan(plan: Plan, admitted: Plan): boolean {
+export function isSamePlan(plan: AnyPlan, admitted: AnyPlan): boolean {
   const { commit, selection } = admitted.source;
   if (plan.source.commit !== commit) return false;
   const alike = plan.source.selection === selection ? plan : { ...plan, source: { ...plan.source, selection } };
@@ -99,7 +101,7 @@ const whyUnplanned = ({ answers, claim }: DeployEvidence): Refusal =>
     : refusal('phase-deadline', 'No plan could be made in time.');
 
 /** Warns the operator that the program will run without something that the binding offers. */
-const unasked = ({ unasked: names }: Plan): { readonly note?: string } =>
+export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string } =>
   names === undefined ? {} : { note: `bound, but not asked for by the recipe: ${names.join(', ')}`.slice(0, 512) };
 
 /** The admitted plan is not deployed again while it serves or restarts. A held or delayed restart does not count. */

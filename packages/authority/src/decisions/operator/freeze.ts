@@ -1,5 +1,5 @@
 import { absent } from '@idunn/kernel';
-import type { Phase } from '../../model/phase.ts';
+import type { Phase, SitePhase } from '../../model/phase.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { nextLookMs } from '../steps/deadline.ts';
@@ -32,7 +32,7 @@ export const isThawed = (tx: TransactionRecord, e: DeployEvidence): boolean =>
 export function* passFreeze(
   tx: TransactionRecord,
   e: DeployEvidence,
-  phase: Phase,
+  phase: Phase | SitePhase,
 ): Steps<Required<Persist>['freeze']> {
   const read = stopFor(tx, e);
   if (read.kind === 'absent') return { phase, record: null, admittedAt: e.now };

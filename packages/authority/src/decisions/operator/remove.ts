@@ -1,6 +1,6 @@
 import { refusal } from '@idunn/kernel';
 import { requesterIn } from '../../records/requester.ts';
-import { lastServed } from '../../records/target.ts';
+import { flipsOf, lastServed } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
 import type { TargetPart } from '../steps/effects.ts';
@@ -15,7 +15,7 @@ import { takeToStop } from './stop-everything.ts';
  */
 export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const taking = yield* takeToStop(tx, e);
-  const plan = lastServed(e.target)?.plan ?? null;
+  const plan = (lastServed(e.target) ?? flipsOf(e.target)[0])?.plan ?? null;
   const freeze = yield* attempt(e, { kind: 'read-freeze', plan }, { what: 'the freeze on the target', untilMs: null });
   if (freeze.kind === 'unknown') yield fail(refusal('removal-frozen', `A freeze cannot be read: ${freeze.because}`));
   if (freeze.kind === 'seen') {

@@ -25,7 +25,11 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   if (tx.request.kind === 'continuity' || tx.request.kind === 'leave') {
     return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which cannot be cancelled.`);
   }
-  return isBeforeFence(phase)
+  if (phase === 'flipping') {
+    const remedy = `Let it end, or give it up while it waits: idunn expire ${tx.id}`;
+    return refusal('too-late-to-cancel', `${tx.id} has recorded its flip.`, { remedy });
+  }
+  return isBeforeFence(phase) || phase === 'sealing'
     ? null
     : refusal('too-late-to-cancel', `${tx.id} is in ${phase}, past the step that begins its handover.`);
 }
@@ -36,6 +40,7 @@ function whyNotExpired(tx: TransactionRecord): Refusal | null {
   if (tx.ended || tx.withdrawal !== null) return nothing;
   if ('stuck' in state && state.stuck !== null) return nothing;
   if (tx.request.kind === 'continuity' && 'launch' in state && state.phase !== 'aborting') return null;
+  if (state.phase === 'flipping') return state.step === 'observed' ? nothing : null;
   const handover = 'passage' in state && state.phase !== 'returning';
   return handover || state.phase === 'warming' ? null : nothing;
 }

@@ -1,6 +1,6 @@
 import type { Digest, Moment, Refusal } from '@idunn/kernel';
 import type { IncidentCode } from '../../model/incident-code.ts';
-import type { BackPhase, OutcomeName, Phase } from '../../model/phase.ts';
+import type { BackPhase, OutcomeName, Phase, SitePhase } from '../../model/phase.ts';
 import type { KindName, RecordOf } from '../../records/kinds.ts';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -10,7 +10,7 @@ import type { Effect } from './effects.ts';
 
 /** One line of the transaction's log. `atMs` is set if the phase was reached before it could be recorded. */
 export interface Entered {
-  readonly phase: Phase | BackPhase;
+  readonly phase: Phase | BackPhase | SitePhase;
   readonly note?: string;
   readonly atMs?: number;
 }
@@ -32,7 +32,11 @@ export interface Persist {
   /** `null` closes the target's cut. So does an admission. */
   readonly cut?: OpenCut | null;
   readonly extra?: readonly ExtraWrite[];
-  readonly freeze?: { readonly phase: Phase; readonly record: Digest | null; readonly admittedAt: Moment | null };
+  readonly freeze?: {
+    readonly phase: Phase | SitePhase;
+    readonly record: Digest | null;
+    readonly admittedAt: Moment | null;
+  };
   /** `keep` unless said: a phase's clock runs on, stops for a freeze, goes on after it, or begins anew. */
   readonly clock?: 'restart' | 'freeze' | 'thaw';
   readonly foreignMs?: number;

@@ -1,6 +1,7 @@
 import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import type { BuildChoices, Plan, SealedRelease } from '@idunn/release';
+import type { SiteEffectShapes } from '../../model/site-effects.ts';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
@@ -46,10 +47,10 @@ export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'fr
 }
 
 /** Every effect that a decision may ask for, and what it answers. Each is safe to repeat. */
-export interface EffectShapes {
+export interface EffectShapes extends SiteEffectShapes {
   /**
    * `running` is the admitted activation. `otherSecrets` says that its secrets have changed since its start. With
-   * `retained`, that plan is checked and answered, and none is compiled.
+   * `retained`, that plan is checked and answered, and none is compiled. `decideSite` takes a static plan first.
    */
   plan: {
     asks: {
@@ -166,6 +167,8 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'replace-state',
   'open-channel',
   'announce',
+  'install-site',
+  'check-site',
 ]);
 
 /** Decisions do not wait for these effects, which can take minutes and can be aborted safely. */
@@ -194,7 +197,15 @@ export function effectKey(effect: Effect): string {
     case 'empty-route':
     case 'retire-spare':
     case 'read-freeze':
+    case 'install-site':
+    case 'flip-site':
+    case 'withdraw-site':
+    case 'prune-site':
       return effect.kind;
+    case 'check-site':
+      return `${effect.kind} ${effect.site.directory} ${effect.round}`;
+    case 'serve-site':
+      return `${effect.kind} ${effect.plan}`;
     case 'erase':
       return `${effect.kind} ${effect.part}`;
     case 'publish-expected':

@@ -1,6 +1,7 @@
 import { type Digest, type Evidence, type Moment, type Outcome, unknown } from '@idunn/kernel';
 import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
+import type { SiteEvidence } from '../../model/site-effects.ts';
 import { DEFAULT_CAPABILITIES, type DriverCapabilities } from '../../ports/capabilities.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
@@ -84,6 +85,7 @@ export interface DeployEvidence extends CommonEvidence {
   readonly standing: readonly VerdictStatus[];
   readonly claim: Evidence<OwnerClaim>;
   readonly consent: TakeoverRecord | null;
+  readonly site?: SiteEvidence;
   /** The target's other launches that may run; read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
 }

@@ -1,0 +1,64 @@
+import { refusal } from '@idunn/kernel';
+import { awaitsCarriedBuild, type StaticPlan, whyIncomplete } from '@idunn/release';
+import type { SiteFlip } from '../../records/site.ts';
+import { flipsOf, onDuty, servedSite } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { isSamePlan, planRecord, unasked } from '../candidate/preparing.ts';
+import { deadlineMs, isPast } from '../steps/deadline.ts';
+import { conclude, type Decision, enter, resultAbout } from '../steps/decision.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { attempt, bestEffort, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
+import { chooseFlip, describeLink, kindChanged, whyMoved } from './flips.ts';
+import { readLink } from './sealing.ts';
+import { CHECK, checkOf, linked, siteOf, sitePlan } from './site-steps.ts';
+
+/** `idunn up` with a static plan. Every check that needs no build comes first. */
+export function* beginSiteUp(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  { plan, fetchMs }: { readonly plan: StaticPlan; readonly fetchMs: number },
+): Fallible<Decision> {
+  if (onDuty(e.target) !== null) yield fail(kindChanged(tx.target, 'a service', 'a static release'));
+  const served = servedSite(e.target);
+  if (served !== null) yield* failOn(whyMoved(sitePlan(e, served.plan), plan));
+  yield* readLink(e, plan, deadlineMs(tx, 'planned', null));
+  if (served !== null && isSamePlan(plan, sitePlan(e, served.plan))) yield* endIfServed(tx, e, served);
+  if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
+  const { digest, extra } = planRecord(tx, plan);
+  return enter({ phase: 'sealing', plan: digest, site: null }, { ...unasked(plan), foreignMs: fetchMs, extra });
+}
+
+/** Ends the transaction only if link, directory, site file and route are all seen to be as the flip left them. */
+function* endIfServed(tx: TransactionRecord, e: DeployEvidence, flip: SiteFlip): Steps {
+  if (flip.unfinished !== undefined || linked(e) !== flip.directory) return;
+  const checked = yield* bestEffort(e, checkOf(tx, flip), CHECK);
+  if (checked === null || checked.carry !== flip.carried) return;
+  const routed = yield* bestEffort(e, { kind: 'serve-site', plan: flip.plan }, 'the route to serve the link');
+  if (routed === null || (routed.served ?? flip.directory) !== flip.directory) return;
+  yield conclude(tx.state, 'unchanged', { ...resultAbout(null, null), revision: flip.revision });
+}
+
+/** `idunn rollback`: proves a retained directory present and intact (F13), and enters `sealing` with it. */
+export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to: string | null): Fallible<Decision> {
+  const chosen = chooseFlip(e.target, to);
+  if (!chosen.ok) return yield fail(chosen.refusal);
+  const site = siteOf(chosen.value.directory, chosen.value);
+  const [newest = chosen.value] = flipsOf(e.target);
+  const plan = sitePlan(e, newest.plan);
+  const untilMs = deadlineMs(tx, 'planned', null);
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The release was not checked in time.'));
+  yield* failOn(whyMoved(plan, sitePlan(e, site.plan)));
+  const named = yield* readLink(e, plan, untilMs);
+  const served = servedSite(e.target);
+  if (served !== null && served.unfinished === undefined && named !== served.directory) {
+    const link = describeLink(plan, named === null ? null : { kind: 'release', id: named });
+    const remedy = `Deploy the commit that you want: idunn up ${tx.target} --ref COMMIT`;
+    yield fail(refusal('site-link-unexpected', `${link}, but the newest flip was to ${served.directory}.`, { remedy }));
+  }
+  const retained = { plan: site.plan, release: site.release };
+  const what = 'the check of the retained release';
+  yield* attempt(e, { kind: 'plan', ref: null, retained }, { what, untilMs, failFast: true });
+  yield* attempt(e, checkOf(tx, site), { what: CHECK, untilMs, failFast: true });
+  if (served?.directory === site.directory) yield* endIfServed(tx, e, served);
+  return enter({ phase: 'sealing', plan: site.plan, site }, { note: `retained: commit ${site.revision.slice(0, 12)}` });
+}

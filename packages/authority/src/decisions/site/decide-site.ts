@@ -1,0 +1,90 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import { isMove } from '../../records/move.ts';
+import { requesterIn } from '../../records/requester.ts';
+import { flipsOf, servedSite } from '../../records/target.ts';
+import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { isThawed } from '../operator/freeze.ts';
+import { orReject } from '../recovery/failing.ts';
+import { conclude, type Decision, enter, persist, resultAbout } from '../steps/decision.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { bestEffort, decideBy, type Fallible, retryForever, type Steps } from '../steps/steps.ts';
+import { beginSiteRollback, beginSiteUp } from './beginning.ts';
+import { flip } from './flipping.ts';
+import { hasNoProcess } from './flips.ts';
+import { sealSite } from './sealing.ts';
+import { plannedSite } from './site-steps.ts';
+
+/**
+ * The state machine of a static release: `sealing`, `flipping`, `complete`. A transaction comes here once its plan or
+ * its target is known to be static. `null`: it is a service's, or its step is the same for both.
+ */
+export function decideSite(tx: TransactionRecord, e: DeployEvidence): Decision | null {
+  const { state, withdrawal } = tx;
+  switch (state.phase) {
+    case 'planned':
+      return withdrawal === null ? begin(tx, e) : null;
+    case 'sealing':
+      if (withdrawal !== null) {
+        return abort(state, refusal('cancelled-by-operator', `${withdrawal.actor} cancelled it in sealing.`));
+      }
+      return isThawed(tx, e) ? persist(state, { clock: 'thaw' }) : orAbort(state, sealSite(tx, e, state));
+    case 'flipping':
+      return orAbort(state, flip(tx, e, state));
+    case 'aborting':
+      return state.site === undefined ? null : decideBy(clearAborted(e, state, state.site));
+    case 'stopping':
+      return flipsOf(e.target).length === 0 || isMove(tx.request) ? null : decideBy(takeDown(tx, e, state));
+    default:
+      return null;
+  }
+}
+
+function begin(tx: TransactionRecord, e: DeployEvidence): Decision | null {
+  const { request } = tx;
+  const planned = plannedSite(e.answers);
+  if (request.kind === 'up') return planned === null ? null : orReject(tx, beginSiteUp(tx, e, planned));
+  if (request.kind === 'rollback') {
+    return flipsOf(e.target).length === 0 ? null : orReject(tx, beginSiteRollback(tx, e, request.to));
+  }
+  // A site that is down may be about to become a service, whose state can be restored or taken over.
+  if (planned === null && servedSite(e.target) === null) return null;
+  if (request.kind !== 'restart' && request.kind !== 'restore' && request.kind !== 'takeover') return null;
+  return conclude(tx.state, 'rejected', resultAbout(null, hasNoProcess(tx.target, `idunn ${request.kind}`)));
+}
+
+function orAbort(state: StateOf<'sealing' | 'flipping'>, steps: Fallible<Decision>): Decision {
+  const next = decideBy(steps);
+  return next.kind === 'failure' ? abort(state, next.why) : next;
+}
+
+function abort({ site }: StateOf<'sealing' | 'flipping'>, why: Refusal): Decision {
+  const outcome = why.code === 'cancelled-by-operator' ? 'cancelled' : 'aborted';
+  const nothing = { subject: null, launch: null, gone: true, withdraw: null };
+  const installed = site === null ? {} : { site: site.plan };
+  return enter({ phase: 'aborting', outcome, why, ...nothing, ...installed }, { note: why.code });
+}
+
+/** The link was not touched. Only the directory that this transaction made is left to delete. */
+function* clearAborted(
+  e: DeployEvidence,
+  state: StateOf<'aborting'>,
+  plan: NonNullable<StateOf<'aborting'>['site']>,
+): Steps<Decision> {
+  const keep = flipsOf(e.target).map(({ directory }) => directory);
+  yield* bestEffort(e, { kind: 'prune-site', plan, keep }, 'the deletion of its directory');
+  return conclude(state, state.outcome, resultAbout(null, state.why));
+}
+
+/** `idunn down` and the first half of `idunn remove`. The directories stay, for a rollback. */
+function* takeDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps<Decision> {
+  const [newest] = flipsOf(e.target);
+  const isUp = e.target.down === undefined;
+  if (isUp && newest !== undefined) {
+    const what = 'the removal of the route and the link';
+    yield* retryForever(e, { kind: 'withdraw-site', plan: newest.plan }, { what, untilMs: null });
+  }
+  const changes = isUp ? { target: { down: { last: null, ...requesterIn(tx), at: e.now } } } : {};
+  if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
+  const about = { ...resultAbout(null, null), revision: newest?.revision ?? null };
+  return conclude(state, isUp ? 'done' : 'unchanged', about, changes);
+}

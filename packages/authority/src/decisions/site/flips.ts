@@ -1,0 +1,67 @@
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { routeDriverOf, type StaticPlan } from '@idunn/release';
+import type { SiteLink } from '../../ports/site-port.ts';
+import type { SiteFlip } from '../../records/site.ts';
+import { flipsOf, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';
+
+/** The flips to keep once `flip` is the newest. Their order is that of the commits, never that of a clock. */
+export function withFlip(target: TargetRecord, flip: SiteFlip, plan: StaticPlan): readonly SiteFlip[] {
+  const others = flipsOf(target).filter(({ directory }) => directory !== flip.directory);
+  const finished = others.filter(({ unfinished }) => unfinished === undefined);
+  // A flip that was given up displaces nothing that served (F4).
+  const limit = flip.unfinished === undefined ? Math.max(2, plan.retainReleases) : RETAINED_LIMIT;
+  return [flip, ...finished].slice(0, Math.min(limit, RETAINED_LIMIT));
+}
+
+/** Where a rollback goes. `to` is the beginning of a directory's name, a build, a commit or a release. */
+export function chooseFlip(target: TargetRecord, to: string | null): Outcome<SiteFlip> {
+  const name = target.target;
+  const remedy = `See idunn release list ${name}, or build a commit again: idunn up ${name} --ref COMMIT`;
+  const flips = flipsOf(target);
+  if (to === null) {
+    if (flips[1] !== undefined) return ok(flips[1]);
+    return refused(refusal('nothing-to-roll-back', `${name} has no earlier release.`, { remedy }));
+  }
+  const fits = (id: string): boolean => [id, id.replace(/^sha256:|^tx-/, '')].some((one) => one.startsWith(to));
+  const named = flips.filter(({ directory, build, revision, release }) =>
+    [directory, build, revision, release].some(fits),
+  );
+  const [latest] = named;
+  if (latest === undefined) {
+    return refused(refusal('release-not-retained', `No retained release of ${name} is ${to}.`, { remedy }));
+  }
+  if (named.every(({ revision }) => revision === latest.revision)) return ok(latest);
+  return refused(refusal('rollback-ambiguous', `${to} fits ${named.length} releases of ${name}.`));
+}
+
+const placeOf = (plan: StaticPlan): Readonly<Record<string, string>> => ({
+  link: plan.site.currentLink,
+  'release root': plan.site.releaseRoot,
+  route: plan.route === null ? 'none' : `${plan.route.name} in ${routeDriverOf(plan.route)}`,
+});
+
+/** One rename cannot move a site to another link or route: the old one would go on serving. */
+export function whyMoved(served: StaticPlan, next: StaticPlan): Refusal | null {
+  const [from, to] = [placeOf(served), placeOf(next)];
+  const part = Object.keys(from).find((name) => from[name] !== to[name]);
+  if (part === undefined) return null;
+  const reason = `The ${part} of ${served.target} is ${from[part]}; that of the release is ${to[part]}.`;
+  const remedy = `Run idunn down ${served.target}, then idunn up ${served.target} --ref ${next.source.commit}`;
+  return refusal('site-moved', reason, { remedy });
+}
+
+/** What stands at the link, in words; `null` is nothing. */
+export function describeLink({ site }: StaticPlan, link: SiteLink | null): string {
+  if (link === null) return `${site.currentLink} is missing`;
+  return link.kind === 'release' ? `${site.currentLink} names ${link.id}` : `${site.currentLink} is ${link.what}`;
+}
+
+export const hasNoProcess = (target: string, command: string): Refusal =>
+  refusal('site-has-no-process', `${target} is a static release, so ${command} has nothing to act on.`, {
+    remedy: `idunn status shows what is served; idunn up ${target} and idunn rollback ${target} change it.`,
+  });
+
+export const kindChanged = (target: string, from: string, to: string): Refusal =>
+  refusal('target-kind-changed', `${target} is up as ${from}, and its recipe now describes ${to}.`, {
+    remedy: `Run idunn down ${target}, then idunn up ${target}.`,
+  });

@@ -1,0 +1,51 @@
+import { refusal } from '@idunn/kernel';
+import type { StaticPlan } from '@idunn/release';
+import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { passFreeze } from '../operator/freeze.ts';
+import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { type Decision, enter, persist, wait } from '../steps/decision.ts';
+import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
+import { attempt, type Fallible, fail } from '../steps/steps.ts';
+import { describeLink } from './flips.ts';
+import { CHECK, checkOf, siteOf, sitePlan } from './site-steps.ts';
+
+/** `sealing`: build, seal, install and check, then read the freeze (I8). Nothing here touches the link (I7). */
+export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealing'>): Fallible<Decision> {
+  const plan = sitePlan(e, state.plan);
+  const { startedAt, frozenSince, pausedMs } = tx.clock;
+  const spanMs = plan.deadlines.materializeMs + plan.deadlines.sealMs;
+  const untilMs = frozenSince === null ? startedAt.monotonicMs + pausedMs + spanMs : null;
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The release was not sealed and checked in time.'));
+  const long = (what: string) => ({ what, untilMs, failFast: true });
+  const { site } = state;
+  if (site === null) {
+    const asked = { plan: state.plan };
+    const { fetchMs } = yield* attempt(e, { kind: 'materialize', ...asked }, long('the exact tree and its inputs'));
+    const { release, stepsMs } = yield* attempt(e, { kind: 'seal', ...asked }, long('the recipe’s steps and the seal'));
+    // It is retained, so that a second attempt needs no build.
+    const changes = { foreignMs: fetchMs + stepsMs, target: { retained: [release.release] } };
+    return persist({ ...state, site: siteOf(tx.id, { ...release, ...asked }) }, changes);
+  }
+  if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, long('the release directory'));
+  yield* attempt(e, checkOf(tx, site), long(CHECK));
+  const freeze = yield* passFreeze(tx, e, 'sealing');
+  const previous = yield* readLink(e, plan, untilMs);
+  const note = `to ${site.directory}${previous === null ? '' : `, from ${previous}`}`;
+  const intent = { phase: 'flipping', step: 'intended', site, previous, carried: null } as const;
+  return enter(intent, { freeze, note, target: { takenBy: tx.id } });
+}
+
+/** The directory that the link names before the intent, `null` without a link. Anything else there is not ours. */
+export function* readLink(e: DeployEvidence, plan: StaticPlan, untilMs: number | null): Fallible<string | null> {
+  const link = e.site?.link ?? NOT_READ;
+  if (link.kind === 'absent') return null;
+  if (link.kind === 'seen') {
+    if (link.value.kind === 'release') return link.value.id;
+    return yield fail(
+      refusal('site-link-unexpected', `${describeLink(plan, link.value)}, which Idunn does not replace.`),
+    );
+  }
+  const what = `${plan.site.currentLink}, which cannot be read: ${link.because}`;
+  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', `Idunn waited in vain on ${what}.`));
+  return yield wait(what, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
+}

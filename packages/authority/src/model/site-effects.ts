@@ -1,0 +1,20 @@
+import type { Digest, Evidence } from '@idunn/kernel';
+import type { StaticPlan } from '@idunn/release';
+import type { SiteLink } from '../ports/site-port.ts';
+import type { SiteDirectory } from '../records/site.ts';
+
+export interface SiteEffectShapes {
+  'install-site': { asks: { site: SiteDirectory }; answers: 'installed' };
+  /** A check counts for one `round`; every freeze begins another. */
+  'check-site': { asks: { site: SiteDirectory; round: number }; answers: { carry: Digest | null } };
+  'flip-site': { asks: { site: SiteDirectory }; answers: { carried: Digest | null } };
+  'serve-site': { asks: { plan: Digest }; answers: { served: string | null } };
+  'withdraw-site': { asks: { plan: Digest }; answers: 'withdrawn' };
+  'prune-site': { asks: { plan: Digest; keep: readonly string[] }; answers: 'pruned' };
+}
+
+/** Read anew for each decision about a static release. */
+export interface SiteEvidence {
+  readonly plans: Readonly<Record<Digest, StaticPlan>>;
+  readonly link: Evidence<SiteLink>;
+}

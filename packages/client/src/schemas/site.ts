@@ -1,0 +1,24 @@
+import { z } from 'zod';
+import { instant } from './common.ts';
+
+/** `previous`: the directory that the link named before. `carried`: the digest of the site file that was copied. */
+export const flip = z.object({
+  directory: z.string(),
+  previous: z.string().nullable(),
+  carried: z.string().nullable(),
+});
+
+/** The newest flip as it is recorded, and what link and route show now. */
+export const staticStatus = z.object({
+  directory: z.string(),
+  release: z.string(),
+  build: z.string(),
+  revision: z.string(),
+  carried: z.string().nullable(),
+  flippedAt: instant,
+  link: z.string(),
+  linked: z.object({ state: z.enum(['release', 'absent', 'foreign', 'unknown']), directory: z.string().nullable() }),
+  /** Both are `null` without a route. */
+  endpoint: z.string().nullable(),
+  served: z.object({ state: z.enum(['release', 'absent', 'unknown']), directory: z.string().nullable() }).nullable(),
+});
