@@ -12,6 +12,7 @@ import {
   syncPath,
 } from '@idunn/release';
 import { isErrno, messageOf } from '../errors.ts';
+import { removeEmpty } from '../files.ts';
 import { Turns } from '../turns.ts';
 import { checkPlaces, makeOpen, makeRelease, pruneReleases } from './directories.ts';
 import { flipTo, ownManifest, readCarry, readLink } from './link.ts';
@@ -115,6 +116,11 @@ export function createSiteDriver({ releases, routes, digests, clock }: SiteDrive
     prune: (plan, keep) =>
       inTurn(plan, async () => {
         await pruneReleases(plan, keep, clock.wallMs());
+        // What the operator named stays; the default place is Idunn's own.
+        const { releaseRoot } = plan.site;
+        if (keep.length === 0 && dirname(releaseRoot) === join(releases, 'sites', plan.target)) {
+          for (const empty of [releaseRoot, dirname(releaseRoot)]) await removeEmpty(empty);
+        }
         return ok('pruned');
       }),
   };

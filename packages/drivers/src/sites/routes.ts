@@ -20,7 +20,7 @@ import { isFileServer, OBSERVATION } from './protocol.ts';
 export interface SiteRoutesOptions {
   readonly bookFile: string;
   readonly server: FileServer;
-  readonly port: Pick<RoutePort, 'read' | 'stage' | 'publish' | 'observe' | 'remove' | 'drain'>;
+  readonly port: Pick<RoutePort, 'read' | 'stage' | 'publish' | 'observe' | 'remove' | 'drain' | 'subscribe'>;
   readonly timers: Timers;
   readonly log: (text: string) => void;
 }
@@ -46,6 +46,8 @@ export class SiteRoutes {
       this.#followed = activation;
       this.resume();
     });
+    // A router may come back without its routes.
+    options.port.subscribe?.((event) => event.kind === 'link' && event.state === 'up' && this.resume());
   }
 
   /** The route that a target's site has. */
@@ -91,7 +93,10 @@ export class SiteRoutes {
       const routed = { target, link: site.currentLink, route, drainMs };
       const written = await this.#book.write(target, routed);
       const member = written.ok ? await this.#publish(routed) : written;
-      if (!member.ok) return member;
+      if (!member.ok) {
+        void this.#mend(target, AGAIN_MS.first);
+        return member;
+      }
       const observed = await this.#options.port.observe(route.name, OBSERVATION.path(member.value.activation));
       const served = releaseIn(observed);
       if (served.kind === 'seen') return ok({ served: served.value });

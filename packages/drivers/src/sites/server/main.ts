@@ -15,7 +15,7 @@ const READY_FD = 3;
 const O_PATH = 0o10_000_000;
 /** `nobody`, and its group, on every Linux. */
 const NOBODY = 65_534;
-const LIMITS = { controlConnections: 16, logLines: 1_000, unusedMs: 2_000 } as const;
+const LIMITS = { controlConnections: 16, logLines: 1_000, lookMs: 1_000, quietLooks: 8 } as const;
 
 const text = { type: 'string', default: '' } as const;
 const { control, build } = parseArgs({ options: { fleet: text, control: text, build: text } }).values;
@@ -88,10 +88,11 @@ function converse(socket: Socket): void {
 }
 
 /** Without its socket no daemon finds this server again. It ends once the routes have gone to its successor. */
-function endWhenReplaced(socketFile: number): void {
+function endWhenReplaced(socketFile: number, quiet: number): void {
   const isUsed = [...sites.values()].map((site) => site.takeUse()).includes(true);
-  if (!isUsed && daemons.size === 0 && fstatSync(socketFile).nlink === 0) process.exit(0);
-  systemTimers.after(LIMITS.unusedMs, () => endWhenReplaced(socketFile));
+  const isLeft = !isUsed && daemons.size === 0 && fstatSync(socketFile).nlink === 0;
+  if (isLeft && quiet === LIMITS.quietLooks) process.exit(0);
+  systemTimers.after(LIMITS.lookMs, () => endWhenReplaced(socketFile, isLeft ? quiet + 1 : 0));
 }
 
 process.stderr.on('error', () => undefined);
@@ -107,7 +108,7 @@ if (process.geteuid?.() === 0) {
   process.setgid?.(NOBODY);
   process.setuid?.(NOBODY);
 }
-systemTimers.after(LIMITS.unusedMs, () => endWhenReplaced(socketFile));
+endWhenReplaced(socketFile, 0);
 try {
   writeSync(READY_FD, `${JSON.stringify({ ready: { pid: process.pid } })}\n`);
   closeSync(READY_FD);
