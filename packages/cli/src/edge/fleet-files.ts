@@ -37,6 +37,8 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
     if (name === 'releases' && entries.some((entry) => isSealed(join(directories.releases, entry)))) continue;
     for (const entry of entries) await removeTree(join(directories[name], entry));
   }
+  // Each removed site has taken its own directory along; another fleet's may still be there.
+  await rmdir(join(directories.releases, 'sites')).catch(() => undefined);
   const left: string[] = [];
   // The longest first, because one may lie in another.
   for (const directory of [...new Set(Object.values(directories))].toSorted((a, b) => b.length - a.length)) {

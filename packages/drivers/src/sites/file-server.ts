@@ -119,5 +119,5 @@ export const fileServerBuild = (): string => installedBuild([import.meta.url, im
 function program(): readonly [string, ...string[]] {
   const fromSource = import.meta.url.endsWith('.ts');
   const file = fileURLToPath(new URL(fromSource ? './server/main.ts' : './server/main.js', import.meta.url));
-  return [process.execPath, ...(fromSource ? ['--conditions=source'] : []), file];
+  return [process.execPath, '--max-semi-space-size=2', ...(fromSource ? ['--conditions=source'] : []), file];
 }
