@@ -26,7 +26,7 @@ function overwrite(file: string, text: string): void {
   chmodSync(file, 0o444);
 }
 
-test('a release is laid out for any user whatever the umask, and a site without a route starts no server', async (t) => {
+test('a release is laid out for any user whatever the umask, and no route starts no server', async (t) => {
   const { directory, plan, deploy, daemon } = await siteRig(t, null);
   const source = join(directory, 'config.json');
   writeFileSync(source, '{"a":1}');

@@ -16,7 +16,7 @@ import { eventually, gone, value } from './lib/rig.ts';
 import { ask, NEVER, siteRig } from './lib/sites.ts';
 
 const NOT_ROOT = process.geteuid?.() === 0 ? false : 'it takes root';
-const CARRIERS: Record<string, { skip: string | false; open(t: TestContext): Promise<RoutePort | undefined> }> = {
+const CARRIERS: Record<string, { skip: string | false; open: (t: TestContext) => Promise<RoutePort | undefined> }> = {
   'the router': { skip: false, open: async () => undefined },
   HAProxy: { skip: NO_HAPROXY, open: async (t) => (await haproxyRig(t)).driver },
   nginx: { skip: NO_NGINX, open: async (t) => (await nginxRig(t)).driver },

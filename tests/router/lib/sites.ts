@@ -18,7 +18,7 @@ import {
 import { gone, rig, type Scope, value } from './rig.ts';
 
 /** The files of a site by path: their bytes, or where a symbolic link leads. */
-export type SiteFiles = Readonly<Record<string, string | Buffer | { readonly link: string }>>;
+export type SiteFiles = Readonly<Record<string, string | Uint8Array | { readonly link: string }>>;
 
 export const NEVER = new AbortController().signal;
 
@@ -84,7 +84,7 @@ export async function siteRig(scope: Scope, route: RouteContract | null, proxy?:
     seal,
     daemon: () => daemon,
     /** The daemon goes; the answer begins the next, which has this build. */
-    end(): (build?: string) => void {
+    end(this: void): (build?: string) => void {
       daemon.routes.close();
       daemon.server.letGo();
       return (build = 'first') => {
@@ -93,7 +93,11 @@ export async function siteRig(scope: Scope, route: RouteContract | null, proxy?:
       };
     },
     /** Every call of a deployment, in order. */
-    async deploy(files: SiteFiles, more: Partial<SiteContract> = {}): Promise<SiteRelease & { served: string | null }> {
+    async deploy(
+      this: void,
+      files: SiteFiles,
+      more: Partial<SiteContract> = {},
+    ): Promise<SiteRelease & { served: string | null }> {
       const release = seal(files, more);
       value(await daemon.driver.install(release, NEVER));
       value(await daemon.driver.check(release, NEVER));
