@@ -16,6 +16,7 @@ import { gated } from './gated.ts';
 import { grants } from './grants.ts';
 import { incumbent } from './incumbent.ts';
 import type { Judged, Violation } from './judged.ts';
+import { migrations } from './migrations.ts';
 import { noReplay } from './no-replay.ts';
 import { nothingLost } from './nothing-lost.ts';
 import { observedNotConfigured } from './observed.ts';
@@ -42,6 +43,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...incumbent(judged),
   ...gated(judged.world),
   ...exchangedAlone(judged),
+  ...migrations(judged),
   ...apart(judged),
   ...cut(judged),
   ...freezes(judged),

@@ -5,6 +5,7 @@ import type { TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { stopIntent } from './down.ts';
 import type { Judged, Violation } from './judged.ts';
+import { isShutOut } from './migrations.ts';
 import { forgotten, forgottenDeeds, isHeld } from './restored.ts';
 
 /** The longest wait between two attempts, with the start of a program on top. */
@@ -34,7 +35,7 @@ export function admittedByTarget(world: World): ReadonlyMap<string, IncarnationK
  */
 export const continuity = (judged: Judged): readonly Violation[] =>
   [...admittedByTarget(judged.world).keys()].flatMap((target) => {
-    if (isHeld(judged, target)) return [];
+    if (isHeld(judged, target) || isShutOut(judged, target)) return [];
     const detail = unsettled(judged, target);
     const { world } = judged;
     const down: readonly Violation[] = detail === null ? [] : [{ of: 'I9', atMs: world.time.nowMs, detail }];

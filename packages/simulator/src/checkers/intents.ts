@@ -44,7 +44,8 @@ export class Announced {
     if (spare !== null) this.spares.add(spare.activation);
   }
 
-  #passage({ target, state, request }: TransactionRecord, atMs: number): void {
+  #passage({ target, state, request, migration }: TransactionRecord, atMs: number): void {
+    if (migration?.restoreEpoch !== undefined) this.#moves.add(`${target} ${migration.restoreEpoch} null`);
     if (state.phase === 'returning' && state.passage === null) this.#emptied.add(target);
     if (!('passage' in state) || state.passage === null) return;
     const { move, successor, predecessors } = state.passage;

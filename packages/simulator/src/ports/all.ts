@@ -10,6 +10,7 @@ import { withGiven } from './given.ts';
 import { fakeJobs } from './jobs.ts';
 import { fakeLease } from './lease.ts';
 import type { Life } from './life.ts';
+import { fakeMigration } from './migration.ts';
 import { fakeObserver } from './observer.ts';
 import { fakeRelease } from './release.ts';
 import { fakeRemoval } from './removal.ts';
@@ -50,6 +51,7 @@ export function fakePorts(
       workload: fakeWorkload(world, life, (target) => shapes[target]?.fleet ?? OUR_FLEET),
       channel: fakeChannel(world, life),
       restore: fakeRestore(world, life),
+      migration: fakeMigration(world, life, shapes),
       removal: fakeRemoval(world, life),
       ...fakeJobs(world, life, shapes, fakeLease(world, life)),
       route: fakeRoute(world, life, clients),

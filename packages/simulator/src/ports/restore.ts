@@ -18,7 +18,7 @@ export function fakeRestore(world: World, life: Life): RestorePort {
           ? refused(refusal('backup-damaged', `${file} has another digest.`))
           : ok({ digest: file, takenAt: 'yesterday', stateSchema: plan.state?.schema ?? '', epoch: BACKUP_EPOCH }),
       ),
-    async replace({ id, file, plan: { fleet, target, state }, digest, epoch, stateSchema, over }) {
+    async replace({ id, file, plan: { fleet, target, state }, digest, epoch, stateSchema, over, actor }) {
       if (state === null) throw new TypeError(`${target} keeps no state`);
       if (file === BACKUPS.vanishing) return refused(refusal('backup-unreadable', `${file} does not exist.`));
       const root = world.stateOf(target);
@@ -49,6 +49,7 @@ export function fakeRestore(world: World, life: Life): RestorePort {
       await step('end-exchange', () => {
         root.restore = { id, isWhole: true };
         world.ledger.note({ kind: 'exchange', target, isWhole: true });
+        world.ledger.note({ kind: 'migration', target, step: 'put-back', file, asked: actor === 'ops' });
       });
       return ok({ keptIn: [`/backups/${id}`] });
     },

@@ -8,6 +8,7 @@ import { TEETH_OF_FLEETS } from './fleets.ts';
 import { TEETH_OF_GRANTS } from './grants.ts';
 import { TEETH_OF_INCUMBENTS } from './incumbents.ts';
 import { TEETH_OF_KINDS } from './kinds.ts';
+import { TEETH_OF_MIGRATIONS } from './migrations.ts';
 import { TEETH_OF_PROMOTION } from './promotion.ts';
 import { TEETH_OF_RESTORED } from './restored.ts';
 import { TEETH_OF_SPARES } from './spares.ts';
@@ -32,4 +33,5 @@ export const TEETH: readonly Tooth[] = [
   ...TEETH_OF_GRANTS,
   ...TEETH_OF_COMMANDS,
   ...TEETH_OF_CLAIMS,
+  ...TEETH_OF_MIGRATIONS,
 ];

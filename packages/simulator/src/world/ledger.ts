@@ -3,10 +3,12 @@ import type { Batch } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
 import type { VirtualTime } from '../virtual-time.ts';
+import type { MigrationDeed } from './migrations.ts';
 import type { Pace } from './pace.ts';
 
 /** What really happened in the simulated world. Checkers read this, never Idunn's records. */
 export type Deed =
+  | MigrationDeed
   | { readonly kind: 'write'; readonly request: number; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'row'; readonly store: string; readonly epoch: number; readonly activation: string | null }
   /** A restore begins to exchange the stores of a target, or has made them whole. */

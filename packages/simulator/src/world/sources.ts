@@ -2,6 +2,7 @@ import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Companion, Plan, PlannedJob, SealedRelease } from '@idunn/release';
 import type { Behaviour } from './behaviour.ts';
+import { type SimulatedMigration, withMigration } from './migrations.ts';
 
 /** A job whose runs take `takesMs`, and exit with these codes one after the other, then with 0. */
 export interface SimulatedJob extends Pick<PlannedJob, 'overlap' | 'timeoutMs'> {
@@ -33,6 +34,7 @@ export interface TargetShape {
   /** It has a companion, and this is what the end of that restarts. */
   readonly worker?: Companion['onExit'];
   readonly job?: SimulatedJob;
+  readonly migration?: SimulatedMigration;
   /** It belongs to a region, and runs only under its claim. */
   readonly region?: true;
   /** The fleet that it is deployed by; ours where it is left out. */
@@ -78,7 +80,7 @@ export function planFor(target: string, ref: string, shape: TargetShape, schema:
   const asked = `${target} ${ref} ${JSON.stringify(shape)} ${schema}`;
   const known = plans.get(asked);
   if (known !== undefined) return known;
-  const plan = compiled(target, ref, shape, schema);
+  const plan = withMigration(compiled(target, ref, shape, schema), shape.migration);
   if (plans.size === PLANS_LIMIT) plans.clear();
   plans.set(asked, plan);
   return plan;

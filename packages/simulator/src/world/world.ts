@@ -7,6 +7,7 @@ import type { Behaviour } from './behaviour.ts';
 import { type Deed, Ledger } from './ledger.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
+import type { MigrationEnd } from '@idunn/authority';
 
 /** The state of one target where its writes go. */
 export interface StateRoot {
@@ -68,6 +69,8 @@ export class World {
   readonly releases = new Map<string, SealedRelease>();
   readonly collected: (readonly string[])[] = [];
   readonly states = new Map<string, StateRoot>();
+  /** The migration driver's book, by grant. `bootId`: it was spent in that boot. */
+  readonly migrations = new Map<string, { isBackedUp?: true; isVoid?: true; bootId?: string; end?: MigrationEnd }>();
   readonly routes = new Map<string, Route>();
   /** Route to what was staged for it last and is not served yet. */
   readonly staged = new Map<string, StagedRoute>();

@@ -1,0 +1,107 @@
+import type { Plan } from '@idunn/release';
+import type { Entry } from '../world/ledger.ts';
+import { type MigrationDeed, OLD_SCHEMA } from '../world/migrations.ts';
+import type { World } from '../world/world.ts';
+import type { Checked, Judged, Violation } from './judged.ts';
+
+type Finding = readonly [of: Checked, detail: string];
+
+/**
+ * What holds around a migration. Nothing of the target lives, and its lease names nobody, while it runs (I1). A grant is
+ * used once, and only after its backup (I6). No build is granted a state that it cannot open. No restore that Idunn
+ * chose drops an acknowledged write (I12).
+ */
+export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
+  Object.keys(shapes)
+    .filter((target) => shapes[target]?.migration !== undefined)
+    .flatMap((target) => {
+      const content = new Content(world, target);
+      return world.ledger.entries.flatMap((entry) =>
+        content.take(entry).map(([of, detail]) => ({ of, atMs: entry.atMs, detail })),
+      );
+    });
+
+/** The content of one state, which begins with the old schema. */
+class Content {
+  readonly #world: World;
+  readonly #target: string;
+  /** `null`: half migrated. */
+  #schema: string | null = OLD_SCHEMA;
+  #acked = 0;
+  #isRunning = false;
+  readonly #living = new Set<string>();
+  readonly #rows = new Map<string, string | null>();
+  readonly #backups = new Map<string, { readonly schema: string | null; readonly acked: number }>();
+  readonly #grants = new Map<string, 'backed-up' | 'spent'>();
+
+  constructor(world: World, target: string) {
+    this.#world = world;
+    this.#target = target;
+  }
+
+  take(entry: Entry): readonly Finding[] {
+    if (entry.kind === 'migration') return entry.target === this.#target ? this.#migrates(entry) : [];
+    if (entry.kind === 'reboot') this.#isRunning = false;
+    if (entry.kind === 'row' && entry.store.startsWith(`${this.#target}/`)) this.#rows.set(entry.store, entry.activation);
+    if (!('activation' in entry) || entry.activation === null) return [];
+    const { activation } = entry;
+    if (this.#world.activations.get(activation)?.target !== this.#target) return [];
+    if (entry.kind === 'acked') this.#acked += 1;
+    if (entry.kind === 'ended') this.#living.delete(activation);
+    if (entry.kind === 'started') this.#living.add(activation);
+    if (entry.kind === 'row') return [...this.#company(), ...this.#granted(activation)];
+    return entry.kind === 'started' ? this.#company() : [];
+  }
+
+  #migrates(deed: MigrationDeed): readonly Finding[] {
+    switch (deed.step) {
+      case 'backed-up':
+        this.#backups.set(deed.file, { schema: this.#schema, acked: this.#acked });
+        this.#grants.set(deed.grant, this.#grants.get(deed.grant) ?? 'backed-up');
+        return [];
+      case 'began': {
+        const before = this.#grants.get(deed.grant);
+        this.#grants.set(deed.grant, 'spent');
+        this.#isRunning = true;
+        this.#schema = null;
+        const how = before === 'spent' ? 'a second time' : 'without a backup';
+        return [...this.#company(), ...(before === 'backed-up' ? [] : [['I6', `a migration ran ${how}`] as const])];
+      }
+      case 'ended':
+        this.#isRunning = false;
+        this.#schema = deed.schema;
+        return [];
+      case 'put-back': {
+        const { schema, acked } = this.#backups.get(deed.file) ?? { schema: OLD_SCHEMA, acked: 0 };
+        const lost = this.#acked - acked;
+        [this.#schema, this.#acked] = [schema, acked];
+        if (this.#isRunning) return [['I1', 'the state was replaced under a migration']];
+        return lost > 0 && !deed.asked ? [['I12', `a restore that nobody asked for dropped ${lost} writes`]] : [];
+      }
+    }
+  }
+
+  #company(): readonly Finding[] {
+    const beside = [...this.#living, ...this.#rows.values()].find((one) => one !== null);
+    return this.#isRunning && beside !== undefined ? [['I1', `${beside} lives or may write during a migration`]] : [];
+  }
+
+  /** A service that migrates by itself opens the schema before its own, and leaves its own. */
+  #granted(activation: string): readonly Finding[] {
+    const { state, transition } = this.#planOf(activation) ?? {};
+    const own = transition?.migrations.find(({ run }) => run === null);
+    if (own?.from.includes(this.#schema ?? '') === true) this.#schema = own.to;
+    if (state?.accepts.includes(this.#schema ?? '') === true) return [];
+    return [['schema', `${activation} was granted a state of ${this.#schema ?? 'half a migration'}`]];
+  }
+
+  #planOf(activation: string): Plan | undefined {
+    const schema = this.#world.processes.get(activation)?.stateSchema;
+    return [...this.#world.plans.values()].find((plan) => plan.target === this.#target && plan.state?.schema === schema);
+  }
+}
+
+/** A migration has shut the admitted build out, and an open incident says so. Nothing is owed but that (I9). */
+export const isShutOut = ({ shapes, incidents }: Judged, target: string): boolean =>
+  shapes[target]?.migration !== undefined &&
+  incidents.some(({ subject, code }) => subject === target && code === 'operator-required');

@@ -1,0 +1,69 @@
+import { decide, decideContinuity, type EnginePorts, type MigrationPort } from '@idunn/authority';
+import { ok } from '@idunn/kernel';
+import { CALM, type Scenario } from '../scenario.ts';
+import type { Behaviour } from '../world/behaviour.ts';
+import type { SimulatedMigration } from '../world/migrations.ts';
+import type { TargetShape } from '../world/sources.ts';
+import type { Tooth } from './tooth.ts';
+
+/** A build of the old schema serves, and one of the new schema follows. */
+export const migrating = (
+  migration: SimulatedMigration,
+  behaviour: Behaviour = 'good',
+  shape: TargetShape = { stores: 1, routed: true },
+): Scenario => ({
+  ...CALM,
+  seed: 1,
+  shapes: { app: { ...shape, migration } },
+  deploys: [
+    { target: 'app', atMs: 10, behaviour: 'good', revision: 1 },
+    { target: 'app', atMs: 200, behaviour, revision: 2, newSchema: true },
+  ],
+});
+
+const around =
+  (change: (port: MigrationPort) => Partial<MigrationPort>) =>
+  (ports: EnginePorts): EnginePorts =>
+    ports.migration === undefined ? ports : { ...ports, migration: { ...ports.migration, ...change(ports.migration) } };
+
+const GONE = { kind: 'gone', proof: 'tree-empty', forced: false } as const;
+
+export const TEETH_OF_MIGRATIONS: readonly Tooth[] = [
+  {
+    name: 'migrates beside an incumbent that it only believes gone',
+    breaks: 'I1',
+    scenario: migrating({}),
+    ports: (ports) => ({ ...ports, workload: { ...ports.workload, stop: () => Promise.resolve(GONE) } }),
+  },
+  {
+    name: 'migrates without a backup',
+    breaks: 'I6',
+    scenario: migrating({}),
+    ports: around(() => ({ backUp: () => Promise.resolve(ok({ file: '/nowhere', digest: '/nowhere' })) })),
+  },
+  {
+    name: 'runs a failed migration again',
+    breaks: 'I6',
+    scenario: migrating({ fails: 'run' }),
+    ports: around((port) => ({
+      run: (grant, signal) => port.run(grant, signal).then(() => port.run({ ...grant, id: 'again' }, signal)),
+    })),
+  },
+  {
+    name: 'restarts the old build on a half-migrated state',
+    breaks: 'schema',
+    scenario: migrating({ fails: 'run', irreversible: true }),
+    decideContinuity: ({ target: { cut: _, ...target }, ...e }) => decideContinuity({ ...e, target }),
+  },
+  {
+    name: 'restores behind a candidate that had traffic',
+    breaks: 'I12',
+    scenario: migrating({}, 'worker-exits-at-start', { stores: 1, routed: true, worker: 'restart-process' }),
+    decide: (tx, e) => {
+      const next = decide(tx, e);
+      const failure = next.kind === 'persist' && next.result?.outcome === 'operator-required' && next.result.refusal;
+      if (!failure || tx.migration === undefined) return next;
+      return { kind: 'persist', state: tx.state, entered: [], migration: { ...tx.migration, failure } };
+    },
+  },
+];
