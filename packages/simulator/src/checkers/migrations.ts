@@ -1,6 +1,6 @@
 import type { Plan } from '@idunn/release';
 import type { Entry } from '../world/ledger.ts';
-import { type MigrationDeed, OLD_SCHEMA } from '../world/migrations.ts';
+import type { MigrationDeed } from '../world/migrations.ts';
 import type { World } from '../world/world.ts';
 import type { Checked, Judged, Violation } from './judged.ts';
 
@@ -21,17 +21,17 @@ export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
       );
     });
 
-/** The content of one state, which begins with the old schema. */
+/** The content of one state. */
 class Content {
   readonly #world: World;
   readonly #target: string;
-  /** `null`: half migrated. */
-  #schema: string | null = OLD_SCHEMA;
+  /** `null`: half migrated. `undefined`: that of the next build to be granted, as of an empty state. */
+  #schema: string | null | undefined;
   #acked = 0;
   #isRunning = false;
   readonly #living = new Set<string>();
   readonly #rows = new Map<string, string | null>();
-  readonly #backups = new Map<string, { readonly schema: string | null; readonly acked: number }>();
+  readonly #backups = new Map<string, { readonly schema: string | null | undefined; readonly acked: number }>();
   readonly #grants = new Map<string, 'backed-up' | 'spent'>();
 
   constructor(world: World, target: string) {
@@ -42,7 +42,8 @@ class Content {
   take(entry: Entry): readonly Finding[] {
     if (entry.kind === 'migration') return entry.target === this.#target ? this.#migrates(entry) : [];
     if (entry.kind === 'reboot') this.#isRunning = false;
-    if (entry.kind === 'row' && entry.store.startsWith(`${this.#target}/`)) this.#rows.set(entry.store, entry.activation);
+    if (entry.kind === 'row' && entry.store.startsWith(`${this.#target}/`))
+      this.#rows.set(entry.store, entry.activation);
     if (!('activation' in entry) || entry.activation === null) return [];
     const { activation } = entry;
     if (this.#world.activations.get(activation)?.target !== this.#target) return [];
@@ -72,7 +73,7 @@ class Content {
         this.#schema = deed.schema;
         return [];
       case 'put-back': {
-        const { schema, acked } = this.#backups.get(deed.file) ?? { schema: OLD_SCHEMA, acked: 0 };
+        const { schema, acked } = this.#backups.get(deed.file) ?? { schema: undefined, acked: 0 };
         const lost = this.#acked - acked;
         [this.#schema, this.#acked] = [schema, acked];
         if (this.#isRunning) return [['I1', 'the state was replaced under a migration']];
@@ -89,6 +90,7 @@ class Content {
   /** A service that migrates by itself opens the schema before its own, and leaves its own. */
   #granted(activation: string): readonly Finding[] {
     const { state, transition } = this.#planOf(activation) ?? {};
+    if (this.#schema === undefined) this.#schema = state?.schema;
     const own = transition?.migrations.find(({ run }) => run === null);
     if (own?.from.includes(this.#schema ?? '') === true) this.#schema = own.to;
     if (state?.accepts.includes(this.#schema ?? '') === true) return [];
@@ -97,7 +99,9 @@ class Content {
 
   #planOf(activation: string): Plan | undefined {
     const schema = this.#world.processes.get(activation)?.stateSchema;
-    return [...this.#world.plans.values()].find((plan) => plan.target === this.#target && plan.state?.schema === schema);
+    return [...this.#world.plans.values()].find(
+      (plan) => plan.target === this.#target && plan.state?.schema === schema,
+    );
   }
 }
 

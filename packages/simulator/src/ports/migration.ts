@@ -54,7 +54,8 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
       life.effect('back-up', () => {
         if (failureOf(grant.plan) === 'backup') return refused(refusal('backup-no-space', 'The disk is full.'));
         const [book, file, { target }] = [bookOf(grant), backupOf(grant.id), grant.plan];
-        if (!book.isBackedUp) world.ledger.note({ kind: 'migration', target, step: 'backed-up', grant: nameOf(grant), file });
+        if (!book.isBackedUp)
+          world.ledger.note({ kind: 'migration', target, step: 'backed-up', grant: nameOf(grant), file });
         book.isBackedUp = true;
         return ok({ file, digest: file });
       }),

@@ -32,7 +32,13 @@ export function withMigration(plan: Plan, how: SimulatedMigration | undefined): 
     return how.tolerated ? { ...plan, state: { ...state, accepts: [OLD_SCHEMA, NEW_SCHEMA] } } : plan;
   }
   const run = how.atStart ? null : { program: launch.program, args: [] };
-  const step: PlannedMigration = { from: [OLD_SCHEMA], to: NEW_SCHEMA, run, reversible: !how.irreversible, timeoutMs: 500 };
+  const step: PlannedMigration = {
+    from: [OLD_SCHEMA],
+    to: NEW_SCHEMA,
+    run,
+    reversible: !how.irreversible,
+    timeoutMs: 500,
+  };
   const kind = how.freshRoot ? 'fresh-root' : 'migrate';
   return { ...plan, transition: { kind, migrations: how.freshRoot ? [] : [step], permitsIrreversible: true } };
 }

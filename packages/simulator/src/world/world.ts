@@ -1,4 +1,4 @@
-import type { LeaseRow, OwnerClaim, RouteMember } from '@idunn/authority';
+import type { LeaseRow, MigrationEnd, OwnerClaim, RouteMember } from '@idunn/authority';
 import type { Activation, Expected, IncarnationKey } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Dice } from '../seed.ts';
@@ -7,7 +7,6 @@ import type { Behaviour } from './behaviour.ts';
 import { type Deed, Ledger } from './ledger.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
-import type { MigrationEnd } from '@idunn/authority';
 
 /** The state of one target where its writes go. */
 export interface StateRoot {

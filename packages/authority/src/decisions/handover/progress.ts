@@ -132,6 +132,9 @@ export function holderIn(e: DeployEvidence, handover: Handover): Replica | null 
   return replicaOf(subject, launch, where.epoch, handover.echoed.includes(launch.id));
 }
 
+/** A move to a launch of the successor was intended, so it may have written. */
+export const mayBeGranted = ({ held, move }: Handover): boolean => held !== undefined || move?.to.activation !== null;
+
 /** The row has moved since the intent, or cannot be read and so may name anybody (I10). */
 export const mayHaveMoved = (where: HandoverProgress, origin: LeasePosition | null): boolean =>
   origin !== null && !('row' in where && where.row !== null && samePosition(where.row, origin));

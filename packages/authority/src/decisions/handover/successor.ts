@@ -12,7 +12,7 @@ import { type DeployEvidence, isGone } from '../steps/evidence.ts';
 import { bestEffort, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
 import { stopCompanions } from './companions.ts';
 import { stopPredecessors } from './fence.ts';
-import { amend, type HandoverContext, holderIn, mayAbort } from './progress.ts';
+import { amend, type HandoverContext, holderIn, mayAbort, mayBeGranted } from './progress.ts';
 import { holdRoute } from './route-hold.ts';
 
 /** The successor must be running. It is launched here if it cannot overlap, or if its last launch ended. */
@@ -77,7 +77,7 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   if (mayAbort(h)) return yield* abandon(h, why, false);
   const endsFirst = handoverEndsFirst(e, handover);
   // A service that ended in the middle of its own migration is not run on the result.
-  const isTorn = handover.migrates === true && e.target.cut?.whole === false;
+  const isTorn = handover.migrates === true && e.target.cut?.whole === false && mayBeGranted(handover);
   const isSpent = isTorn || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
   const isHopeless = why.code !== 'candidate-exited' || isSpent;
   // The restart controller begins a new transaction for each launch.

@@ -19,7 +19,7 @@ function way(change: Partial<Migration>, plan = ROUTED, incumbent = OLD.plan): s
     tx.migration,
     refusal('candidate-failed', ''),
   );
-  return next === 'return' ? next : (next.result?.outcome ?? 'restore');
+  return next === 'return' ? next : next.state.phase === 'returning' ? 'return' : (next.result?.outcome ?? 'restore');
 }
 
 test('I12: the backup comes back only if the candidate cannot have had traffic', () => {
@@ -32,5 +32,6 @@ test('I12: the backup comes back only if the candidate cannot have had traffic',
 test('an incumbent that accepts the new schema returns without a restore, but never to a fresh root', () => {
   const tolerant = accepting(OLD.plan, 'events-v2');
   assert.equal(way({ step: 'proven' }, ROUTED, tolerant), 'return');
+  assert.equal(way({ to: 'events-v1' }, { ...ROUTED, route: null }), 'return');
   assert.equal(way({ step: 'proven', kind: 'fresh-root' }, ROUTED, tolerant), 'operator-required');
 });

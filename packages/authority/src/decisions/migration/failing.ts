@@ -1,6 +1,7 @@
 import type { Refusal } from '@idunn/kernel';
 import type { Migration } from '../../records/migration.ts';
-import type { HandoverContext } from '../handover/progress.ts';
+import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';
+import { beginReturn } from '../recovery/abandon.ts';
 import { type Persist, persist, resultAbout } from '../steps/decision.ts';
 import { planOf } from '../steps/evidence.ts';
 import { fitsCut, givenUp, told } from './cut.ts';
@@ -13,8 +14,10 @@ export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): 
   const { e, plan, handover, state } = h;
   const { cut } = e.target;
   if (cut === undefined) throw new Error('a candidate is launched only after its cut');
-  const mayBeGranted = handover.held !== undefined || handover.move?.to.activation !== null;
-  const mayHaveServed = migration.step === 'proven' || (plan.route === null && mayBeGranted);
+  const mayHaveServed = migration.step === 'proven' || (plan.route === null && mayBeGranted(handover));
+  // What keeps the schema leaves a state that the incumbent opens, as after any deployment.
+  const keepsSchema = migration.from === migration.to && migration.reversible && migration.earlier === undefined;
+  if (mayHaveServed && keepsSchema) return { ...beginReturn(e, handover, why), cut: null };
   if (!cut.whole || (migration.reversible && !mayHaveServed)) {
     const served = mayHaveServed ? ({ served: true } as const) : {};
     return persist(state, { migration: { ...migration, ...served, failure: why }, clock: 'restart' });
