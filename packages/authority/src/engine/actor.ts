@@ -66,7 +66,7 @@ export class TargetActor {
   get standing(): TargetRecord['admitted'] {
     const { admitted = null, stranded = null, takenBy = null, restart = null } = this.record?.value ?? {};
     if (stranded !== null || takenBy !== null || restart !== null || this.restarts.isGone) return null;
-    if (this.record !== null && isStoppedByRestore(this.record.value)) return null;
+    if (this.record !== null && (this.record.value.cut || isStoppedByRestore(this.record.value))) return null;
     const { ports, library } = this.#core;
     const plan = admitted === null ? null : library.planAtHand(admitted.plan);
     if (whyNotClaimed(this.target, ports.home?.standing(this.target), plan) !== null) return null;

@@ -34,5 +34,7 @@ export async function migration(
 }
 
 /** The plan of a migration has the stores of the backup before it, but need not accept its schema. */
-export const accepting = (plan: Plan, schema: string): Plan =>
-  plan.state === null ? plan : { ...plan, state: { ...plan.state, accepts: [...plan.state.accepts, schema] } };
+export const accepting = (plan: Plan, schema: string | undefined): Plan =>
+  plan.state === null || schema === undefined
+    ? plan
+    : { ...plan, state: { ...plan.state, accepts: [...plan.state.accepts, schema] } };

@@ -261,11 +261,10 @@ async function restore(
   if (machine.restore === undefined) {
     return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
   }
-  const plan = await planOf(context, effect);
-  if (effect.kind === 'verify-backup')
-    return machine.restore.verify({ id: effect.restore, plan, file: effect.file }, signal);
-  const { request, undoes } = effect;
-  return machine.restore.replace({ ...request, plan: undoes ? accepting(plan, request.stateSchema) : plan }, signal);
+  const plan = accepting(await planOf(context, effect), effect.undoes);
+  return effect.kind === 'verify-backup'
+    ? machine.restore.verify({ id: effect.restore, plan, file: effect.file }, signal)
+    : machine.restore.replace({ ...effect.request, plan }, signal);
 }
 
 async function autopsy(

@@ -53,7 +53,10 @@ export const TEETH_OF_MIGRATIONS: readonly Tooth[] = [
     name: 'restarts the old build on a half-migrated state',
     breaks: 'schema',
     scenario: migrating({ fails: 'run', irreversible: true }),
-    decideContinuity: ({ target: { cut: _, ...target }, ...e }) => decideContinuity({ ...e, target }),
+    decideContinuity: (e) => {
+      const { cut: _, ...target } = e.target;
+      return decideContinuity({ ...e, target });
+    },
   },
   {
     name: 'restores behind a candidate that had traffic',

@@ -61,7 +61,12 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
   if (file === null || digest === undefined) throw new Error('nothing runs without a backup');
   const by = { id: tx.id, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
   const request = { ...by, file, digest, epoch, stateSchema, over: null };
-  const effect = { kind: 'replace-state', plan: handover.successor.subject.plan, request, undoes: true } as const;
+  const effect = {
+    kind: 'replace-state',
+    plan: handover.successor.subject.plan,
+    request,
+    undoes: stateSchema,
+  } as const;
   if (answerTo(e, effect) === undefined) yield* holdRoute(h);
   if (isRunning(e, effect)) yield wait(`the restore of ${file}`, 'it ends by itself');
   const answered = yield* ask(e, effect);

@@ -24,7 +24,8 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
-  const backup = yield* attempt(e, { kind: 'verify-backup', restore: tx.id, plan: digest, file }, verifying);
+  const effect = { kind: 'verify-backup', restore: tx.id, plan: digest, file, ...undoing(e) } as const;
+  const backup = yield* attempt(e, effect, verifying);
   const taking = yield* takeToStop(tx, e);
   const restore = intentOf(e, plan, backup, claimedEpoch);
   return {
@@ -34,6 +35,9 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     target: { ...taking.target, highestEpoch: restore.epoch },
   };
 }
+
+/** Where no build of this fleet served before a failed migration, the plan at hand is the one that migrates. */
+const undoing = ({ target: { cut } }: DeployEvidence) => (cut?.plan === null ? { undoes: cut.from } : {});
 
 /** Only a state that this target may own is replaced (I1). Returns the highest epoch that its claim knows. */
 function* checkClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<number> {
@@ -84,7 +88,8 @@ export function* replaceState(
   const { plan, restore } = state;
   if (plan === undefined || restore === undefined) throw new Error('a restore stops nothing without its intent');
   const asked = { id: tx.id, file, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
-  const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request: { ...asked, ...restore } };
+  const request = { ...asked, ...restore };
+  const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request, ...undoing(e) };
   if (isRunning(e, effect)) yield wait('the copy of the old state, and its replacement', 'it ends by itself');
   const answered = yield* ask(e, effect);
   const { outcome } = answered;

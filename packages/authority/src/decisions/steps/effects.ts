@@ -116,10 +116,12 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   demote: { asks: { incarnation: IncarnationKey; activation: string }; answers: 'acknowledged' };
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
-  /** `restore` is the id of the transaction. */
-  'verify-backup': { asks: { restore: string; plan: Digest; file: string }; answers: VerifiedBackup };
-  /** `undoes`: the backup is of the schema that the plan's migration started from. */
-  'replace-state': { asks: { plan: Digest; request: Omit<ReplaceRequest, 'plan'>; undoes?: true }; answers: Replaced };
+  /** `restore` is the id of the transaction. `undoes`: the schema that the plan's migration started from. */
+  'verify-backup': { asks: { restore: string; plan: Digest; file: string; undoes?: string }; answers: VerifiedBackup };
+  'replace-state': {
+    asks: { plan: Digest; request: Omit<ReplaceRequest, 'plan'>; undoes?: string };
+    answers: Replaced;
+  };
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
   'rehearse-migration': {
     asks: Omit<MigrationAsks, 'id' | 'epoch'>;
