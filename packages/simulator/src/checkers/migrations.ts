@@ -7,9 +7,9 @@ import type { Checked, Judged, Violation } from './judged.ts';
 type Finding = readonly [of: Checked, detail: string];
 
 /**
- * What holds around a migration. Nothing of the target lives, and its lease names nobody, while it runs (I1). A grant is
- * used once, and only after its backup (I6). No build is granted a state that it cannot open. No restore that Idunn
- * chose drops an acknowledged write (I12).
+ * What holds around a migration. Nothing of the target lives, and its lease names nobody, while it runs (I1). A grant
+ * is used once, and only after its backup (I6). No build is granted a state that it cannot open. No restore that
+ * Idunn chose drops an acknowledged write (I12).
  */
 export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
   Object.keys(shapes)

@@ -19,7 +19,7 @@ function way(change: Partial<Migration>, plan = ROUTED, incumbent = OLD.plan): s
     tx.migration,
     refusal('candidate-failed', ''),
   );
-  return next === 'return' ? next : next.state.phase === 'returning' ? 'return' : (next.result?.outcome ?? 'restore');
+  return next === 'return' ? next : (next.result?.outcome ?? 'restore');
 }
 
 test('I12: the backup comes back only if the candidate cannot have had traffic', () => {

@@ -1,7 +1,6 @@
 import type { Refusal } from '@idunn/kernel';
 import type { Migration } from '../../records/migration.ts';
 import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';
-import { beginReturn } from '../recovery/abandon.ts';
 import { type Persist, persist, resultAbout } from '../steps/decision.ts';
 import { planOf } from '../steps/evidence.ts';
 import { fitsCut, givenUp, told } from './cut.ts';
@@ -17,7 +16,7 @@ export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): 
   const mayHaveServed = migration.step === 'proven' || (plan.route === null && mayBeGranted(handover));
   // What keeps the schema leaves a state that the incumbent opens, as after any deployment.
   const keepsSchema = migration.from === migration.to && migration.reversible && migration.earlier === undefined;
-  if (mayHaveServed && keepsSchema) return { ...beginReturn(e, handover, why), cut: null };
+  if (mayHaveServed && keepsSchema) return 'return';
   if (!cut.whole || (migration.reversible && !mayHaveServed)) {
     const served = mayHaveServed ? ({ served: true } as const) : {};
     return persist(state, { migration: { ...migration, ...served, failure: why }, clock: 'restart' });

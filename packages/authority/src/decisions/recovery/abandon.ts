@@ -36,6 +36,8 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
   if (way !== 'return') return way;
   // The next arrival mends rows that differ.
   if (mayBeTorn(h) && tx.request.kind !== 'arrive') return callOperator(state, subject, why);
+  // The incumbent opens this state. An earlier cut stays until a build is admitted.
+  if (tx.migration) return { ...beginReturn(e, handover, why), ...(tx.migration.earlier ? {} : { cut: null }) };
   const remedy = whyBarred(e, handover);
   return remedy === null ? beginReturn(e, handover, why) : callOperator(state, subject, { ...why, remedy });
 }
