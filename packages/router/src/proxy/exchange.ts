@@ -31,6 +31,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   #tunnel: Tunnel | null = null;
   #waiter: Waiter | null = null;
   #withdrawTimer: (() => void) | null = null;
+  /** The member that lost this request. */
+  #avoided: Upstream | null = null;
   #triedFresh = false;
   #sentAgain = false;
   #over = false;
@@ -125,8 +127,9 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   backendFailed(failure: BackendFailure, because: string): void {
-    const isAbsent = this.#member !== null && this.#member.absence !== null;
-    const wasPassedOn = this.#member?.identity === null;
+    const member = this.#member;
+    const isAbsent = member !== null && member.absence !== null;
+    const wasPassedOn = member?.identity === null;
     this.#backend = null;
     this.#leaveMember();
     // A rejection whose body is lost is still a rejection: the request waits on.
@@ -144,10 +147,20 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
       this.#triedFresh = true;
       return this.#forward(true);
     }
+    if (member !== null && this.#mayGoElsewhere(failure) && this.#route.hasOther(member)) {
+      this.#avoided = member;
+      return this.#dispatch();
+    }
     const code = failure === 'unreachable' ? 'backend-unreachable' : 'backend-answer-lost';
     this.#route.log.write(code, { route: this.#route.name, error: because });
     const mayWait = failure === 'unreachable' && !this.#sentAgain && this.#body.replayable && this.#route.switchPending;
     if (!mayWait || this.#awaitSwitch(() => this.#refuse(code)) === 'full') this.#refuse(code);
+  }
+
+  /** Only once, so that a request which kills its member does not kill them all. */
+  #mayGoElsewhere(failure: BackendFailure): boolean {
+    if (this.#avoided !== null || this.#answer !== null || !this.#body.replayable) return false;
+    return failure === 'unreachable' || (failure !== 'malformed' && IDEMPOTENT.has(this.#head.method));
   }
 
   /** An event stream ends whole, so that its client comes again at once; any other answer may end by itself. */
@@ -225,7 +238,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   #forward(fresh: boolean): void {
-    const member = this.#route.pick(this.#client.passes ?? 0);
+    const member = this.#route.pick(this.#client.passes ?? 0, this.#avoided);
     if (typeof member === 'string') return this.#refuse(member);
     this.#member = member;
     member.begin(this);

@@ -13,6 +13,7 @@ import {
   type StagedMember,
 } from '../model/snapshot.ts';
 import { BackendAddress } from './backend-address.ts';
+import { leastBusy } from './balance.ts';
 import { Budget } from './budget.ts';
 import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
@@ -205,7 +206,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#reserved || !this.#members.some((member) => this.#hasRoom(member));
   }
 
-  #hasRoom({ open }: Member): boolean {
+  #hasRoom({ open, absence }: Member): boolean {
+    if (absence !== null && this.#members.length > 1) return false;
     return this.limits.connections === undefined || open < this.limits.connections;
   }
 
@@ -302,19 +304,14 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#endHold = null;
   }
 
-  pick(passes: number): Upstream | RefusalCode {
-    return this.#home === 'here' ? (this.#nextMember() ?? 'route-without-member') : onwardTo(this.#home, passes);
+  pick(passes: number, avoided: Upstream | null = null): Upstream | RefusalCode {
+    if (this.#home !== 'here') return onwardTo(this.#home, passes);
+    if (this.#members.length > 1) this.#turn = (this.#turn + 1) % this.#members.length;
+    return leastBusy(this.#members, this.#turn, avoided) ?? 'route-without-member';
   }
 
-  /** The next member in turn, one with room where there is one; `null` without any. */
-  #nextMember(): Member | null {
-    let member: Member | null = null;
-    for (let left = this.#members.length; left > 0 && (member === null || !this.#hasRoom(member)); left--) {
-      this.#turn = (this.#turn + 1) % this.#members.length;
-      const next = this.#members[this.#turn];
-      if (next?.absence === null) member = next;
-    }
-    return member;
+  hasOther(member: Upstream): boolean {
+    return this.#members.length > 1 && this.#members.some((one) => one !== member && one.absence === null);
   }
 
   has(member: Upstream): boolean {

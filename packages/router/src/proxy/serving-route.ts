@@ -27,7 +27,9 @@ export interface ServingRoute {
   readonly idleMs: number;
   readonly limits: RouteLimits;
   /** Where the next request goes that was passed on so often, or why nowhere. */
-  pick(passes: number): Upstream | RefusalCode;
+  pick(passes: number, avoided?: Upstream | null): Upstream | RefusalCode;
+  /** One of several members, other than this one, takes requests. */
+  hasOther(member: Upstream): boolean;
   has(member: Upstream): boolean;
   /** A fault of our own ended an exchange or a stream. */
   faulted(error: unknown): void;

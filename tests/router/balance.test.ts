@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import type { ServerResponse } from 'node:http';
+import { after, type TestContext, test } from 'node:test';
+import { ask, contractOf, freePort, memberAt, startRawBackend } from '@idunn/router/testing';
+import { rig } from './lib/rig.ts';
+import { signal } from './lib/signal.ts';
+
+const router = await rig({ after });
+let routes = 0;
+
+type Handler = Parameters<typeof startRawBackend>[1];
+const answers: Handler = (_request, response) => void response.end('well');
+
+/** A route with one member for each handler; `null`: nobody listens there. */
+async function served(t: TestContext, ...handlers: readonly (Handler | null)[]): Promise<number> {
+  const members = handlers.map(async (handler, index) => {
+    if (handler === null) return memberAt(`member-${index}`, await freePort());
+    const backend = await startRawBackend(`member-${index}`, handler);
+    t.after(() => backend.close());
+    return backend.member;
+  });
+  const contract = await contractOf({ name: `route-${++routes}` });
+  await router.serve(contract, await Promise.all(members));
+  return contract.listen.port;
+}
+
+async function statuses(port: number, method: string): Promise<number[]> {
+  const found: number[] = [];
+  for (let index = 0; index < 4; index++) found.push((await ask(port, { method })).status);
+  return found.sort((a, b) => a - b);
+}
+
+test('a member with an open request gets no other while one is idle', async (t) => {
+  const arrived = signal<ServerResponse>();
+  const named =
+    (name: string): Handler =>
+    (request, response) =>
+      request.url === '/slow' ? arrived.tell(response.setHeader('member', name)) : void response.end(name);
+  const port = await served(t, named('one'), named('two'));
+  const slow = ask(port, { path: '/slow' });
+  const open = await arrived.happened;
+  for (let index = 0; index < 4; index++) assert.notEqual((await ask(port)).body, open.getHeader('member'));
+  open.end();
+  assert.equal((await slow).status, 200);
+});
+
+test('a member that refuses the connection is passed over, whatever the method', async (t) => {
+  assert.deepEqual(await statuses(await served(t, null, answers), 'POST'), [200, 200, 200, 200]);
+});
+
+test('a request that a member loses goes to another only if it is idempotent', async (t) => {
+  const port = await served(t, (request) => void request.socket.destroy(), answers);
+  assert.deepEqual(await statuses(port, 'GET'), [200, 200, 200, 200]);
+  assert.deepEqual(await statuses(port, 'POST'), [200, 200, 502, 502]);
+});
+
+test('a request that every member loses reaches only two', async (t) => {
+  let reached = 0;
+  const loses: Handler = (request) => {
+    reached += 1;
+    request.socket.destroy();
+  };
+  assert.equal((await ask(await served(t, loses, loses, loses))).status, 502);
+  assert.equal(reached, 2);
+});
