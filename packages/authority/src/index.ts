@@ -30,6 +30,7 @@ export {
   type PhaseRow,
   phaseRow,
 } from './model/phase-table.ts';
+export { isFurther, replicaIn, replicaName, targetOf } from './model/replica-name.ts';
 export type * from './ports/channel-port.ts';
 export type * from './ports/companion-port.ts';
 export type { EngineOptions, EnginePorts, FleetPorts, MachinePorts } from './ports/engine-ports.ts';

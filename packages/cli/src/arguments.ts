@@ -79,6 +79,10 @@ const wholeNumberWithin =
 
 export const wholeNumber = wholeNumberWithin(Number.POSITIVE_INFINITY, 'Expected a whole number above 0.');
 export const wholeNumberTo = (most: number) => wholeNumberWithin(most, `Expected a whole number from 1 to ${most}.`);
+export const replicaCount = wholeNumberWithin(
+  1_000,
+  'Expected a number of replicas from 1 on; idunn down stops them all.',
+);
 export const portNumber = wholeNumberTo(65_535);
 
 /** Several stores may be named, each with the option once. */

@@ -1,10 +1,24 @@
 import { type Command, Option } from 'commander';
-import { backupPath, targetName } from './arguments.ts';
+import { backupPath, replicaCount, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { type Finish, plain, reason, withTransactionOptions } from './program-options.ts';
 
-/** The commands that end a service or a fleet. */
+/** The commands that scale or end a service, or end a fleet. */
 export function downCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  withTransactionOptions(
+    idunn
+      .command('scale')
+      .description('run a target without state as so many replicas behind its route')
+      .argument('<target>', 'a target', targetName)
+      .argument(
+        '<replicas>',
+        'how many; it holds until a deployment finds the binding’s replicas changed',
+        replicaCount,
+      ),
+  ).action(async (target: string, replicas: number, _options, command: Command) => {
+    const { scale } = await import('./commands/scale.ts');
+    finish(await scale(environment, target, replicas, command.optsWithGlobals()));
+  });
   withTransactionOptions(
     idunn
       .command('down')

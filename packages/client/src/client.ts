@@ -46,6 +46,7 @@ export type LogQuery = {
   readonly activation?: string;
   readonly previous?: boolean;
   readonly process?: string;
+  readonly replica?: number;
   /** ISO 8601. */
   readonly since?: string;
   /** Of each process. */

@@ -3,6 +3,19 @@ import type { IncarnationStatus, TargetHealth, TargetStatus } from './schemas/st
 
 /** One word for a target. Never-run, unknown, waiting and healthy are never confused (I4, I10). */
 export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
+  const { replicas, admitted } = target;
+  const health = healthOfFirst(target);
+  if (replicas === undefined || admitted === null || target.transaction !== null) return health;
+  const serving = replicas.each.filter(({ state }) => state === 'serving');
+  const alike = serving.filter((one) => one.admitted?.release === admitted.release);
+  const isWhole = alike.length === replicas.wanted && serving.length === replicas.wanted;
+  if (serving.length === 0) return health === 'healthy' ? 'unhealthy' : health;
+  const isPartial = serving.some((one) => one.admitted?.companions?.some(({ state }) => state !== 'running'));
+  const disagrees = target.incarnations.some(({ disagreements }) => disagreements.length > 0);
+  return isWhole && !isPartial && !disagrees ? health : 'degraded';
+}
+
+function healthOfFirst(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
   if (target.transaction !== null) return target.transaction.waitingOn === null ? 'deploying' : 'waiting';
   if (target.static !== null) return staticHealth(target.static, target.incidents.length > 0);
   if (target.admitted === null) return target.incidents.length > 0 ? 'unhealthy' : neverOrDown(target);

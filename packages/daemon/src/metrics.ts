@@ -76,6 +76,20 @@ export function metricsOf(
       },
     }),
     new Gauge({
+      name: 'idunn_replicas',
+      help: 'Replicas of a target that has several: how many are wanted, and how many are seen serving.',
+      labelNames: ['target', 'state'],
+      registers: [],
+      async collect() {
+        this.reset();
+        for (const { target, replicas } of await engine.targets()) {
+          if (replicas === undefined) continue;
+          this.set({ target, state: 'wanted' }, replicas.wanted);
+          this.set({ target, state: 'serving' }, replicas.each.filter(({ state }) => state === 'serving').length);
+        }
+      },
+    }),
+    new Gauge({
       name: 'idunn_route_certificate_expires_seconds',
       help: 'When the certificate that a route serves expires, in seconds of the Unix epoch.',
       labelNames: ['target', 'file'],

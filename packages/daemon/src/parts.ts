@@ -22,6 +22,7 @@ import { type DaemonHost, type Ground, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
 import { logReader } from './logs/log-reader.ts';
+import { whoseLog } from './logs/whose-log.ts';
 import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
 import { releaseParts } from './releases.ts';
@@ -81,9 +82,11 @@ export function apiParts(
     requester: createRequesters({ peerOf, loginOf }),
     async runsAs() {
       const found: Record<string, NonNullable<TargetStatus['runsAs']>> = {};
-      for (const { target, admitted } of await engine.targets()) {
+      for (const { target, admitted, replicas } of await engine.targets()) {
         const runs = admitted === null ? null : await drivers.workload.runsAs(admitted.activation);
-        if (runs !== null) found[target] = runs;
+        // Replicas share the target's users.
+        if (runs !== null)
+          found[target] = (replicas?.wanted ?? 1) > 1 ? { ...runs, separation: 'user-per-target' } : runs;
       }
       return found;
     },
@@ -139,7 +142,7 @@ export function apiParts(
     verify,
     history: (options) => readHistory(store, engine, options),
     incidents: async (options) => [...(await readIncidents(store, engine, options))],
-    logs: logReader(directories.logs, drivers.workload),
+    logs: logReader(directories.logs, drivers.workload, whoseLog(store)),
     execs: createExecService({
       book: new ExecBook(store, machine.clock),
       ids: machine.ids,

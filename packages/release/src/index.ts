@@ -118,4 +118,5 @@ export type { ConfigFault as Fault, ConfigLocation as Place } from './configurat
 export type { DirectoryOwner as Account } from './fleet/directories.ts';
 export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';
 export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';
+export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export type { DraftFile as Draft } from './service/draft.ts';

@@ -1,6 +1,7 @@
 export type { Checked, Violation } from './checkers/judged.ts';
 export { type FakeStore, type FakeStoreHook, fakeStore, type WriteFate } from './fake-store.ts';
 export { type Report, run } from './run.ts';
+export { Scaling } from './scaling.ts';
 export { CALM, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 export { type Dice, dice } from './seed.ts';
 export { Simulation } from './simulation.ts';

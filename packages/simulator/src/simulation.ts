@@ -96,7 +96,7 @@ export class Simulation implements Struck {
   #backup: Backup | null = null;
   /** The next engine begins with records that were put back. */
   #isRestored = false;
-  readonly #faults: unknown[] = [];
+  readonly faults: unknown[] = [];
 
   constructor(scenario: Scenario, broken: Broken = {}) {
     this.#scenario = scenario;
@@ -132,8 +132,13 @@ export class Simulation implements Struck {
     if (rival === undefined || shape === undefined) return null;
     return new Rival(rival, shape, this.world, {
       fresh: (prefix) => `${prefix}-${(this.#ids += 1)}`,
-      onFault: (fault) => this.#faults.push(fault),
+      onFault: (fault) => this.faults.push(fault),
     });
+  }
+
+  /** Crash points that were passed so far. */
+  get points(): number {
+    return this.#fortune.points;
   }
 
   get shapes(): Scenario['shapes'] {
@@ -197,7 +202,7 @@ export class Simulation implements Struck {
         shapes: this.#scenario.shapes,
         scenario: this.#scenario,
         incidents,
-        faults: this.#faults,
+        faults: this.faults,
       }),
       points,
       begun: this.#begun,
@@ -208,7 +213,7 @@ export class Simulation implements Struck {
       acked: this.world.ledger.of('acked').length,
       befell: [...done(this.#scenario), ...this.#fortune.met],
       transactions: this.#operators.kinds(this.world.ledger.of('told-phase')),
-      faults: this.#faults,
+      faults: this.faults,
     };
   }
 
@@ -299,7 +304,7 @@ export class Simulation implements Struck {
       observerTarget: this.#scenario.observerTarget ?? null,
       targets: () => Object.keys(this.#scenario.shapes),
       queueDepth: () => this.#scenario.queueDepth ?? QUEUE_LIMIT,
-      onFault: (fault: unknown) => this.#faults.push(fault),
+      onFault: (fault: unknown) => this.faults.push(fault),
     };
     const around = this.#broken.ports?.(ports) ?? ports;
     const { decide, decideContinuity } = this.#broken;

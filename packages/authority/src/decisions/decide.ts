@@ -20,6 +20,8 @@ import { fencedAfterAll } from './recovery/fenced-after-all.ts';
 import { decideReturning } from './recovery/returning.ts';
 import { arrivalEnds, beginArrival, wakeWhenDue } from './region/arrive.ts';
 import { awayFromHome, underClaim } from './region/guard.ts';
+import { beginReplica, beginScale, throughReplicas } from './replicas/joining.ts';
+import { decideScaling } from './replicas/scaling.ts';
 import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
 import { decideSite } from './site/decide-site.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
@@ -35,7 +37,7 @@ export function decide(tx: TransactionRecord, e: DeployEvidence): Decision {
 }
 
 function decideAtHome(tx: TransactionRecord, e: DeployEvidence): Decision {
-  if (tx.request.kind !== 'continuity') return wakeWhenDue(tx, e, decidePhase(tx, e));
+  if (tx.request.kind !== 'continuity') return wakeWhenDue(tx, e, throughReplicas(tx, e, decidePhase(tx, e)));
   return restartGivesWay(tx, e) ?? flagOverdue(tx, e, decidePhase(tx, e));
 }
 
@@ -74,6 +76,8 @@ function decidePhase(tx: TransactionRecord, e: DeployEvidence): Decision {
       return decideBy(decideStopping(tx, e, state));
     case 'removing':
       return decideBy(decideRemoving(tx, e, state));
+    case 'scaling':
+      return decideBy(decideScaling(tx, e, state));
     case 'sealing':
     case 'flipping':
     case 'complete':
@@ -103,6 +107,10 @@ function beginRequest(tx: TransactionRecord, e: DeployEvidence): Fallible<Decisi
       return beginArrival(tx, e, request);
     case 'remove':
       return beginRemoval(tx, e);
+    case 'scale':
+      return beginScale(tx, e, request.replicas);
+    case 'replicate':
+      return beginReplica(e, request.subject);
     case 'continuity':
       throw new Error('a restart of continuity begins with its launch');
   }

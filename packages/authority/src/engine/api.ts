@@ -25,6 +25,8 @@ export type Command = Requester & {
     | { readonly kind: 'takeover'; readonly confirm: string }
     /** What is admitted, as a new activation of the same sealed release. */
     | { readonly kind: 'restart' }
+    /** Runs what is admitted as so many replicas. */
+    | { readonly kind: 'scale'; readonly replicas: number }
     /** Drains and stops every process. Nothing restarts them until the next deployment. */
     | { readonly kind: 'down' }
     /** Replaces the state by the backup in `file`, an absolute path on the target's machine. */
@@ -77,11 +79,14 @@ export interface TransactionView {
     | 'restart'
     | 'continuity'
     | 'restore'
+    | 'scale'
     | 'down'
     | 'remove'
     | 'leave'
     | 'arrive';
   readonly target: string;
+  /** Of a transaction of a further replica. */
+  readonly replica?: number;
   readonly actor: string;
   readonly tenant: string;
   readonly reason?: string;
@@ -133,6 +138,8 @@ export interface TransactionResult {
 export interface IncarnationView {
   readonly incarnation: IncarnationKey;
   readonly role: 'admitted' | 'candidate' | 'draining';
+  /** Where the target has several. */
+  readonly replica?: number;
   readonly expected: { readonly release: string; readonly build: string; readonly revision: string };
   readonly activation: string | null;
   readonly present: {
@@ -183,6 +190,15 @@ export interface JobView {
 
 type JobAttempt = Pick<EndedRun, 'run' | 'attempt' | 'actor'>;
 
+/** One replica (documented in the client package). */
+export interface ReplicaView {
+  readonly replica: number;
+  readonly state: 'serving' | 'unproven' | 'missing';
+  readonly admitted: TargetView['admitted'];
+  readonly phase: string | null;
+  readonly continuity: TargetView['continuity'];
+}
+
 /** One target, as `idunn.status/v1` carries it (documented in the client package). */
 export interface TargetView {
   readonly target: string;
@@ -209,6 +225,8 @@ export interface TargetView {
   /** Why its claim lets nothing of it start on this machine now. */
   readonly away?: Refusal;
   readonly incarnations: readonly IncarnationView[];
+  /** Left out where there is one, and the binding asks for no more. */
+  readonly replicas?: { readonly wanted: number; readonly bound: number; readonly each: readonly ReplicaView[] };
   readonly lease: {
     readonly epoch: number;
     readonly activation: string | null;
@@ -283,7 +301,13 @@ export interface IncidentEvent {
 /** What happens, as it happens; also kept in the history where it was durable. */
 export type EngineEvent = TransactionEvent | IncidentEvent;
 
-export type TransactionEvent = { readonly at: string; readonly target: string; readonly transaction: string } & (
+export type TransactionEvent = {
+  readonly at: string;
+  readonly target: string;
+  /** Of a transaction of a further replica. */
+  readonly replica?: number;
+  readonly transaction: string;
+} & (
   | { readonly event: 'queued'; readonly ahead: number }
   /** Twice for each phase: when it begins, `tookMs` null, and when it has ended, with the time that it took. */
   | {

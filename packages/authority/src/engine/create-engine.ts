@@ -2,6 +2,7 @@ import { moment, type Outcome, ok } from '@idunn/kernel';
 import { decide as decideStep } from '../decisions/decide.ts';
 import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
+import { isFurther, targetOf } from '../model/replica-name.ts';
 import {
   type EngineOptions,
   type EnginePorts,
@@ -11,10 +12,19 @@ import {
   machineFor,
 } from '../ports/engine-ports.ts';
 import type { ObserverPort } from '../ports/observer-port.ts';
+import { scaleOf } from '../records/scale.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 import { TargetActor } from './actor.ts';
 import { takeUp } from './adopt.ts';
-import type { Command, EngineApi, EngineEvent, OperationReceipt, TargetView, Withdrawal } from './api.ts';
+import type {
+  Command,
+  EngineApi,
+  EngineEvent,
+  IncidentEvent,
+  OperationReceipt,
+  TargetView,
+  Withdrawal,
+} from './api.ts';
 import { BuildGate, recordCollected, releasesToKeep } from './collect.ts';
 import type { EngineCore } from './core.ts';
 import { type Causes, IncidentBook } from './incident-book.ts';
@@ -25,6 +35,8 @@ import { Library } from './library.ts';
 import { LinkWatch } from './link-watch.ts';
 import { MoveBook } from './move-book.ts';
 import { troubleReporter } from './region-troubles.ts';
+import { ReplicaBook } from './replicas/replica-book.ts';
+import { underTarget, withReplicas } from './replicas/replica-views.ts';
 import { RouteWatch } from './route-watch.ts';
 import { isoAt, transactionView } from './show.ts';
 import { SiteWatch } from './site-watch.ts';
@@ -85,7 +97,7 @@ export function createEngine(
       request: ports.ids.fresh('req'),
     }),
     emit: (event) => {
-      for (const listener of listeners) listener(event);
+      for (const told of replicas.told(event)) for (const listener of listeners) listener(told);
     },
     fault: (fault, target) => options.onFault?.(fault, target),
     takenPorts: (except) => [...actors.values()].filter(({ target }) => target !== except).flatMap(portsOf),
@@ -96,6 +108,7 @@ export function createEngine(
     },
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
+      if (isFurther(target)) actors.get(targetOf(target))?.wake();
       routes.lookAt(actors.get(target));
       sites.lookAt(actors.get(target));
       links.look();
@@ -113,6 +126,7 @@ export function createEngine(
     },
   };
 
+  const replicas = new ReplicaBook(core, { actors, actorOf, submit: (command) => api.submit(command) });
   const jobs = new JobBook(core);
   const moves = new MoveBook(core, actorOf);
   const routes = new RouteWatch(core, () => actors.values());
@@ -123,9 +137,9 @@ export function createEngine(
     return observerTarget === null || (actors.get(observerTarget)?.record?.value.admitted ?? null) !== null;
   });
   const stops = new StopBook(core, (target) => {
-    for (const actor of target === WHOLE_FLEET ? actors.values() : [actors.get(target)]) {
-      actor?.wake();
-      if (actor !== undefined) moves.changed(actor.target);
+    for (const actor of target === WHOLE_FLEET ? actors.values() : replicas.actorsOf(target)) {
+      actor.wake();
+      moves.changed(actor.target);
     }
   });
 
@@ -135,9 +149,9 @@ export function createEngine(
   function actorOf(target: string): TargetActor {
     const known = actors.get(target);
     if (known !== undefined) return known;
-    const actor = new TargetActor(core, target);
+    const actor = new TargetActor(replicas.coreOf(target), target);
     actors.set(target, actor);
-    listenTo(ports.observerFor(target));
+    listenTo(ports.observerFor(targetOf(target)));
     listenToMachine(machineFor(ports, target));
     return actor;
   }
@@ -158,8 +172,9 @@ export function createEngine(
         }
       } else {
         const target = targetIn(event.correlation.incarnation);
-        actors.get(target)?.wake();
+        for (const actor of replicas.actorsOf(target)) actor.wake();
         verdicts.heard(target);
+        for (const actor of replicas.actorsOf(target).slice(1)) verdicts.heard(actor.target);
       }
     });
   }
@@ -169,17 +184,15 @@ export function createEngine(
     machines.add(machine);
     machine.workload.subscribe((event) => {
       if (stopped) return;
-      actors.get(event.target)?.dropReadings();
+      for (const actor of replicas.actorsOf(event.target)) actor.dropReadings();
     });
     machine.channel.subscribe((event) => {
       if (stopped) return;
-      const actor = actors.get(event.target);
-      if (actor === undefined) return;
-      if (event.kind === 'first-write') {
-        actor.wrote(event.activation, { epoch: event.epoch, atMs: event.atMs });
+      for (const actor of replicas.actorsOf(event.target)) {
+        if (event.kind === 'first-write') actor.wrote(event.activation, { epoch: event.epoch, atMs: event.atMs });
+        if (event.kind === 'closed') actor.closed(event.activation);
+        actor.wake();
       }
-      if (event.kind === 'closed') actor.closed(event.activation);
-      actor.wake();
     });
   }
 
@@ -197,7 +210,9 @@ export function createEngine(
   });
 
   async function viewOf(target: string): Promise<TargetView> {
-    const view = await targetView(core, actors.get(target) ?? null, target);
+    const one = (name: string): Promise<TargetView> =>
+      targetView(replicas.coreOf(name), actors.get(name) ?? null, name);
+    const view = await withReplicas(await one(target), scaleOf(actors.get(target)?.record?.value), one);
     const scheduled = await jobs.views(actors.get(target));
     return scheduled.length === 0 ? view : { ...view, jobs: scheduled };
   }
@@ -211,14 +226,15 @@ export function createEngine(
     const withdrawn = await withdraw({ ports, options, journal }, command).catch(lost);
     if (!withdrawn.ok) return withdrawn;
     const { receipt, ended } = withdrawn.value;
-    const { target, transaction } = receipt;
+    const { transaction } = receipt;
+    const { target } = withdrawn.value;
     const at = isoAt(moment(ports.clock));
     if (ended !== null) core.emit({ event: 'outcome', at, target, transaction, ...ended });
     actorOf(target).invalidate();
     return ok(receipt);
   }
 
-  return {
+  const api: EngineApi = {
     async start(): Promise<void> {
       await Promise.all([core.incidents.load(), jobs.load()]);
       const [targets, kept] = await Promise.all([journal.all('target'), journal.all('continuity')]);
@@ -256,13 +272,13 @@ export function createEngine(
     },
 
     async target(target) {
-      const known = isRecorded(target) || options.targets().includes(target);
+      const known = (isRecorded(target) && !isFurther(target)) || options.targets().includes(target);
       return known ? viewOf(target) : null;
     },
 
     async targets() {
       const names = [...new Set([...options.targets(), ...[...actors.keys()].filter(isRecorded)])].sort();
-      return Promise.all(names.map(viewOf));
+      return Promise.all(names.filter((name) => !isFurther(name)).map(viewOf));
     },
 
     async transaction(id) {
@@ -276,9 +292,9 @@ export function createEngine(
 
     runJob: (asked) => jobs.run(actors.get(asked.target), asked),
 
-    incidents: () => core.incidents.all(),
+    incidents: () => core.incidents.all().map(underTarget),
 
-    untold: () => core.incidents.untold(),
+    untold: () => core.incidents.untold().flatMap((event) => replicas.told(event) as IncidentEvent[]),
 
     noteTold: (incident, state) => core.incidents.told(incident, state),
 
@@ -313,6 +329,7 @@ export function createEngine(
       await Promise.all([core.incidents.stop(), ...[...actors.values()].map((actor) => actor.settled())]);
     },
   };
+  return api;
 }
 
 const soleCause = (code: IncidentCode, detail: string | null): Causes =>

@@ -1,5 +1,6 @@
 import { catalogue, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
+import { targetOf } from '../model/replica-name.ts';
 import type { RoutePort } from '../ports/route-port.ts';
 
 /**
@@ -26,7 +27,8 @@ export async function emptyRoute(
 export async function servesAnother(port: RoutePort, target: string, route: string): Promise<boolean> {
   const served = await port.read(route);
   return (
-    served.kind === 'seen' && served.value.members.some(({ incarnation }) => !incarnation.startsWith(`${target}@`))
+    served.kind === 'seen' &&
+    served.value.members.some(({ incarnation }) => !incarnation.startsWith(`${targetOf(target)}@`))
   );
 }
 

@@ -1,6 +1,7 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { EffectOf } from '../decisions/steps/effects.ts';
+import { isFurther } from '../model/replica-name.ts';
 import type { FleetPorts, MachinePorts } from '../ports/engine-ports.ts';
 import { type KindName, keyOf, RECORD_KINDS, type RecordOf } from '../records/kinds.ts';
 import { servesAnother } from './empty-route.ts';
@@ -36,6 +37,8 @@ export async function erase(
       return machine.removal?.removeFiles(target, by) ?? ERASED;
     case 'records':
       for (const kind of RECORD_KINDS.filter((one) => !SPARED.has(one.kind))) {
+        // They say whose logs are whose, and go with the target.
+        if (kind.kind === 'activation' && isFurther(target)) continue;
         const keys = (await recordsOf(ports.store, kind, target)).map(({ key }) => key);
         const others = keys.filter(({ id }) => id !== transaction);
         await deleteRecords(ports.store, others);
@@ -64,6 +67,6 @@ async function eraseObserved({ ports, target }: Erasing): Promise<Outcome<'erase
     const withdrawn = await observer.withdraw(key.id as IncarnationKey);
     if (!withdrawn.ok) return withdrawn;
   }
-  const forgotten = incarnations.length === 0 ? undefined : await observer.forget?.(target);
+  const forgotten = incarnations.length === 0 || isFurther(target) ? undefined : await observer.forget?.(target);
   return forgotten?.ok === false ? forgotten : ERASED;
 }

@@ -25,6 +25,9 @@ export async function gather(
   const context = core.reader;
   const readings = freshReadings(core, run, plan) ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
+  const { phase } = run.tx.state;
+  const rolls = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping');
+  const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target) : undefined;
   const site = readSite(core, run, target);
   const ofSite = site === null ? null : await site;
   const slots = words(context, run, target, readings);
@@ -32,6 +35,7 @@ export async function gather(
   return {
     ...readings,
     ...stop,
+    ...(replicas === undefined ? {} : { replicas }),
     ...ofSite,
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),

@@ -2,6 +2,7 @@ import { canonicalJson, type Mutation, moment, type Outcome, ok, type Refusal, r
 import { chooseRelease } from '../decisions/checks/way-back.ts';
 import { whyNotHome } from '../decisions/region/home.ts';
 import { chooseFlip, hasNoProcess } from '../decisions/site/flips.ts';
+import { targetOf } from '../model/replica-name.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { MoveRequest } from '../records/move.ts';
 import type { OperationRecord } from '../records/operation.ts';
@@ -78,6 +79,13 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
       return refused(refusal('nothing-to-restart', `${target.down.actor} took ${command.target} down.`, { remedy }));
     }
     if (nothing) return refused(refusal('nothing-to-restart', `Nothing of ${command.target} is admitted.`));
+    if (command.kind === 'scale' && (held === null || command.target === options.observerTarget)) {
+      const [code, why] =
+        held === null
+          ? (['nothing-to-scale', 'never ran'] as const)
+          : (['replicas-unsupported', 'is part of Idunn'] as const);
+      return refused(refusal(code, `${command.target} ${why}.`));
+    }
     const receipts = await journal.read('receipts', command.target);
     if (receipts !== null && isPastKeeping(receipts.value, command.operationId)) {
       return refused(refusal('operation-unknown', `${command.operationId} has no receipt any more, or never had one.`));
@@ -158,7 +166,9 @@ async function accept(
 
 const endsTarget = ({ kind }: Command): boolean => kind === 'down' || kind === 'remove';
 
-function requestOf(command: Command): Exclude<TransactionRecord['request'], { kind: 'continuity' } | MoveRequest> {
+function requestOf(
+  command: Command,
+): Exclude<TransactionRecord['request'], { kind: 'continuity' | 'replicate' } | MoveRequest> {
   switch (command.kind) {
     case 'up':
       return {
@@ -176,6 +186,8 @@ function requestOf(command: Command): Exclude<TransactionRecord['request'], { ki
       return { kind: 'restore', file: command.file };
     case 'restart':
       return { kind: 'restart' };
+    case 'scale':
+      return { kind: 'scale', replicas: command.replicas };
     case 'down':
       return { kind: 'down' };
     case 'remove':
@@ -220,7 +232,7 @@ export function repeated(
 
 export const receiptOf = (record: OperationRecord, stateVersion: number, isRepeat: boolean): OperationReceipt => ({
   operationId: record.operation,
-  target: record.target,
+  target: targetOf(record.target),
   kind: record.request.kind,
   transaction: record.transaction,
   ahead: record.ahead as OperationReceipt['ahead'],

@@ -1,6 +1,7 @@
 import { moment, type Outcome } from '@idunn/kernel';
 import { nextTime } from '@idunn/release';
 import { askRun } from '../decisions/jobs/ask-run.ts';
+import { isFurther } from '../model/replica-name.ts';
 import type { JobState } from '../records/jobs.ts';
 import { requesterIn } from '../records/requester.ts';
 import type { TargetActor } from './actor.ts';
@@ -25,7 +26,8 @@ export class JobBook {
 
   /** The actor has had a turn, in which it has read the plan of what is admitted. */
   lookAt(actor: TargetActor | undefined): void {
-    if (actor === undefined) return;
+    // Jobs run in the first replica only.
+    if (actor === undefined || isFurther(actor.target)) return;
     const { target } = actor;
     const admitted = actor.record?.value.admitted ?? null;
     const hasJobs = admitted !== null && this.#core.library.planAtHand(admitted.plan)?.launch.jobs !== undefined;

@@ -2,11 +2,13 @@ import {
   type CommitResult,
   canonicalJson,
   type HistoryDraft,
+  type Json,
   type Mutation,
   type RecordKey,
   type RecordStore,
   type RecordValue,
 } from '@idunn/kernel';
+import { isFurther, replicaIn, targetOf } from '../model/replica-name.ts';
 import { type KindName, keyOf, type RecordOf } from '../records/kinds.ts';
 
 /** A record as it was read, with the generation that a change must find. */
@@ -43,7 +45,7 @@ export class Journal {
 
   /** One compare-and-swap. An uncertain answer is settled by reading the first record back before anything follows. */
   async commit(mutations: readonly Mutation[], history: readonly HistoryDraft[]): Promise<CommitResult> {
-    const result = await this.#store.commit({ mutations, history });
+    const result = await this.#store.commit({ mutations, history: history.map(underTarget) });
     if (result.kind !== 'unknown') return result;
     const first = mutations[0];
     if (first === undefined) return result;
@@ -58,6 +60,14 @@ export class Journal {
 }
 
 const PAGE = 1_000;
+
+/** The history of a further replica stands under its target. */
+function underTarget(entry: HistoryDraft): HistoryDraft {
+  if (!isFurther(entry.subject)) return entry;
+  const [subject, body] = [targetOf(entry.subject), entry.body as { readonly [name: string]: Json }];
+  const named = 'target' in body ? { target: subject } : {};
+  return { ...entry, subject, body: { ...body, ...named, replica: replicaIn(entry.subject) } };
+}
 
 export function put<K extends KindName>(
   kind: K,

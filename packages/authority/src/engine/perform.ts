@@ -110,6 +110,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { plan, release } = effect;
       return ports.home === undefined ? unfit(effect) : ports.home.announce(target, { plan, release });
     }
+    case 'order-replica':
+      return ports.replicas?.order(effect.transaction, effect.replica, effect.order) ?? unfit(effect);
     case 'erase': {
       const sites = effect.part === 'files' ? await eraseSites(context) : null;
       return sites?.ok === false ? sites : erase(context, effect);

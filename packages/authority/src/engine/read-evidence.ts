@@ -47,6 +47,7 @@ export function readingsOf(
 ): { readonly reads: readonly EvidenceSource[]; readonly each: boolean } {
   const { phase } = tx.state;
   if (phase === 'queued' || phase === 'removing') return { reads: [], each: true };
+  if (phase === 'scaling') return { reads: ['freeze'], each: true };
   if (phase === 'sealing' || phase === 'flipping') return { reads: [], each: true };
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
   if (phase === 'stopping') return { reads: ['rows', 'others'], each: true };
@@ -291,6 +292,7 @@ function namedActivations(tx: TransactionRecord, target: TargetRecord): readonly
     case 'draining':
     case 'stopping':
     case 'removing':
+    case 'scaling':
     case 'sealing':
     case 'flipping':
     case 'complete':

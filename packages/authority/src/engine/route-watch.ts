@@ -1,6 +1,7 @@
 import { certificateIncidents } from '../decisions/checks/certificates.ts';
 import { leansOnOthers, ROUTE_TROUBLES, routeTroubles } from '../decisions/checks/route-troubles.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
+import { isFurther } from '../model/replica-name.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
 
@@ -45,7 +46,7 @@ export class RouteWatch {
   }
 
   lookAt(actor: TargetActor | undefined): void {
-    if (actor === undefined || this.#core.stopped) return;
+    if (actor === undefined || this.#core.stopped || isFurther(actor.target)) return;
     void this.#read(actor).catch((fault: unknown) => this.#core.fault(fault, actor.target));
   }
 

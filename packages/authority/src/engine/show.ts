@@ -1,6 +1,7 @@
 import type { Moment } from '@idunn/kernel';
 import type { Entered, Wait } from '../decisions/steps/decision.ts';
 import type { BackPhase, Phase } from '../model/phase.ts';
+import { isFurther, replicaIn, targetOf } from '../model/replica-name.ts';
 import { migrationView } from '../records/migration.ts';
 import { requesterIn } from '../records/requester.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
@@ -54,7 +55,11 @@ const ended = ({ phase, tookMs, note }: TransactionRecord['log'][number]): Phase
 
 /** What people call it. */
 export const kindOf = ({ request }: TransactionRecord): TransactionView['kind'] =>
-  request.kind === 'up' ? 'deploy' : request.kind;
+  request.kind === 'up' || request.kind === 'replicate' ? 'deploy' : request.kind;
+
+/** Whom something is about, as people name it. */
+export const aboutOf = (name: string): { readonly target: string; readonly replica?: number } =>
+  isFurther(name) ? { target: targetOf(name), replica: replicaIn(name) } : { target: name };
 
 /** One transaction as people see it. */
 export function transactionView(
@@ -66,7 +71,7 @@ export function transactionView(
   return {
     id: tx.id,
     kind: kindOf(tx),
-    target: tx.target,
+    ...aboutOf(tx.target),
     ...requesterIn(tx),
     phase: tx.state.phase,
     since: isoAt(tx.since),

@@ -1,9 +1,10 @@
 import { type RecordKey, type RecordStore, type StoredRecord, StoreFault } from '@idunn/kernel';
+import { targetOf } from '../model/replica-name.ts';
 
 /** Records that are read, or deleted, at once. */
 const PAGE = 200;
 
-/** Every record of a kind whose field `target` names this target; with `null`, of any target. It scans. */
+/** Every record of a kind whose `target` is this target or a replica of it; with `null`, of any. It scans. */
 export async function recordsOf(
   store: Pick<RecordStore, 'list'>,
   { space, kind }: Pick<RecordKey, 'space' | 'kind'>,
@@ -12,11 +13,14 @@ export async function recordsOf(
   const found: StoredRecord[] = [];
   for (let after: string | undefined; ; ) {
     const page = await store.list(space, kind, after === undefined ? { limit: PAGE } : { limit: PAGE, after });
-    found.push(...page.filter(({ value }) => target === null || value['target'] === target));
+    found.push(...page.filter(({ value }) => target === null || isOf(value['target'], target)));
     after = page.at(-1)?.key.id;
     if (page.length < PAGE) return found;
   }
 }
+
+const isOf = (name: unknown, target: string): boolean =>
+  name === target || (typeof name === 'string' && targetOf(name) === target);
 
 /** Throws unless each deletion is known to be durable. */
 export async function deleteRecords(store: Pick<RecordStore, 'commit'>, keys: readonly RecordKey[]): Promise<void> {

@@ -13,6 +13,8 @@ import { put, type Versioned } from './journal.ts';
 
 export interface Withdrawn {
   readonly receipt: OperationReceipt;
+  /** Whose record has the transaction: the target, or a replica of it. */
+  readonly target: string;
   /** How a transaction ended that only waited in the queue; `null` for one at work, which ends by itself now. */
   readonly ended: TransactionResult | null;
 }
@@ -30,7 +32,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
     const known = await journal.read('operation', operationId);
     if (known !== null) {
       const again = repeated(known, { ...by, target: known.value.target, request });
-      return again.ok ? ok({ receipt: again.value, ended: null }) : again;
+      return again.ok ? ok({ receipt: again.value, target: known.value.target, ended: null }) : again;
     }
     const held = await journal.read('transaction', transaction);
     if (held === null) return refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`));
@@ -71,7 +73,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'committed') {
       const receipt = receiptOf(operation, result.generations[0] ?? result.stateVersion, false);
-      return ok({ receipt, ended: waits?.tx.result ?? null });
+      return ok({ receipt, target, ended: waits?.tx.result ?? null });
     }
   }
   return refused(refusal('intake-uncertain', `The command ${operationId} met ${INTAKE_ATTEMPTS} conflicts.`));

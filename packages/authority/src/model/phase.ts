@@ -20,8 +20,8 @@ export const PHASES = [
 
 export type Phase = (typeof PHASES)[number];
 
-/** Phases that lead to no admission: the way back before the fence and after it, and the end of a target. */
-export type BackPhase = 'aborting' | 'returning' | 'stopping' | 'removing';
+/** Phases that lead to no admission: the way back before the fence and after it, the end of a target, and scaling. */
+export type BackPhase = 'aborting' | 'returning' | 'stopping' | 'removing' | 'scaling';
 
 /** A static release has these two between `planned` and `complete`. */
 export type SitePhase = 'sealing' | 'flipping';

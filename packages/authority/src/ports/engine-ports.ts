@@ -1,5 +1,6 @@
 import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
 import type { ReleasePort } from '@idunn/release';
+import { targetOf } from '../model/replica-name.ts';
 import type { ChannelPort } from './channel-port.ts';
 import type { FreezePort } from './freeze-port.ts';
 import type { HomePort } from './home-port.ts';
@@ -9,6 +10,7 @@ import type { Helper, LinkPort } from './link-port.ts';
 import type { MigrationPort } from './migration-port.ts';
 import type { ObserverPort } from './observer-port.ts';
 import type { RemovalPort } from './removal-port.ts';
+import type { ReplicaPort } from './replica-port.ts';
 import type { RestorePort } from './restore-port.ts';
 import type { RoutePort } from './route-port.ts';
 import type { SitePort } from './site-port.ts';
@@ -56,6 +58,7 @@ export interface FleetPorts {
    * object once.
    */
   observerFor(target: string): ObserverPort;
+  readonly replicas?: ReplicaPort;
   /** The links to the fleet's helpers, whose loss is an incident; what is left out is not looked at. */
   readonly links?: Readonly<Partial<Record<Helper, LinkPort>>>;
 }
@@ -72,7 +75,8 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
   return { clock, timers, ids, store, route, freeze, home, links, observerFor, ...machines };
 }
 
-export const machineFor = (ports: FleetPorts, target: string): MachinePorts => ports.on(ports.machineOf(target));
+export const machineFor = (ports: FleetPorts, target: string): MachinePorts =>
+  ports.on(ports.machineOf(targetOf(target)));
 
 export interface EngineOptions {
   readonly fleet: string;

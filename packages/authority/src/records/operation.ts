@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { restoreRequestSchema } from './restore.ts';
+import { scaleRequestSchema } from './scale.ts';
 import { upRequestSchema } from './up.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
@@ -16,6 +17,7 @@ export const operationSchema = z.strictObject({
     z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,
+    scaleRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
     z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { cutSchema, migratedSchema } from './migration.ts';
 import { arrivalSchema } from './move.ts';
 import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
+import { scaleSchema } from './scale.ts';
 import { flipSchema, type SiteFlip } from './site.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
@@ -66,6 +67,8 @@ export const targetSchema = z.strictObject({
   restoredAt: momentSchema.exactOptional(),
   cut: cutSchema.exactOptional(),
   migrated: migratedSchema.exactOptional(),
+  /** Absent until the target has had more than one replica. */
+  scale: scaleSchema.exactOptional(),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first; the first one is at work. */

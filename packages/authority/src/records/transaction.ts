@@ -5,6 +5,7 @@ import { migrationSchema, migrationViewSchema } from './migration.ts';
 import { arriveRequestSchema, leaveRequestSchema } from './move.ts';
 import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
 import { restoreIntentSchema, restoreRequestSchema } from './restore.ts';
+import { heldOutcomeSchema, replicateRequestSchema, scaleRequestSchema } from './scale.ts';
 import { flippingSchema, flipResultSchema, sealingSchema } from './site.ts';
 import { upRequestSchema } from './up.ts';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
@@ -48,7 +49,15 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
     stuck: refusalSchema.nullable(),
   }),
   /** Admitted; what was displaced leaves one by one. `fence-cleared` is the commit that entered here. */
-  z.strictObject({ ...phase('draining'), admitted: replicaSchema, leaving: z.array(replicaSchema).max(8).readonly() }),
+  z.strictObject({
+    ...phase('draining'),
+    admitted: replicaSchema,
+    leaving: z.array(replicaSchema).max(8).readonly(),
+    /** Present where further replicas have yet to follow. */
+    outcome: heldOutcomeSchema.exactOptional(),
+  }),
+  /** The further replicas follow the first. `all`: each gets a new process, whatever it runs. */
+  z.strictObject({ ...phase('scaling'), plan: digestSchema, outcome: heldOutcomeSchema, all: z.boolean() }),
   z.strictObject({ ...phase('complete') }),
   sealingSchema,
   flippingSchema,
@@ -126,6 +135,8 @@ export const transactionSchema = z.strictObject({
     /** The operator's: the same release as a new activation. */
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,
+    scaleRequestSchema,
+    replicateRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
     z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
     leaveRequestSchema,

@@ -111,6 +111,7 @@ function choiceOf(request: CommandRequest): string {
       noCache === true ? ' --no-cache' : '',
     ].join('');
   }
+  if (request.kind === 'scale') return ` ${request.replicas}`;
   if (request.kind === 'restore') return ` --from ${shellQuoted(request.file)}`;
   if (request.kind === 'remove') {
     return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;

@@ -13,6 +13,7 @@ export interface LogsOptions extends CommonOptions {
   readonly grep?: RegExp;
   readonly process?: string;
   readonly previous?: boolean;
+  readonly replica?: number;
 }
 
 const LINES_DEFAULT = 100;
@@ -24,11 +25,12 @@ export async function logs(environment: Environment, target: string, options: Lo
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
-  const { follow = false, grep, process, previous, since } = options;
+  const { follow = false, grep, process, previous, replica, since } = options;
   const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
   const lines = options.lines ?? (since === undefined && grep === undefined ? LINES_DEFAULT : null);
   const query: LogQuery = {
     ...(process === undefined ? {} : { process }),
+    ...(replica === undefined ? {} : { replica }),
     ...(previous === undefined ? {} : { previous }),
     ...(sinceMs === null ? {} : { since: new Date(sinceMs).toISOString() }),
     ...(lines === null || grep !== undefined ? {} : { lines }),
@@ -73,10 +75,10 @@ async function* chosen(
 
 function printer(
   environment: Environment,
-  { json = false, follow = false, raw = false, process }: LogsOptions,
+  { json = false, follow = false, raw = false, process, replica }: LogsOptions,
 ): (entry: LogLine | LogEnd, sinceMs: number | null) => void {
   const entries: LogLine[] = [];
-  const launches = new Set<string>();
+  const launches = new Map<number | undefined, Set<string>>();
   let doubtful = 0;
   const note = (text: string): void => printLines(environment.err, json ? [] : [text]);
   return (entry, sinceMs) => {
@@ -87,9 +89,11 @@ function printer(
       return;
     }
     if (sinceMs !== null && Date.parse(entry.writtenAfter) < sinceMs - PRECISION_MS) doubtful += 1;
-    if (launches.size > 0 && !launches.has(entry.activation)) note(`--- launch ${entry.activation}`);
-    launches.add(entry.activation);
-    const name = process === undefined && entry.process !== 'main' ? `${entry.process} | ` : '';
+    const before = launches.get(entry.replica);
+    if (before?.has(entry.activation) === false) note(`--- launch ${entry.activation}`);
+    launches.set(entry.replica, (before ?? new Set<string>()).add(entry.activation));
+    const whose = replica === undefined && entry.replica !== undefined ? `${entry.replica} | ` : '';
+    const name = whose + (process === undefined && entry.process !== 'main' ? `${entry.process} | ` : '');
     if (!json) environment.out.write(`${name}${raw ? entry.line : printable(entry.line.replace(/\r$/, ''))}\n`);
     else if (follow) printJson(environment, { ...entry, schema: 'idunn.log-line/v1' });
     else entries.push(entry);

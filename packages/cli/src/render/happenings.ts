@@ -42,7 +42,10 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly H
     if (first === undefined || STEPS.test(first.kind) || ENDS.test(first.kind)) return [];
     const { at, subject } = first;
     const who = OWNED.test(first.kind) ? `user:${first.actor}` : first.actor;
-    return [{ at, subject, who, why: text(bodyOf(first)['reason']), transaction: null, ...tell([first, ...rest]) }];
+    const { reason, replica } = bodyOf(first);
+    const told = tell([first, ...rest]);
+    const what = replica === undefined ? told.what : `replica ${text(replica)}: ${told.what}`;
+    return [{ at, subject, who, why: text(reason), transaction: null, ...told, what }];
   });
   return folded(all);
 }
@@ -154,7 +157,7 @@ const CAUSES: Body = {
 };
 
 /** Requests that are about a commit. Beside a restore, one would be read as that of the backup. */
-const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arrive']);
+const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arrive', 'replicate']);
 
 /** Outcomes that name the commit which goes on serving, not the one that was tried. */
 const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
@@ -170,7 +173,10 @@ function transactionOf(entries: Entries): Told {
   const revision = naming.findLast((body) => text(body['revision']) !== '')?.['revision'];
   const commit = text(revision).slice(0, 12) || text(objectIn(request)['ref']).slice(0, 40);
   return {
-    what: words(kind === 'up' ? 'deploy' : kind, STARTING.has(kind) ? commit : ''),
+    what: words(
+      kind === 'up' || kind === 'replicate' ? 'deploy' : kind,
+      STARTING.has(kind) ? commit : text(objectIn(request)['replicas']),
+    ),
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
     transaction,
     ...(cause === undefined ? {} : { why: text(CAUSES[text(cause)] ?? cause) }),

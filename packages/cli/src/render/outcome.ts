@@ -1,6 +1,7 @@
 import type { CommandRequest, OutcomeEvent } from '@idunn/client';
 import { migrationOutcome } from './migration.ts';
 import { renderRefusal } from './refusal.ts';
+import { replicasHeadline } from './replicas.ts';
 import { siteHeadline } from './site.ts';
 import { type Style, signsOf } from './style.ts';
 import { duration, plural, short } from './words.ts';
@@ -8,6 +9,8 @@ import { duration, plural, short } from './words.ts';
 /** The end of a transaction: one sentence that says what is admitted now, then the reason if it did not go well. */
 export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
   const reason = event.refusal === null ? [] : renderRefusal(event.refusal, style);
+  const ofReplicas = replicasHeadline(event, style, request);
+  if (ofReplicas !== null) return [ofReplicas, ...reason];
   const ofSite = siteHeadline(event, style, request);
   if (ofSite !== null) return [ofSite, ...reason];
   if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];

@@ -6,6 +6,7 @@ import { migrationText } from './migration.ts';
 import { waitText } from './phases.ts';
 import { printable } from './print.ts';
 import { renderRegion } from './region.ts';
+import { replicaLines } from './replicas.ts';
 import { siteHead, siteLines } from './site.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
 import { table, widthOf } from './table.ts';
@@ -105,6 +106,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
     ...siteLines(target.static, style),
     ...authorityLines(target, signs),
+    ...replicaLines(target, style),
     ...driverLines(target),
     ...(target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : []),
     ...attendedLines(target, nowMs, style),
@@ -175,7 +177,8 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
     const where = route.prefixes?.map((prefix) => route.endpoint + prefix).join(', ') ?? route.endpoint;
     lines.push(`route   ${where} ${signs.arrow} ${members.length === 0 ? 'nobody' : members.join(', ')}`);
     for (const { backend, because } of route.absent ?? []) {
-      lines.push(`route   ${backend} has left: ${because}; requests are held, then refused`);
+      const then = route.members.length === 0 ? 'requests are held, then refused' : 'the others get its requests';
+      lines.push(`route   ${backend} has left: ${because}; ${then}`);
     }
     for (const { file, names, expiresAt } of route.certificates) {
       // Only a name of ACME is known before its certificate is.
@@ -262,7 +265,7 @@ function truthRow(one: IncarnationStatus, nowMs: number, style: Style): string[]
   const signs = signsOf(style);
   return [
     short(one.incarnation),
-    one.role,
+    one.replica === undefined ? one.role : `${one.role} ${one.replica}`,
     `${signs.yes} ${short(one.expected.revision)}`,
     presentCell(one, nowMs, style),
     one.ready === null

@@ -55,6 +55,7 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('restart') }),
   /** `file` is an absolute path of the daemon's machine. */
   z.strictObject({ ...asked, kind: z.literal('restore'), file: z.string().startsWith('/').max(4_096) }),
+  z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
   z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained }),
   z.strictObject({ ...asked, kind: z.literal('remove'), deleteState: z.boolean() }),

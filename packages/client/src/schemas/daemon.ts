@@ -46,6 +46,8 @@ export const logLine = z.object({
   line: z.string(),
   activation: z.string(),
   process: z.string(),
+  /** Where the target has several. */
+  replica: z.exactOptional(z.int()),
   /** All that is known of when the line was written. */
   writtenAfter: instant,
   writtenBefore: instant,

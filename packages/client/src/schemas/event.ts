@@ -2,7 +2,8 @@ import { z } from 'zod';
 import { instant, waitNote } from './common.ts';
 import { transactionResult } from './transaction.ts';
 
-const where = { at: instant, target: z.string(), transaction: z.string() };
+/** `replica`: of a transaction of a further replica. */
+const where = { at: instant, target: z.string(), replica: z.exactOptional(z.int()), transaction: z.string() };
 
 /** What happens, as it happens; `idunn up --json` prints one a line, the outcome last. */
 export const engineEvent = z.discriminatedUnion('event', [

@@ -350,6 +350,8 @@ export const plan = z.object({
       ),
     }),
   ),
+  /** How many replicas the binding asks for; left out: one. */
+  replicas: z.exactOptional(z.int()),
   /** The service takes part in a region. `filesEveryMs: null`: its files are copied continuously. */
   region: z.exactOptional(
     z.object({ warmCopies: z.int(), group: z.string().nullable(), filesEveryMs: z.number().nullable() }),
@@ -372,7 +374,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 
 /** The plan of a static release: how it is built, and `site` in place of all that is about a process. */
 export const staticPlan = plan
-  .omit({ launch: true, health: true, continuity: true, state: true, graph: true })
+  .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),

@@ -10,6 +10,8 @@ export const presenceState = z.enum(['warming', 'active', 'degraded', 'failed'])
 const incarnation = z.object({
   incarnation: incarnationKey,
   role: z.enum(['admitted', 'candidate', 'draining']),
+  /** Where the target has several. */
+  replica: z.exactOptional(z.int()),
   expected: z.object({ release: z.string(), build: z.string(), revision: z.string() }),
   activation: z.string().nullable(),
   present: z
@@ -57,35 +59,49 @@ const incident = z.object({
 
 const stop = z.object({ by: z.string(), reason: z.string(), since: instant, clearedBy: z.string() });
 
+const admitted = z
+  .object({
+    incarnation: incarnationKey,
+    release: z.string(),
+    build: z.string(),
+    revision: z.string(),
+    activation: z.string(),
+    processes: z.array(z.object({ pid: z.int() })),
+    /** The recipe's further processes. `detail` says how one ended, or why it cannot be seen. */
+    companions: z.exactOptional(
+      z.array(
+        z.object({
+          name: z.string(),
+          state: z.enum(['starting', 'running', 'ended', 'unknown']),
+          pid: z.int().nullable(),
+          restarts: z.int(),
+          detail: z.string().nullable(),
+        }),
+      ),
+    ),
+    admittedAt: instant,
+  })
+  .nullable();
+
+const continuity = z.object({ streak: z.int(), nextAttemptAt: instant.nullable() });
+
+const replica = z.object({
+  replica: z.int(),
+  /** `serving`: seen Ready and in the route. `unproven`: admitted, but not seen so. `missing`: not admitted. */
+  state: z.enum(['serving', 'unproven', 'missing']),
+  admitted,
+  /** Of the transaction that is at work on it. */
+  phase: z.string().nullable(),
+  continuity,
+});
+
 export const targetStatus = z.object({
   target: z.string(),
   health: targetHealth,
   /** While `idunn adopt` is neither finished nor taken back. `next` names the command to type. */
   adoption: z.exactOptional(z.object({ unit: z.string(), phase: z.string(), next: z.string() })),
   desired: z.enum(['up', 'down']),
-  admitted: z
-    .object({
-      incarnation: incarnationKey,
-      release: z.string(),
-      build: z.string(),
-      revision: z.string(),
-      activation: z.string(),
-      processes: z.array(z.object({ pid: z.int() })),
-      /** The recipe's further processes. `detail` says how one ended, or why it cannot be seen. */
-      companions: z.exactOptional(
-        z.array(
-          z.object({
-            name: z.string(),
-            state: z.enum(['starting', 'running', 'ended', 'unknown']),
-            pid: z.int().nullable(),
-            restarts: z.int(),
-            detail: z.string().nullable(),
-          }),
-        ),
-      ),
-      admittedAt: instant,
-    })
-    .nullable(),
+  admitted,
   /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */
   down: z.exactOptional(
     z.object({
@@ -100,6 +116,8 @@ export const targetStatus = z.object({
   /** Why its claim lets nothing of it start on this machine now. */
   away: z.exactOptional(refusal),
   incarnations: z.array(incarnation),
+  /** Left out where there is one, and the binding asks for no more. `bound`: what the deployed binding asks for. */
+  replicas: z.exactOptional(z.object({ wanted: z.int(), bound: z.int(), each: z.array(replica) })),
   /** `null` where the target has no state under a lease. */
   lease: z
     .object({ epoch: z.int(), activation: z.string().nullable(), state: z.enum(['held', 'revoked', 'none']) })
@@ -169,7 +187,7 @@ export const targetStatus = z.object({
   ),
   transaction: transaction.nullable(),
   queued: z.array(z.object({ transaction: z.string(), actor: z.string(), since: instant })),
-  continuity: z.object({ streak: z.int(), nextAttemptAt: instant.nullable() }),
+  continuity,
   /** Left out where there are none. */
   jobs: z.exactOptional(z.array(jobStatus)),
   freezes: z.array(stop),

@@ -43,6 +43,8 @@ export const transactionAnswer = z.object({
   id: z.string(),
   kind: z.string(),
   target: z.string(),
+  /** Of a transaction of a further replica. */
+  replica: z.exactOptional(z.int()),
   actor: z.string(),
   tenant: z.string(),
   /** Why it was asked for, where the requester said so. */
@@ -69,7 +71,7 @@ export const operationReceipt = z.object({
   schema: z.literal('idunn.operation-receipt/v1'),
   operationId: z.string(),
   target: z.string(),
-  kind: z.enum(['up', 'rollback', 'takeover', 'restart', 'restore', 'down', 'remove', 'cancel', 'expire']),
+  kind: z.enum(['up', 'rollback', 'takeover', 'restart', 'restore', 'down', 'remove', 'cancel', 'expire', 'scale']),
   transaction: z.string(),
   ahead: z.array(z.object({ transaction: z.string(), actor: z.string(), phase: z.string() })),
   repeated: z.boolean(),

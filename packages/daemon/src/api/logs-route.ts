@@ -20,6 +20,7 @@ const ofMain = z.object({
 const ofAny = ofMain.extend({
   previous: z.stringbool('true or false').optional(),
   process: z.string().optional(),
+  replica: z.coerce.number('a number from 1 on').int().min(1).optional(),
   since: z.iso.datetime({ offset: true, error: 'a time in ISO 8601' }).transform(Date.parse).optional(),
   follow: z.stringbool('true or false').optional(),
 });
@@ -107,12 +108,13 @@ export function logsRoutes(
   });
 }
 
-const entry = (target: string, { line, activation, process, fromMs, toMs }: TimedLine): LogLine => ({
+const entry = (target: string, { line, activation, process, replica, fromMs, toMs }: TimedLine): LogLine => ({
   schema: 'idunn.log-line/v1',
   target,
   line,
   activation,
   process,
+  ...(replica === undefined ? {} : { replica }),
   writtenAfter: new Date(fromMs).toISOString(),
   writtenBefore: new Date(toMs).toISOString(),
 });

@@ -39,6 +39,9 @@ import type { PushParts } from './push-routes.ts';
 export interface LogName {
   readonly activation: string;
   readonly process: string;
+  /** Where the target has several. */
+  readonly replica?: number;
+  readonly scaledAway?: true;
 }
 
 export interface LogRequest {

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import type { EngineApi, EngineEvent } from '@idunn/authority';
+import { type EngineApi, type EngineEvent, isFurther } from '@idunn/authority';
 import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
 import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type RouteContract, refusedFaults } from '@idunn/release';
@@ -46,7 +46,9 @@ export function composeCertificates(
       // A fleet without ACME does not pay for reading every plan.
       const stored = await acme.names().catch(() => null);
       if (fleet.last.fleet.acme === undefined && stored?.length === 0) return;
-      const targets = (await listRecords(store, 'target', null)).map(({ target }) => target);
+      const targets = (await listRecords(store, 'target', null))
+        .map(({ target }) => target)
+        .filter((one) => !isFurther(one));
       keeper.follow(targets, false);
     },
     hear(event) {

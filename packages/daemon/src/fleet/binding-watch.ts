@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type EngineApi, type EngineEvent, watchDirectories } from '@idunn/authority';
+import { type EngineApi, type EngineEvent, targetOf, watchDirectories } from '@idunn/authority';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import { listRecords, readRecord } from '../records.ts';
 
@@ -68,7 +68,7 @@ export class BindingWatch {
   async #look(): Promise<void> {
     const { store, fleet } = this.#ground;
     await this.#watching.refresh();
-    this.#targets ??= new Set((await listRecords(store, 'target', null)).map(({ target }) => target));
+    this.#targets ??= new Set((await listRecords(store, 'target', null)).map(({ target }) => targetOf(target)));
     // Reading every binding is costly, so it is done only for a target that has no file of its name.
     const files = new Set(await readdir(this.#directory).catch(() => []));
     const bound = new Set([OBSERVER_TARGET, ...fleet.last.targets.filter((target) => files.has(`${target}.toml`))]);

@@ -1,6 +1,7 @@
 import type { Ground } from '../ground.ts';
 import type { RecordReader } from '../records.ts';
 import { readRecord } from '../records.ts';
+import { furtherRecords } from '../replicas.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 
 /** Deletes the signers that nothing names any more. A target at which something is at work is left for later. */
@@ -12,7 +13,9 @@ export async function retireSigners({ keyring, store, fleet }: Ground): Promise<
     const { queue, draining, restart, takenBy, stranded } = record;
     const isQuiet =
       queue.length === 0 && draining.length === 0 && [restart, takenBy, stranded].every((one) => one === null);
-    const inUse = isQuiet ? await signerInUse(store, target) : null;
+    // A replica that has not followed may still sign with an older key.
+    const isAlike = (await furtherRecords(store, target)).every((one) => one.admitted?.plan === record.admitted?.plan);
+    const inUse = isQuiet && isAlike ? await signerInUse(store, target) : null;
     if (inUse !== null) await keyring.retire(target, inUse);
   }
 }

@@ -5,32 +5,43 @@ export interface LogChoice {
   readonly activation?: string | undefined;
   readonly previous?: boolean | undefined;
   readonly process?: string | undefined;
+  readonly replica?: number | undefined;
   readonly since?: number | undefined;
   readonly lines?: number | undefined;
   readonly follow?: boolean | undefined;
 }
 
 /**
- * Of the launches in which the process ran: the one that is named, else all since a time, else the newest. `kept` is in
- * the order of the launches. `activation` is the newest of those chosen.
+ * Of the launches in which the process ran: the one that is named, else all since a time, else the newest of each
+ * replica. `kept` is in the order of the launches.
+ * `activation` is the newest of those chosen.
  */
 export function chooseLogs(
   target: string,
   kept: readonly LogName[],
-  { activation: named, previous = false, process, since, lines, follow = false }: LogChoice,
+  { activation: named, previous = false, process, replica, since, lines, follow = false }: LogChoice,
 ): Outcome<LogRequest & { readonly activation: string }> {
   const none = (reason: string): Outcome<never> => refused(refusal('log-absent', reason));
   if (kept.length === 0) return none(`nothing of ${target} was ever started`);
-  const isOfProcess = (log: LogName): boolean => process === undefined || log.process === process;
-  const launches = [...new Set(kept.filter(isOfProcess).map((log) => log.activation))];
+  const isOfReplica = (log: LogName): boolean => replica === undefined || (log.replica ?? 1) === replica;
+  if (!kept.some(isOfReplica)) return none(`no log of replica ${replica} of ${target} is kept`);
+  const isOfProcess = (log: LogName): boolean => isOfReplica(log) && (process === undefined || log.process === process);
+  // A replica that was scaled away is shown only to whoever asks for it, or for a time.
+  const isAsked = named !== undefined || replica !== undefined || since !== undefined;
+  const shown = kept.filter((log) => isOfProcess(log) && (isAsked || log.scaledAway !== true));
+  const launches = [...new Set(shown.map((log) => log.activation))];
   if (launches.length === 0) {
     const names = [...new Set(kept.map((log) => log.process))].toSorted().join(', ');
     return none(`${target} has no log of ${process}, only of ${names}`);
   }
-  const activation = named ?? launches.at(previous ? -2 : -1);
+  const ofEach = [...Map.groupBy(shown, (log) => log.replica).values()].map((logs) =>
+    [...new Set(logs.map((log) => log.activation))].at(previous ? -2 : -1),
+  );
+  const activation = named ?? launches.findLast((launch) => ofEach.includes(launch));
   if (activation === undefined) return none(`the log of only one launch of ${target} is kept`);
   if (!launches.includes(activation)) return none(`no log of ${activation} is kept for ${target}`);
-  const isOfOne = (log: LogName): boolean => isOfProcess(log) && log.activation === activation;
+  const isOfOne = (log: LogName): boolean =>
+    isOfProcess(log) && (named === undefined ? ofEach : [named]).includes(log.activation);
   const isPinned = named !== undefined || previous;
   const followed = isPinned ? isOfOne : isOfProcess;
   return ok({

@@ -11,12 +11,18 @@ export interface LogSource {
   redact(activation: string, text: string): Promise<string>;
 }
 
+/** Adds the replica to the name of a log. */
+export type Whose = (target: string, name: LogName) => Promise<LogName>;
+
 /** Reads the logs under `<logs>/<target>`, one file for each process of each activation. */
-export function logReader(logs: string, source: LogSource): LogReader {
+export function logReader(logs: string, source: LogSource, whose: Whose = async (_target, name) => name): LogReader {
   return {
     tail: (target, activation, lines) => source.logTail(target, activation, lines),
-    list: (target) => listLogs(join(logs, target)),
-    read: (target, asked, signal) => readLogs(join(logs, target), source, asked, signal),
+    list: async (target) => Promise.all((await listLogs(join(logs, target))).map((name) => whose(target, name))),
+    read: (target, asked, signal) =>
+      readLogs(join(logs, target), source, asked, signal, (files) =>
+        Promise.all(files.flatMap((file) => nameOf(file) ?? []).map((name) => whose(target, name))),
+      ),
   };
 }
 
@@ -48,6 +54,7 @@ async function* readLogs(
   source: LogSource,
   { logs, lines, sinceMs, follows }: LogRequest,
   signal: AbortSignal,
+  namesOf: (files: readonly string[]) => Promise<readonly LogName[]>,
 ): AsyncGenerator<TimedLine | 'end'> {
   const changed = follows === null ? null : changes(directory, signal);
   const cursors = new Map<string, LogCursor>();
@@ -59,15 +66,14 @@ async function* readLogs(
   };
   for (const name of logs) begin(name, { lines, sinceMs });
   // An earlier launch may still write: the incumbent does, after a candidate has failed.
-  for (const file of follows === null ? [] : await filesIn(directory)) {
-    const name = nameOf(file);
-    if (name !== null && !cursors.has(file) && follows?.(name) === true) begin(name, { lines: 0, sinceMs: null });
+  for (const name of follows === null ? [] : await namesOf(await filesIn(directory))) {
+    if (!cursors.has(fileOf(name)) && follows?.(name) === true) begin(name, { lines: 0, sinceMs: null });
   }
   yield* merged([...cursors.values()]);
   yield 'end';
   if (changed === null) return;
   for (let files = await changed(); files !== null; files = await changed()) {
-    const names = files.flatMap((file) => nameOf(file) ?? []).filter((name) => follows?.(name));
+    const names = (await namesOf(files)).filter((name) => follows?.(name));
     yield* merged(names.map((name) => cursors.get(fileOf(name)) ?? begin(name, { lines: null, sinceMs: null })));
   }
 }

@@ -1,4 +1,4 @@
-import { keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
+import { isFurther, keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
 import type { Digest } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { type RecordReader, readRecord, readServicePlan } from '../records.ts';
@@ -63,7 +63,7 @@ export async function newestIncarnation(
     const page = await store.list(space, 'incarnation', after === undefined ? { limit: PAGE } : { limit: PAGE, after });
     for (const { value } of page) {
       const record = value as unknown as StoredIncarnation;
-      if (!fits(record)) continue;
+      if (isFurther(record.target) || !fits(record)) continue;
       if (newest === null || record.sealedAt.wallMs >= newest.sealedAt.wallMs) newest = record;
     }
     after = page.at(-1)?.key.id;

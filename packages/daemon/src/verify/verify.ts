@@ -1,14 +1,16 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { EngineApi } from '@idunn/authority';
+import { type EngineApi, replicaIn, type TargetView } from '@idunn/authority';
 import type { Verify } from '@idunn/client';
 import { type KeyRecord, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { type AuditCheck, auditInThread, releaseDirectory } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { RecordReader } from '../records.ts';
+import { furtherRecords } from '../replicas.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
 import { companionChecks } from './companions.ts';
 import { admittedDossier, type Dossier } from './dossier.ts';
+import { replicasCheck, viewOfReplica } from './replicas.ts';
 import { type FilePlace, runtimeChecks } from './runtime.ts';
 import { sourceChecks } from './source.ts';
 
@@ -72,24 +74,17 @@ async function verify(
     keys: parts.authorityKeys,
     sealedAtMs: record.sealedAt.wallMs,
   };
-  const [bytes, observed, place, origin, observer] = await Promise.all([
+  const [bytes, origin, running] = await Promise.all([
     auditInThread(audit, signal),
-    parts.drivers.workload.observe(body.handle, body.release),
-    entryPlace(directory, dossier),
     source ? sourceChecks(plan, parts.drivers.source, signal) : [],
-    parts.observerPublicKey(),
+    processChecks(parts, dossier, viewOfReplica(view, 1)),
   ]);
-  const served =
-    dossier.body === null ? 'gone' : await parts.drivers.workload.processOf(dossier.body.document.activation);
-  const checks: AuditCheck[] = [
-    ...origin,
-    incarnationCheck(dossier),
-    ...bytes,
-    ...runtimeChecks(dossier, observed, place),
-    ...(await companionChecks(dossier, () => parts.drivers.workload.joined(body.document.activation))),
-    ...authorityChecks(dossier, view, served === 'gone' ? null : (served.socket ?? null)),
-    ...readyCheck(dossier, observer),
-  ];
+  const checks: AuditCheck[] = [...origin, incarnationCheck(dossier), ...bytes, ...running, ...replicasCheck(view)];
+  for (const { target: name } of await furtherRecords(parts.store, target)) {
+    const further = await admittedDossier(parts.store, name);
+    const found = further === null ? [] : await processChecks(parts, further, viewOfReplica(view, replicaIn(name)));
+    checks.push(...found.map((one) => ({ ...one, check: `replica ${replicaIn(name)}: ${one.check}` })));
+  }
   return ok({
     schema: 'idunn.verify/v1',
     target,
@@ -99,6 +94,25 @@ async function verify(
     verdict: verdictOf(checks),
     checks,
   });
+}
+
+/** What is checked of each replica. */
+async function processChecks(parts: VerifierParts, dossier: Dossier, view: TargetView): Promise<AuditCheck[]> {
+  const { body } = dossier;
+  if (body === null) return [];
+  const { workload } = parts.drivers;
+  const [observed, place, observer, served] = await Promise.all([
+    workload.observe(body.handle, body.release),
+    entryPlace(releaseDirectory(parts.releases, body.release), dossier),
+    parts.observerPublicKey(),
+    workload.processOf(body.document.activation),
+  ]);
+  return [
+    ...runtimeChecks(dossier, observed, place),
+    ...(await companionChecks(dossier, () => workload.joined(body.document.activation))),
+    ...authorityChecks(dossier, view, served === 'gone' ? null : (served.socket ?? null)),
+    ...readyCheck(dossier, observer),
+  ];
 }
 
 /** The worst of them: a difference outweighs what could not be seen, and that outweighs what is well. */

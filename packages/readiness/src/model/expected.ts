@@ -10,6 +10,8 @@ export interface Expected {
   readonly fleet: string;
   readonly machine: string;
   readonly target: string;
+  /** From the second replica on, so that each has an incarnation of its own. */
+  readonly replica?: number;
   readonly plan: Digest;
   readonly release: Digest;
   readonly build: Digest;

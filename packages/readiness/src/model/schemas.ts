@@ -28,6 +28,7 @@ export const expectedSchema = z.strictObject({
   fleet: name,
   machine: name,
   target: name,
+  replica: z.int().min(2).exactOptional(),
   plan: digest,
   release: digest,
   build: digest,

@@ -160,7 +160,6 @@ test('an interpreter is named by its path or by its input, as its origin says', 
 });
 
 const swaps: Readonly<Record<string, readonly [string, string]>> = {
-  replicas: ['node = "local"', 'replicas = 2'],
   'roots.*': ['[endpoint]', '[roots]\ncache = "/c"\n[endpoint]'],
   'state.group': ['root = "/srv/ghostlight"', 'root = "/s"\ngroup = "g"'],
   'workload.user': ['[endpoint]', '[workload]\nuser = "app"\n[endpoint]'],

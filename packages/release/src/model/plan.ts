@@ -53,6 +53,8 @@ export interface Plan {
   readonly prebuilt?: PrebuiltContract;
   /** Absent: the service stays on its machine. */
   readonly region?: RegionContract;
+  /** How many replicas the binding asks for. Absent: one. */
+  readonly replicas?: number;
 }
 
 /** How a service takes part in a region. */

@@ -11,6 +11,7 @@ type OfProcess =
   | 'graph'
   | 'rollout'
   | 'region'
+  | 'replicas'
   | 'transition';
 
 /** The plan of a static release: a sealed tree and no process. */

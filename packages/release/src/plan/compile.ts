@@ -32,6 +32,7 @@ import type { HostFacts } from './host-facts.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
 import { compileRegion } from './region.ts';
+import { withReplicas } from './replicas.ts';
 import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
@@ -115,7 +116,8 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...compileRegion(binding),
     ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
   };
-  return withGraph(plan, inputs);
+  const replicated = withReplicas(bound, plan);
+  return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
 }
 
 /** What the plan of a service and that of a static release both have. */

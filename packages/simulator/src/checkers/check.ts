@@ -64,7 +64,7 @@ export const check = (judged: Judged): readonly Violation[] => [
  * collection whose answer was lost: it is told, and the next conclusion collects again. So it is with the
  * start and stop of a job, whose process is looked at next.
  */
-const ownFaults = ({ world, faults }: Judged): readonly Violation[] =>
+export const ownFaults = ({ world, faults }: Pick<Judged, 'world' | 'faults'>): readonly Violation[] =>
   faults
     .filter((fault) => !(fault instanceof StoreFault))
     .filter((fault) => !(fault instanceof LostAnswer && ASKED_AGAIN.has(fault.effect)))

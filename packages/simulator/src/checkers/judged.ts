@@ -18,6 +18,7 @@ export type Checked =
   | 'I12'
   | 'R1'
   | 'apart'
+  | 'replicas'
   | 'schema'
   | 'ends'
   | 'leftover'

@@ -10,6 +10,7 @@ const LISTEN = { host: '127.0.0.1', port: 8_000 };
 
 /** The simulated proxy: staged snapshots, holds with a term, and what it was seen to serve. */
 export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string, Clients>): RoutePort {
+  let turn = 0;
   const routeOf = (name: string): Route => {
     const known = world.routes.get(name);
     if (known !== undefined) return known;
@@ -121,7 +122,8 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
       life.effect(
         'observe-route',
         (): Evidence<RouteObservation> => {
-          const member = routeOf(name).members[0];
+          const { members } = routeOf(name);
+          const member = members[(turn += 1) % members.length];
           const process = world.processes.get(member?.activation ?? '');
           if (member === undefined || process?.alive !== true) return absent;
           const { incarnation } = member;

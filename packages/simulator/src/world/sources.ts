@@ -34,6 +34,8 @@ export interface TargetShape {
   /** It has a companion, and this is what the end of that restarts. */
   readonly worker?: Companion['onExit'];
   readonly job?: SimulatedJob;
+  /** How many replicas its binding asks for. */
+  readonly replicas?: number;
   readonly migration?: SimulatedMigration;
   /** It belongs to a region, and runs only under its claim. */
   readonly region?: true;
@@ -195,6 +197,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
     },
     drainMs: 200,
     retainReleases: 3,
+    ...(shape.replicas === undefined ? {} : { replicas: shape.replicas }),
     ...(shape.region === true ? { region: { warmCopies: 0, group: null, filesEveryMs: null } } : {}),
     signer: { keyId: `ed25519:${hex(target, 32)}`, publicKey: Buffer.from(hex(target, 32)).toString('base64') },
   };

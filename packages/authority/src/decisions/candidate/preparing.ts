@@ -12,6 +12,7 @@ import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { passFreeze } from '../operator/freeze.ts';
+import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
@@ -77,6 +78,7 @@ export function* checkedPlan(
   if (plan.launch.jobs !== undefined && !can(e).runsJobs) {
     yield fail(refusal('join-unsupported', `The workload driver cannot run the jobs of ${tx.target}.`));
   }
+  yield* failOn(whyNotBesideReplicas(tx, e, plan));
   const isAdmitted = admitted !== null && isSamePlan(plan, planOf(e, admitted.plan));
   if (isAdmitted && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
   const claim = judgeClaim(tx, e, plan);

@@ -8,6 +8,7 @@ import { admissionsToStore } from '../checks/retention.ts';
 import { swapOf } from '../handover/fence.ts';
 import { startArrival } from '../region/arrive.ts';
 import { stopToLeave } from '../region/leave.ts';
+import { endReplicasAbove } from '../replicas/scaling.ts';
 import { conclude, type Decision, enter, persist, resultAbout } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { BEST_EFFORT_ATTEMPTS, bestEffort, repeat, type Steps } from '../steps/steps.ts';
@@ -18,6 +19,7 @@ import { stopEverything } from './stop-everything.ts';
 export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps<Decision> {
   if (!state.gone) {
     if (tx.request.kind !== 'leave') {
+      yield* endReplicasAbove(tx, e, 1);
       yield* stopEverything(tx, e);
       return persist({ ...state, gone: true });
     }

@@ -1,4 +1,5 @@
 import { refusal } from '@idunn/kernel';
+import { isFurther } from '../../model/replica-name.ts';
 import { requesterIn } from '../../records/requester.ts';
 import { flipsOf, lastServed } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
@@ -15,6 +16,8 @@ import { takeToStop } from './stop-everything.ts';
  */
 export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const taking = yield* takeToStop(tx, e);
+  // The command that ends a further replica has read the freeze, or is a `down`, which none stops.
+  if (isFurther(tx.target)) return taking;
   const plan = (lastServed(e.target) ?? flipsOf(e.target)[0])?.plan ?? null;
   const freeze = yield* attempt(e, { kind: 'read-freeze', plan }, { what: 'the freeze on the target', untilMs: null });
   if (freeze.kind === 'unknown') yield fail(refusal('removal-frozen', `A freeze cannot be read: ${freeze.because}`));
@@ -36,10 +39,11 @@ const WHAT: Readonly<Record<TargetPart, string>> = {
 /** `removing`: the records say where everything else is, so they go only once that is recorded as gone (I6). */
 export function* decideRemoving(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'removing'>): Steps<Decision> {
   if (!state.cleared) {
-    yield* erasePart(tx, e, 'route');
+    // Route and files are the whole target's.
+    if (!isFurther(tx.target)) yield* erasePart(tx, e, 'route');
     yield* erasePart(tx, e, 'observer');
     if (tx.request.kind === 'remove' && tx.request.deleteState) yield* erasePart(tx, e, 'state');
-    yield* erasePart(tx, e, 'files');
+    if (!isFurther(tx.target)) yield* erasePart(tx, e, 'files');
     return persist({ ...state, cleared: true });
   }
   yield* erasePart(tx, e, 'records');

@@ -1,5 +1,6 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
+import { isFurther } from '../../model/replica-name.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { abort } from '../recovery/failing.ts';
 import type { Decision } from '../steps/decision.ts';
@@ -22,14 +23,15 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
     return refusal('nothing-to-cancel', `${tx.id} ${wordFor(tx)}.`);
   }
   // Only a hold suspends restarts (I9), and a leave may be what ends a second writer.
-  if (tx.request.kind === 'continuity' || tx.request.kind === 'leave') {
+  const endsReplica = tx.request.kind === 'remove' && isFurther(tx.target);
+  if (tx.request.kind === 'continuity' || tx.request.kind === 'leave' || endsReplica) {
     return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which cannot be cancelled.`);
   }
   if (phase === 'flipping') {
     const remedy = `Let it end, or give it up while it waits: idunn expire ${tx.id}`;
     return refusal('too-late-to-cancel', `${tx.id} has recorded its flip.`, { remedy });
   }
-  return isBeforeFence(phase) || phase === 'sealing'
+  return isBeforeFence(phase) || phase === 'sealing' || phase === 'scaling'
     ? null
     : refusal('too-late-to-cancel', `${tx.id} is in ${phase}, past the step that begins its handover.`);
 }

@@ -1,4 +1,5 @@
 import type { Plan } from '@idunn/release';
+import { isFurther } from '../../model/replica-name.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
@@ -43,7 +44,8 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   const launch = launchOf(replica);
   // A successor of the same build shares the incarnation: its requests would be counted, and it needs the Expected.
   const isShared = replica.incarnation === state.admitted.incarnation;
-  if (!isShared) yield* awaitRequests(tx, e, replica);
+  // Replicas have the built-in router, which counts only what has left.
+  if (!isShared || state.outcome !== undefined || isFurther(tx.target)) yield* awaitRequests(tx, e, replica);
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
   // A rollback may bring the same incarnation back while its old process still drains.

@@ -179,7 +179,7 @@ function* whileResting(resting: Rest, steps: RestartSteps): RestartSteps {
 
 /** From `expected-published` on, the deployment informs the observer itself. */
 const hasPublished = ({ head }: ContinuityEvidence): boolean =>
-  head !== null && !['queued', 'planned', 'materialized', 'sealed'].includes(head.state.phase);
+  head !== null && !['queued', 'planned', 'materialized', 'sealed', 'scaling'].includes(head.state.phase);
 
 /** The replica was restarted under a host interpreter that differs from the sealed one (I2). */
 function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation }: Replica): readonly Concern[] {

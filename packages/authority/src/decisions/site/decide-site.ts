@@ -48,7 +48,7 @@ function begin(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   }
   // A site that is down may be about to become a service, whose state can be restored or taken over.
   if (planned === null && servedSite(e.target) === null) return null;
-  if (request.kind !== 'restart' && request.kind !== 'restore' && request.kind !== 'takeover') return null;
+  if (!['restart', 'restore', 'takeover', 'scale'].includes(request.kind)) return null;
   return conclude(tx.state, 'rejected', resultAbout(null, hasNoProcess(tx.target, `idunn ${request.kind}`)));
 }
 

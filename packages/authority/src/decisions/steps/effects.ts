@@ -9,6 +9,7 @@ import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
 import type { MigrationBackup, MigrationEnd, MigrationGrant } from '../../ports/migration-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
+import type { ReplicaOrder } from '../../ports/replica-port.ts';
 import type { Replaced, ReplaceRequest, VerifiedBackup } from '../../ports/restore-port.ts';
 import type { RouteMember, RouteState, Staged } from '../../ports/route-port.ts';
 import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
@@ -140,6 +141,7 @@ export interface EffectShapes extends SiteEffectShapes {
   'read-freeze': { asks: { plan: Digest | null }; answers: Evidence<Freeze> };
   /** Deletes one part of a target that is down. `transaction` is the removal, whose own record stays. */
   erase: { asks: { part: TargetPart; transaction: string; by: Requester }; answers: 'erased' };
+  'order-replica': { asks: { transaction: string; replica: number; order: ReplicaOrder }; answers: 'ordered' };
   autopsy: { asks: { activation: string; word: Correlation | null; process?: string }; answers: Autopsy };
 }
 
@@ -204,6 +206,8 @@ export function effectKey(effect: Effect): string {
     case 'withdraw-site':
     case 'prune-site':
       return effect.kind;
+    case 'order-replica':
+      return `${effect.kind} ${effect.replica} ${effect.order.kind}`;
     case 'check-site':
       return `${effect.kind} ${effect.site.directory} ${effect.round}`;
     case 'serve-site':

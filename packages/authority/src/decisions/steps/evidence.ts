@@ -8,6 +8,7 @@ import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import type { LeaseRows, OwnerClaim } from '../../ports/lease-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
+import type { FurtherReplica } from '../../ports/replica-port.ts';
 import type { RouteState } from '../../ports/route-port.ts';
 import type { RunningLaunch } from '../../ports/workload-port.ts';
 import type { TakeoverRecord } from '../../records/operation.ts';
@@ -85,6 +86,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly standing: readonly VerdictStatus[];
   readonly claim: Evidence<OwnerClaim>;
   readonly consent: TakeoverRecord | null;
+  /** Read in `scaling` and `stopping`, where the target may have further replicas. */
+  readonly replicas?: readonly FurtherReplica[];
   readonly site?: SiteEvidence;
   /** The target's other launches that may run; read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;

@@ -1,0 +1,83 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import { type Plan, whyNotReplicated } from '@idunn/release';
+import { isFurther } from '../../model/replica-name.ts';
+import type { Deployable } from '../../records/replica.ts';
+import { type ReplicaCount, scaleOf } from '../../records/scale.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { withCandidate } from '../checks/retention.ts';
+import { type Decision, enter, type Persist } from '../steps/decision.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { type Fallible, fail } from '../steps/steps.ts';
+
+/** Commands that end only once every replica has followed the first. */
+const ROLLING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
+
+/** The binding's number counts when a deployment finds it changed. Until then that of `idunn scale` stands. */
+function scaleUnder({ request }: TransactionRecord, e: DeployEvidence, { replicas = 1 }: Plan): ReplicaCount {
+  const scale = scaleOf(e.target);
+  if (request.kind !== 'up' || replicas === scale.bound) return scale;
+  return { count: replicas, bound: replicas, highest: Math.max(scale.highest, replicas) };
+}
+
+/** Keeps a command going where the first replica's decision would end it, so that the others can follow. */
+export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
+  if (next.kind !== 'persist' || !ROLLING.has(tx.request.kind) || isFurther(tx.target)) return next;
+  const { state } = tx;
+  if (state.phase === 'draining' && state.outcome !== undefined && next.state.phase === 'complete') {
+    return enter({ phase: 'scaling', plan: state.admitted.plan, outcome: state.outcome, all: true });
+  }
+  const { leaves: _, result, ...going } = next;
+  const { admitted } = e.target;
+  if (
+    state.phase === 'planned' &&
+    result?.outcome === 'unchanged' &&
+    admitted !== null &&
+    scaleOf(e.target).highest > 1
+  ) {
+    return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });
+  }
+  if (next.state.phase !== 'draining' || (result?.outcome !== 'admitted' && result?.outcome !== 'restored'))
+    return next;
+  const scale = scaleUnder(tx, e, planOf(e, next.state.admitted.plan));
+  const target = { ...next.target, ...(scale === scaleOf(e.target) ? {} : { scale }) };
+  if (scale.highest === 1) return { ...next, target };
+  return { ...going, state: { ...next.state, outcome: result.outcome }, target };
+}
+
+/** Why the replicas that the target has, or will have, rule a plan out. */
+export function whyNotBesideReplicas(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Refusal | null {
+  const { highest } = scaleOf(e.target);
+  const { admitted } = e.target;
+  const { count } = scaleUnder(tx, e, plan);
+  const isOtherRoute = highest > 1 && admitted !== null && spokenBy(planOf(e, admitted.plan)) !== spokenBy(plan);
+  const why = isOtherRoute
+    ? 'old and new replicas share a route, whose name and protocols would change'
+    : whyNotReplicated(plan, Math.max(count, highest));
+  if (why === null) return null;
+  const remedy =
+    admitted === null
+      ? 'Set another number of replicas in the binding.'
+      : `Run idunn scale ${tx.target} 1, then this command again.`;
+  return refusal('replicas-in-the-way', `${tx.target} has ${Math.max(count, highest)} replicas, and ${why}.`, {
+    remedy,
+  });
+}
+
+const spokenBy = ({ route }: Plan): string =>
+  [route?.name, route?.protocol, route?.serviceProtocol, route?.proxyProtocol, route?.stripPrefix].join();
+
+/** `idunn scale`: the first replica stays as it is. */
+export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: number): Fallible<Persist> {
+  const { admitted } = e.target;
+  if (admitted === null) return yield fail(refusal('nothing-to-scale', `Nothing of ${tx.target} is admitted.`));
+  const why = whyNotReplicated(planOf(e, admitted.plan), count);
+  if (why !== null) yield fail(refusal('replicas-unsupported', `${tx.target} cannot have ${count} replicas: ${why}.`));
+  return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });
+}
+
+/** A further replica joins a deployment at `sealed`, with the release that the first one has proven. */
+export function* beginReplica(e: DeployEvidence, subject: Deployable): Fallible<Persist> {
+  const target = withCandidate(e.target, subject.release, planOf(e, subject.plan));
+  const note = `as replica 1: commit ${subject.revision.slice(0, 12)}`;
+  return yield enter({ phase: 'sealed', plan: subject.plan, subject }, { note, target });
+}

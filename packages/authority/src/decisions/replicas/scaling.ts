@@ -1,0 +1,140 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { FurtherReplica, ReplicaOrder } from '../../ports/replica-port.ts';
+import { deployableOf } from '../../records/replica.ts';
+import { scaleOf } from '../../records/scale.ts';
+import type { Admitted } from '../../records/target.ts';
+import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { passFreeze } from '../operator/freeze.ts';
+import { nextLookMs } from '../steps/deadline.ts';
+import { conclude, type Decision, enter, persist, resultAbout, type Wait, wait } from '../steps/decision.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { bestEffort, repeat, retryForever, type Steps } from '../steps/steps.ts';
+
+type Scaling = StateOf<'scaling'>;
+
+/**
+ * `scaling`: the further replicas take the first one's release, one at a time, and those beyond the wanted number end.
+ * Each does so by a transaction of its own, whose record shows how far the command has come (I6).
+ */
+export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: Scaling): Steps<Decision> {
+  const first = e.target.admitted;
+  if (first === null) throw new Error('a target without an admitted replica cannot scale');
+  if (tx.withdrawal !== null) return yield* cancel(tx, e, state, tx.withdrawal.actor);
+  yield* recordCount(tx, e, state);
+  const { count } = scaleOf(e.target);
+  for (const one of furtherOf(e).filter(({ replica }) => replica <= count)) {
+    const { order } = one;
+    if (order === null) {
+      if (!state.all && follows(one, first)) continue;
+      yield* noteChange(tx, state);
+      return yield* give(tx, e, one, orderFor(tx, one, first));
+    }
+    const why = order.result?.refusal ?? null;
+    if (why !== null) return stopAt(tx, e, state, one, why);
+    // Its old process is gone before the next replica begins, so one more than wanted runs at most.
+    if (!order.ended) return awaited(e, one);
+  }
+  if (furtherOf(e).some(({ replica, record, order }) => replica > count && record !== null && order === null)) {
+    yield* passFreeze(tx, e, 'planned');
+    yield* noteChange(tx, state);
+  }
+  yield* endReplicasAbove(tx, e, count);
+  const result = { outcome: state.outcome, ...resultAbout(first, null) };
+  const foreignMs = state.outcome === 'unchanged' ? 0 : Math.max(0, e.now.monotonicMs - tx.clock.startedAt.monotonicMs);
+  const note = count === 1 ? '1 replica' : `${count} replicas`;
+  return enter({ phase: 'complete' }, { note, leaves: 'end', result, foreignMs });
+}
+
+const furtherOf = (e: DeployEvidence): readonly FurtherReplica[] => e.replicas ?? [];
+
+/** The new number is durable before any replica is touched, and not before a freeze lets it pass (I8). */
+function* recordCount(tx: TransactionRecord, e: DeployEvidence, state: Scaling): Steps {
+  const scale = scaleOf(e.target);
+  if (tx.request.kind !== 'scale' || tx.request.replicas === scale.count) return;
+  const count = tx.request.replicas;
+  const freeze = yield* passFreeze(tx, e, 'planned');
+  const target = { scale: { ...scale, count, highest: Math.max(scale.highest, count) } };
+  yield persist({ ...state, outcome: 'done' }, { freeze, target });
+}
+
+function* noteChange({ request }: TransactionRecord, state: Scaling): Steps {
+  if (state.outcome === 'unchanged')
+    yield persist({ ...state, outcome: request.kind === 'scale' ? 'done' : 'admitted' });
+}
+
+/** The same plan may have been deployed again since, for the sake of new secrets. */
+const follows = ({ record }: FurtherReplica, first: Admitted): boolean =>
+  record?.admitted?.plan === first.plan &&
+  record.admitted.release === first.release &&
+  record.admitted.admittedAt.wallMs >= first.admittedAt.wallMs;
+
+const orderFor = ({ request }: TransactionRecord, one: FurtherReplica, first: Admitted): ReplicaOrder =>
+  request.kind === 'restart' && follows(one, first)
+    ? { kind: 'restart' }
+    : { kind: 'replicate', first: deployableOf(first) };
+
+function* give(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  { replica }: FurtherReplica,
+  order: ReplicaOrder,
+): Steps<Decision> {
+  const effect = { kind: 'order-replica', transaction: tx.id, replica, order } as const;
+  const options = { what: `replica ${replica} to take its order`, untilMs: null };
+  yield* retryForever(e, effect, options);
+  return repeat(e, effect, options);
+}
+
+function awaited(e: DeployEvidence, { replica, order, waitsOn }: FurtherReplica): Wait {
+  const what = `replica ${replica}${waitsOn === null ? `, in ${order?.state.phase}` : `: ${waitsOn.what}`}`;
+  return wait(what, waitsOn?.remedy ?? 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+}
+
+/** Each leaves the route, drains, and is seen gone. They do so side by side. */
+export function* endReplicasAbove(tx: TransactionRecord, e: DeployEvidence, count: number): Steps {
+  const left = furtherOf(e).filter(({ replica, record }) => replica > count && record !== null);
+  for (const one of left) if (one.order === null) yield yield* give(tx, e, one, { kind: 'remove' });
+  if (left[0] !== undefined) yield awaited(e, left[0]);
+  const scale = scaleOf(e.target);
+  // A target that goes down keeps its number for the next `up`.
+  const highest = Math.max(count, scale.count);
+  if (scale.highest > highest) yield persist(tx.state, { target: { scale: { ...scale, highest } } });
+}
+
+/** What has followed stays. The outcome says whether the replicas may now differ. */
+function stopAt(tx: TransactionRecord, e: DeployEvidence, state: Scaling, one: FurtherReplica, why: Refusal): Decision {
+  const reason = `Replica ${one.replica} failed with ${why.code}: ${why.reason} ${whatRuns(e)}`;
+  const back = tx.request.kind === 'scale' ? '' : `, or idunn rollback ${tx.target}`;
+  const again = tx.request.kind === 'scale' || tx.request.kind === 'restart' ? tx.request.kind : 'up';
+  const next = tx.request.kind === 'rollback' ? `idunn restart ${tx.target}` : `idunn ${again} again`;
+  const remedy = `idunn logs ${tx.target} --replica ${one.replica} shows what it did. To go on, run ${next}${back}.`;
+  const failed = refusal('replica-failed', reason, {
+    remedy,
+    ...(why.detail === undefined ? {} : { detail: why.detail }),
+  });
+  return conclude(state, state.all ? 'operator-required' : 'aborted', resultAbout(e.target.admitted, failed));
+}
+
+/** The replica at hand is cancelled too, unless it is past its fence. No further one begins. */
+function* cancel(tx: TransactionRecord, e: DeployEvidence, state: Scaling, actor: string): Steps<Decision> {
+  for (const one of furtherOf(e)) {
+    if (one.order === null || one.order.result !== null) continue;
+    const effect = {
+      kind: 'order-replica',
+      transaction: tx.id,
+      replica: one.replica,
+      order: { kind: 'cancel' },
+    } as const;
+    yield* bestEffort(e, effect, `replica ${one.replica} to be cancelled`);
+    yield awaited(e, one);
+  }
+  const why = refusal('cancelled-by-operator', `${actor} cancelled it in scaling. ${whatRuns(e)}`);
+  return conclude(state, 'cancelled', resultAbout(e.target.admitted, why));
+}
+
+function whatRuns(e: DeployEvidence): string {
+  const all = [{ replica: 1, record: e.target }, ...furtherOf(e)];
+  const groups = Map.groupBy(all, ({ record }) => record?.admitted?.revision.slice(0, 12) ?? 'nothing');
+  const told = [...groups].map(([runs, list]) => `${runs} on ${list.map(({ replica }) => replica).join(', ')}`);
+  return `The replicas now run ${told.join('; ')}.`;
+}

@@ -1,0 +1,73 @@
+import { seen } from '@idunn/kernel';
+import { isFurther, targetOf } from '../../model/replica-name.ts';
+import { type FleetPorts, type MachinePorts, machineFor } from '../../ports/engine-ports.ts';
+import type { ReplicaPort } from '../../ports/replica-port.ts';
+import type { RoutePort } from '../../ports/route-port.ts';
+import type { WorkloadPort } from '../../ports/workload-port.ts';
+import type { Journal } from '../journal.ts';
+import { type Sharing, sharedRoute } from './shared-route.ts';
+
+export interface Family extends Sharing {
+  /** The target may have further replicas. */
+  isShared(): boolean;
+}
+
+/**
+ * The ports as one replica sees them. Drivers get the target's name in the place of the replica's, so all replicas have
+ * the target's signer, secrets, users, logs and stops. A target with one replica reaches the drivers directly.
+ */
+export function replicaPorts(
+  ports: FleetPorts,
+  journal: Journal,
+  name: string,
+  family: Family,
+  replicas: ReplicaPort,
+): FleetPorts {
+  const target = targetOf(name);
+  const real = machineFor(ports, target);
+  const running: WorkloadPort['running'] = async () => {
+    const all = await real.workload.running(target);
+    if (all.kind !== 'seen') return all;
+    const issued = await Promise.all(all.value.map(({ activation }) => journal.read('activation', activation)));
+    // What no living replica has launched is the first one's to end.
+    const owners = await Promise.all(
+      issued.map(async (one) => (one === null ? null : journal.read('target', one.value.target))),
+    );
+    return seen(all.value.filter((_, index) => (owners[index]?.value.target ?? target) === name));
+  };
+  let shared: { readonly machine: MachinePorts; readonly route: RoutePort } | null = null;
+  const own = (): NonNullable<typeof shared> =>
+    (shared ??= {
+      machine: renamed(real, name, { workload: renamed(real.workload, name, { running }) }),
+      route: renamed(ports.route, name, sharedRoute(ports.route, name, family)),
+    });
+  const isShared = (): boolean => isFurther(name) || family.isShared();
+  return renamed(ports, name, {
+    replicas,
+    on: (machine) => (isShared() ? own().machine : ports.on(machine)),
+    get route() {
+      return isShared() ? own().route : ports.route;
+    },
+  });
+}
+
+/** The port with `changes`. Its other methods, and those of the ports in it, never see a further replica's name. */
+function renamed<T extends object>(port: T, name: string, changes: Partial<T> = {}): T {
+  const target = targetOf(name);
+  const told = (word: unknown): unknown => {
+    if (typeof word === 'object' && word !== null && 'target' in word && word.target === name)
+      return { ...word, target };
+    return word === name ? target : word;
+  };
+  return new Proxy(port, {
+    get(_, key) {
+      if (key in changes) return Reflect.get(changes, key);
+      const part: unknown = Reflect.get(port, key);
+      if (typeof part === 'function') return (...words: unknown[]): unknown => part.apply(port, words.map(told));
+      return isFurther(name) && NAMING.has(key) && part !== undefined ? renamed(part as object, name) : part;
+    },
+  });
+}
+
+/** The ports of the fleet that are asked about a target by its name. */
+const NAMING: ReadonlySet<string | symbol> = new Set<keyof FleetPorts>(['freeze', 'home']);

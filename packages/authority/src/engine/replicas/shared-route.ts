@@ -1,0 +1,90 @@
+import { absent, type Evidence, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import type { RouteContract } from '@idunn/release';
+import { isFurther, targetOf } from '../../model/replica-name.ts';
+import type { RouteMember, RouteObservation, RoutePort, Staged } from '../../ports/route-port.ts';
+
+/** The router chooses who answers, so a replica asks up to so many times for each member. */
+const LOOKS_PER_MEMBER = 4;
+
+/** What the replicas of one target know of each other. */
+export interface Sharing {
+  /** Runs changes of the route one after the other. */
+  inTurn<T>(change: () => Promise<T>): Promise<T>;
+  /** The name of the replica whose incarnation this is. */
+  ownerOf(incarnation: string): Promise<string>;
+  /** The route of the first replica's plan. */
+  contract(): Promise<RouteContract | null>;
+  isStopping(): boolean;
+}
+
+/**
+ * The route as one replica sees it: it reads only its own members, and what it stages joins those of the others.
+ * So the decisions of a handover need not know of replicas.
+ */
+export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): RoutePort {
+  let last: { readonly stage: string; readonly again: () => Promise<Outcome<Staged>> } | null = null;
+
+  async function pick(members: readonly RouteMember[], own: boolean): Promise<readonly RouteMember[]> {
+    const owners = await Promise.all(members.map(({ incarnation }) => sharing.ownerOf(incarnation)));
+    return members.filter((_, index) => (owners[index] === name) === own);
+  }
+
+  async function stage(asked: RouteContract, own: readonly RouteMember[]): Promise<Outcome<Staged>> {
+    // A replica that restarts on an older release must not bring that release's names or limits back.
+    const contract = (isFurther(name) ? await sharing.contract() : null) ?? asked;
+    const served = await port.read(contract.name);
+    if (served.kind === 'unknown') return refused(refusal('route-unreadable', served.because));
+    const others = served.kind === 'seen' ? await pick(served.value.members, false) : [];
+    const kept = others.map(({ incarnation, activation, backend }) => ({ incarnation, activation, backend }));
+    const staged = await port.stage(targetOf(name), contract, [...kept, ...own]);
+    // A publication whose answer was lost has arrived since the reading, and this stage would undo it.
+    const isStale = staged.ok && served.kind === 'seen' && staged.value.generation !== served.value.generation + 1;
+    return isStale ? refused(refusal('route-unreadable', 'The route changed while it was read.')) : staged;
+  }
+
+  async function publish(staged: Staged): Promise<Outcome<'published'>> {
+    const published = await port.publish(staged);
+    if (published.ok || published.refusal.code !== 'route-stage-unknown' || last?.stage !== staged.stage) {
+      return published;
+    }
+    // The stage of another replica has taken its place.
+    const anew = await last.again();
+    return anew.ok ? port.publish(anew.value) : anew;
+  }
+
+  async function observe(...asked: Parameters<RoutePort['observe']>): Promise<Evidence<RouteObservation>> {
+    const served = await port.read(asked[0]);
+    for (let left = served.kind === 'seen' ? LOOKS_PER_MEMBER * served.value.members.length : 1; ; left -= 1) {
+      const answered = await port.observe(...asked);
+      if (left <= 1 || answered.kind !== 'seen') return answered;
+      if ((await sharing.ownerOf(answered.value.incarnation)) === name) return answered;
+    }
+  }
+
+  return {
+    async read(route) {
+      const served = await port.read(route);
+      return served.kind === 'seen'
+        ? seen({ ...served.value, members: await pick(served.value.members, true) })
+        : served;
+    },
+    stage: (_target, contract, members) =>
+      sharing.inTurn(async () => {
+        const again = (): Promise<Outcome<Staged>> => stage(contract, members);
+        const staged = await again();
+        last = staged.ok ? { stage: staged.value.stage, again } : null;
+        return staged;
+      }),
+    publish: (staged) => sharing.inTurn(() => publish(staged)),
+    observe,
+    // Without state no request has to wait for a handover, and the router counts only from a hold on.
+    hold: async () => ok('held'),
+    release: async () => ok('released'),
+    switchReport: async () => absent,
+    open: (route, incarnation) => port.open(route, incarnation),
+    remove: async (route) =>
+      sharing.isStopping() || !isFurther(name)
+        ? port.remove(route)
+        : refused(refusal('route-unreadable', 'The route cannot be changed, and other replicas still need it.')),
+  };
+}

@@ -1,0 +1,20 @@
+/*
+ * The first replica of a target has the target's records. Each further one has records of its own under `TARGET~N`,
+ * a name that no binding can have. Drivers and people see only the target's name.
+ */
+
+export const replicaName = (target: string, replica: number): string =>
+  replica === 1 ? target : `${target}~${replica}`;
+
+export const isFurther = (name: string): boolean => name.includes('~');
+
+export const targetOf = (name: string): string => (isFurther(name) ? name.slice(0, name.indexOf('~')) : name);
+
+export const replicaIn = (name: string): number => (isFurther(name) ? Number(name.slice(name.indexOf('~') + 1)) : 1);
+
+/** The numbers from 2 to `highest`. */
+export const furtherUpTo = (highest: number): readonly number[] =>
+  Array.from({ length: highest - 1 }, (_, index) => index + 2);
+
+/** The one transaction that a command may begin on a replica. Its id is fixed, so a crash cannot double it (I6). */
+export const orderId = (transaction: string, replica: number): string => `${transaction}-r${replica}`;

@@ -1,0 +1,27 @@
+import type { Outcome } from '@idunn/kernel';
+import type { Deployable } from '../records/replica.ts';
+import type { TargetRecord } from '../records/target.ts';
+import type { TransactionRecord } from '../records/transaction.ts';
+
+export interface FurtherReplica {
+  readonly replica: number;
+  /** `null`: it does not exist. */
+  readonly record: TargetRecord | null;
+  /** The transaction that the command at hand has begun on it. */
+  readonly order: TransactionRecord | null;
+  readonly waitsOn: { readonly what: string; readonly remedy: string } | null;
+}
+
+export type ReplicaOrder =
+  /** `first`: what the first replica runs. */
+  | { readonly kind: 'replicate'; readonly first: Deployable }
+  | { readonly kind: 'restart' | 'remove' }
+  /** Cancels the order that was given. */
+  | { readonly kind: 'cancel' };
+
+/** How a target's command reaches its further replicas. The engine provides it, and no driver. */
+export interface ReplicaPort {
+  read(transaction: string, target: TargetRecord): Promise<readonly FurtherReplica[]>;
+  /** Safe to repeat. */
+  order(transaction: string, replica: number, order: ReplicaOrder): Promise<Outcome<'ordered'>>;
+}

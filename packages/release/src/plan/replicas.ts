@@ -1,0 +1,32 @@
+import { type Outcome, ok } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
+import { refusedFaults } from '../configuration/fault.ts';
+import type { Plan } from '../model/plan.ts';
+
+/** Replicas of one target. */
+export const REPLICA_LIMIT = 32;
+
+/** A plan of one replica has no such field, so that it keeps its digest. */
+export function withReplicas({ binding: { replicas }, document }: BindingDocument, plan: Plan): Outcome<Plan> {
+  const why = whyNotReplicated(plan, replicas);
+  if (why !== null) return refusedFaults([faultAt(document, ['replicas'], 'replicas-unsupported', `replicas: ${why}`)]);
+  return ok(replicas === 1 ? plan : { ...plan, replicas });
+}
+
+/** Why a plan cannot run as `count` replicas; `null` if it can. */
+export function whyNotReplicated(plan: Plan, count: number): string | null {
+  const { state, region, launch, route, rollout } = plan;
+  if (count === 1) return null;
+  if (count > REPLICA_LIMIT) return `a target has at most ${REPLICA_LIMIT} replicas`;
+  if (state !== null) return 'it has [state], which only one process may write';
+  if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
+  if (region !== undefined) return 'a service of a region has one replica';
+  if (launch.manager !== undefined) return 'only the built-in process driver runs several replicas';
+  if (route?.proxy !== undefined) return 'only the built-in router spreads requests over replicas';
+  if (launch.endpoint === null) return null;
+  const { fromPort, toPort } = launch.endpoint;
+  const ports = toPort - fromPort + 1;
+  // Each replica keeps a second port for its next start.
+  return ports < 2 * count ? `${count} replicas need ${2 * count} ports, and [endpoint] has ${ports}` : null;
+}

@@ -1,0 +1,57 @@
+import { commitOf } from '../world/sources.ts';
+import type { World } from '../world/world.ts';
+import type { Violation } from './judged.ts';
+
+/** What was promised from one entry of the ledger on: while a command is at work, and once it has ended. */
+export interface Promised {
+  readonly from: number;
+  readonly atLeast: number;
+  /** The ref that each replica runs in the end; `null` where the command may fail. */
+  readonly refs: readonly string[] | null;
+}
+
+/** The route never has fewer members than promised, each was Ready, and none is stopped while it is one. */
+export function keptServing(world: World, { from, atLeast }: Promised): readonly Violation[] {
+  const found: Violation[] = [];
+  const ready = new Set<string>();
+  let members: readonly string[] = [];
+  world.ledger.entries.forEach((entry, index) => {
+    const broken = (detail: string): void =>
+      void (index >= from && found.push({ of: 'replicas', atMs: entry.atMs, detail }));
+    if (entry.kind === 'ready') ready.add(entry.incarnation);
+    if (entry.kind === 'ended' && entry.asked && members.includes(entry.activation)) {
+      broken(`${entry.activation} was stopped while the route led to it`);
+    }
+    if (entry.kind !== 'routed') return;
+    members = entry.activations;
+    if (members.length < atLeast) broken(`${members.length} members, and ${atLeast} were promised`);
+    const unproven = members.find((id) => !ready.has(world.activations.get(id)?.incarnation ?? ''));
+    if (unproven !== undefined) broken(`${unproven} got requests, and its incarnation was never Ready`);
+  });
+  return found;
+}
+
+/** Exactly the promised replicas run, and the route leads to each and to nobody else. */
+export function converged(world: World, target: string, { refs }: Promised): readonly Violation[] {
+  const living = [...world.processes.values()].filter(({ alive }) => alive);
+  const routed = (world.route(target)?.members ?? []).map(({ activation }) => activation);
+  const runs = living.map(({ activation }) => world.projections.get(activation.incarnation)?.expected.revision ?? '');
+  const differ = (one: readonly string[], other: readonly string[]) =>
+    one.toSorted().join() !== other.toSorted().join();
+  const wrong = [
+    ...(differ(
+      routed,
+      living.map(({ id }) => id),
+    )
+      ? [`${living.length} run, and the route has ${routed.join()}`]
+      : []),
+    ...(refs !== null &&
+    differ(
+      runs,
+      refs.map((ref) => commitOf(target, ref)),
+    )
+      ? [`${runs.map((commit) => world.refs.get(commit)).join()} run, and not ${refs.join()}`]
+      : []),
+  ];
+  return wrong.map((detail) => ({ of: 'replicas', atMs: world.time.nowMs, detail }));
+}

@@ -1,0 +1,70 @@
+import type { Command, TransactionResult } from '@idunn/authority';
+import { ownFaults } from './checkers/check.ts';
+import type { Violation } from './checkers/judged.ts';
+import { converged, keptServing, type Promised } from './checkers/replicas.ts';
+import { CALM, type Scenario } from './scenario.ts';
+import { type Broken, Simulation } from './simulation.ts';
+import type { TargetShape } from './world/sources.ts';
+
+const TARGET = 'app';
+const LOOK_MS = 20;
+const COMMAND_LIMIT_MS = 400_000;
+/** Continuity has brought back what died by then. */
+const SETTLE_MS = 30_000;
+
+type Asked<C = Command> = C extends Command ? Omit<C, 'operationId' | 'target' | 'actor' | 'tenant'> : never;
+
+/** One target with replicas, and an operator who gives one command at a time. */
+export class Scaling {
+  readonly simulation: Simulation;
+  readonly violations: Violation[] = [];
+  #commands = 0;
+
+  constructor(scenario: Partial<Scenario> = {}, broken: Broken = {}, shape: Partial<TargetShape> = {}) {
+    const shapes = { [TARGET]: { stores: 0, routed: true, ...shape } };
+    this.simulation = new Simulation({ ...CALM, seed: 1, deploys: [], shapes, ...scenario }, broken);
+    this.simulation.begin();
+  }
+
+  /** Gives a command, again if the engine dies over it, and answers its transaction. */
+  async give(asked: Asked): Promise<string> {
+    const operationId = `op-${String((this.#commands += 1)).padStart(4, '0')}`;
+    const command = { ...asked, operationId, target: TARGET, actor: 'ada', tenant: 'local' };
+    return this.#until(async () => {
+      const taken = await this.simulation.engine?.submit(command);
+      return taken?.ok === true ? taken.value.transaction : null;
+    });
+  }
+
+  resultOf(transaction: string): Promise<TransactionResult> {
+    return this.#until(async () => (await this.simulation.engine?.transaction(transaction))?.result ?? null);
+  }
+
+  /** Runs a command to its end, and holds the world against what it promises. */
+  async run(asked: Asked, atLeast: number, refs: Promised['refs']): Promise<TransactionResult> {
+    const { simulation } = this;
+    const { world } = simulation;
+    const promised = { from: world.ledger.entries.length, atLeast, refs };
+    const result = await this.resultOf(await this.give(asked));
+    const kept = { ...promised, refs: result.refusal === null ? refs : null };
+    const isQuiet = (): boolean => converged(world, TARGET, kept).length === 0;
+    for (let waitedMs = 0; waitedMs < SETTLE_MS && !isQuiet(); waitedMs += 100) await simulation.pass(100);
+    this.violations.push(...keptServing(world, kept), ...converged(world, TARGET, kept));
+    this.violations.push(...ownFaults({ world, faults: simulation.faults.splice(0) }));
+    return result;
+  }
+
+  /** An engine that dies over a question never answers it, so it is asked anew. */
+  async #until<T>(ask: () => Promise<T | null>): Promise<T> {
+    const answers: T[] = [];
+    for (let waitedMs = 0; waitedMs < COMMAND_LIMIT_MS; waitedMs += LOOK_MS) {
+      void ask().then(
+        (answer) => answer === null || answers.push(answer),
+        () => undefined,
+      );
+      await this.simulation.pass(LOOK_MS);
+      if (answers[0] !== undefined) return answers[0];
+    }
+    throw new Error('the command did not end');
+  }
+}
