@@ -15,7 +15,7 @@ test('a site of files is described by idunn init, served, and changed without a 
   const wrote = await fleet.idunn('init', '--repository', source, '--json');
   assert.equal(wrote.code, 0, wrote.out + wrote.err);
   const { kind, start, target } = JSON.parse(wrote.out) as Record<string, unknown>;
-  assert.deepEqual({ kind, start, target }, { kind: 'static', start: 'overlapping', target: 'site' });
+  assert.deepEqual({ kind, start, target }, { kind: 'static', start: null, target: 'site' });
   commitAll(source, 'Say how the site is deployed');
   await fleet.daemon();
   const first = await fleet.up('site');

@@ -11,9 +11,9 @@ import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { domainDoubts } from '../init/domains.ts';
 import type { Facts } from '../init/facts.ts';
-import type { Guess, Proposal, Store, Wishes } from '../init/model.ts';
+import type { AnyProposal, Guess, Store, Wishes } from '../init/model.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
-import { propose } from '../init/propose.ts';
+import { propose, proposeAny } from '../init/propose.ts';
 import { type BindingResources, bindingText } from '../init/write/binding.ts';
 import { RECIPE, recipeText } from '../init/write/recipe.ts';
 import { type InitReport, renderInit } from '../render/init.ts';
@@ -89,13 +89,16 @@ export interface ProposalPlace {
 /** Checks the files of a proposal, and writes them unless they are only to be printed. */
 export async function writeProposal(
   environment: Environment,
-  proposal: Proposal,
+  proposal: AnyProposal,
   place: ProposalPlace,
   print: boolean,
 ): Promise<Answer<InitReport>> {
   const { directory, facts, fleet, site } = place;
-  const overlaps = proposal.health.kind === 'idunn' || proposal.stores.length === 0;
-  const users = await chooseUsers(site, proposal.target, overlaps);
+  const stores = proposal.kind === 'static' ? [] : proposal.stores;
+  const users =
+    proposal.kind === 'static'
+      ? []
+      : await chooseUsers(site, proposal.target, proposal.health.kind === 'idunn' || stores.length === 0);
   const { text: binding, missing } = bindingText(proposal, facts, { users, ...fleet });
   const recipe = recipeText(proposal, facts.prefix);
   const recipeFile = join(directory, RECIPE);
@@ -103,10 +106,9 @@ export async function writeProposal(
   const files = [
     ...(fleet.text === null ? [] : [{ path: join(fleet.directory, 'fleet.toml'), text: fleet.text }]),
     { path: recipeFile, text: recipe },
-    ...proposal.files.map(({ path, text }) => ({ path: join(directory, path), text })),
     { path: bindingFile, text: binding },
   ];
-  const written = print ? answered(false) : await write(files, proposal, place);
+  const written = print ? answered(false) : await write(files, stores, place);
   if (!written.ok) return written;
   const created = site !== null && written.value ? await createUsers(site, proposal.target) : written;
   if (!created.ok) return created;
@@ -134,7 +136,7 @@ export async function writeProposal(
     ],
     guesses: [...proposal.guesses, ...(users.length === 0 ? [] : [runsAs(users)])],
     faults,
-    state: proposal.stores.length === 0 ? null : fleet.stateRoot,
+    state: stores.length === 0 ? null : fleet.stateRoot,
     next: await nextWords(
       environment,
       directory,
@@ -161,8 +163,8 @@ const wishesOf = (words: readonly string[], { target, health, tcp, state, embedd
 });
 
 /** Somebody at a terminal is asked once, and only when the repository does not show it. */
-async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wishes): Promise<Answer<Proposal>> {
-  const proposed = propose(facts, wishes);
+async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wishes): Promise<Answer<AnyProposal>> {
+  const proposed = proposeAny(facts, wishes);
   if (proposed.ok || wishes.start.length > 0) return proposed;
   const said = await environment.ask(
     'Nothing here shows how the program is started. Type the command, with {port} for the port\n(for example: ' +
@@ -178,7 +180,7 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
 /** Never over what is there: the first file that exists refuses all of them. */
 async function write(
   files: InitReport['files'],
-  { stores }: Proposal,
+  stores: readonly Store[],
   { directory, owner, isAdopted, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
   for (const { path } of files) {
@@ -228,7 +230,7 @@ async function nextWords(
   environment: Environment,
   directory: string,
   paths: readonly string[],
-  { target }: Proposal,
+  { target }: AnyProposal,
   fleet: FleetPlacement,
   push: boolean,
 ): Promise<string[]> {

@@ -17,6 +17,7 @@ const OUTPUT_BYTES = 64 * 1024 * 1024;
 const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
 const MANIFESTS =
   /(?:^|\/)(?:package\.json|pyproject\.toml|requirements\.txt|go\.mod|pom\.xml|build\.gradle(?:\.kts)?|Procfile)$/;
+const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
 const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|sh)$/;
 const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;
 /** What steps and start scripts of common kinds are run by. */
@@ -33,6 +34,7 @@ const PROGRAMS = [
   'ruby',
   'perl',
   'php',
+  'hugo',
   'deno',
   'bun',
   'sh',
@@ -82,7 +84,8 @@ export async function readFacts(
   const manifests = await readTexts(repository, everything, (file) => WORKSPACE_FILES.test(file));
   const workspace = findWorkspace(prefix, everything, manifests);
   const executables = new Set(executable);
-  const isTelling = (file: string): boolean => MANIFESTS.test(file) || CODE.test(file) || executables.has(file);
+  const isTelling = (file: string): boolean =>
+    MANIFESTS.test(file) || SITE_SETTINGS.test(file) || CODE.test(file) || executables.has(file);
   // The code that opens the database or reads a variable may be in a package of the workspace.
   const shared = workspace === null ? [] : sharedFiles(workspace, prefix, everything);
   return answered({

@@ -34,8 +34,6 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
       because: why,
     });
   };
-  if (launch.kind === 'static')
-    given.push({ name: 'PORT', value: { slot: 'endpoint-port' }, why: 'where serve.mjs listens' });
   for (const variable of variables) {
     const { name, where, fallback, purpose } = variable;
     if (launch.variables.some((one) => one.name === name)) continue;

@@ -158,13 +158,9 @@ const CASES: Readonly<Record<string, Case>> = {
     files: { 'public/index.html': '<p>hello', 'README.md': '# Site' },
     words: ['--target', 'site'],
     kind: 'static',
-    start: 'overlapping',
-    recipe: [
-      /path = "public"/,
-      /path = "deployment\/idunn\/serve\.mjs"\nkind = "file"/,
-      /args = \[\{ slot = "artifact:site" \}\]/,
-    ],
-    binding: [/PORT = \{ slot = "endpoint-port" \}/, /\[interpreter\.node\]/],
+    start: null,
+    recipe: [/path = "public"/, /\[static_release\]\nartifact = "site"\n$/],
+    binding: [/driver = "static-release"\n\n.*\n\[route\]/],
   },
   'a program that is started like this': {
     files: { 'bot/run.py': 'print("hello")\n' },

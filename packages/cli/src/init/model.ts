@@ -86,7 +86,7 @@ export interface ProposedProcess {
 
 /** How the program is built and started, as its kind of repository shows it. */
 export interface ProposedLaunch {
-  readonly kind: 'node' | 'python' | 'go' | 'static' | 'words';
+  readonly kind: 'node' | 'python' | 'go' | 'words';
   readonly name: string;
   readonly steps: readonly BuildStep[];
   readonly artifacts: readonly { readonly id: string; readonly path: string; readonly kind: 'file' | 'directory' }[];
@@ -97,8 +97,6 @@ export interface ProposedLaunch {
   readonly several: string | null;
   /** A package's program, where the repository itself holds none. */
   readonly brought: string | null;
-  /** Files that are written beside the recipe: path from the directory that is looked at, and text. */
-  readonly files: readonly { readonly path: string; readonly text: string }[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
 }
@@ -116,6 +114,14 @@ export interface Proposal extends ProposedLaunch {
   /** The binding says that the program never starts another process. */
   readonly singleProcess: boolean;
 }
+
+/** The same for a static release. */
+export interface ProposedSite extends Pick<Proposal, 'target' | 'steps' | 'artifacts' | 'guesses' | 'doubts'> {
+  readonly kind: 'static';
+  readonly fallback: string | null;
+}
+
+export type AnyProposal = Proposal | ProposedSite;
 
 /** What the person said on the command line, in place of a guess. */
 export interface Wishes {

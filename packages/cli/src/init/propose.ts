@@ -8,17 +8,27 @@ import { guessGo } from './guess/go.ts';
 import { forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
 import { guessJava, guessProcfile } from './guess/java.ts';
 import { launched } from './guess/launched.ts';
-import { manifestFault } from './guess/manifest.ts';
+import { manifestFault, nameOf } from './guess/manifest.ts';
 import { embedsWorkload, guessNode } from './guess/node.ts';
 import { withoutVariables } from './guess/plain-words.ts';
 import { guessProcesses } from './guess/processes.ts';
 import { guessPython } from './guess/python.ts';
+import { astroAdapter } from './guess/site-builders.ts';
 import { guessStores } from './guess/state.ts';
-import { guessStatic } from './guess/static.ts';
+import { guessAstroServer, guessSite } from './guess/static.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
-import type { Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Wishes } from './model.ts';
+import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Wishes } from './model.ts';
 
-/** What the recipe and the binding should say of a repository. Pure; every guess comes with its reason. */
+/** A static release where the repository is a site of files and nothing was asked that only a service has. */
+export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
+  const service = propose(facts, wishes);
+  const { start, stores, health, tcp, embedded } = wishes;
+  if (start.length + stores.length > 0 || health !== null || tcp || embedded) return service;
+  const site = manifestFault(facts) === null ? guessSite(facts, service.ok ? service.value : null) : null;
+  return site === null ? service : answered({ ...site, target: wishes.target ?? targetName(nameOf(facts), facts) });
+}
+
+/** What the recipe and the binding should say of a service. Pure; every guess comes with its reason. */
 export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const launched = launchOf(facts, wishes);
   if (!launched.ok) return launched;
@@ -28,12 +38,11 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const broken = manifestFault(facts);
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
-  const isStatic = launch.kind === 'static';
-  const variables = isStatic ? [] : [...readVariables(facts), ...usuallyRead(launch)];
-  const health = withHost(facts, healthOf(facts, wishes, isStatic));
+  const variables = [...readVariables(facts), ...usuallyRead(launch)];
+  const health = withHost(facts, healthOf(facts, wishes));
   const told = health.value.kind === 'idunn';
   const contract = told ? guessContract(facts) : null;
-  const kept = contract ?? (isStatic ? NOTHING_KEPT : guessStores(facts, variables, target));
+  const kept = contract ?? guessStores(facts, variables, target);
   const stores = wishes.stores.length > 0 ? wishes.stores : kept.stores;
   if (wishes.stores.length === 0) {
     guesses.push(...kept.guesses);
@@ -83,15 +92,19 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
 
 const CORRECT = 'Correct the file, commit it, and run idunn init again.';
 const PLACES = /^(?:port|host|state-)/;
-const NOTHING_KEPT = { stores: [], guesses: [], doubts: [] } as const;
 
 function launchOf(facts: Facts, { start }: Wishes): Answer<ProposedLaunch> {
   if (start.length === 0) {
-    const guesses = [guessNode, guessPython, guessGo, guessProcfile, guessJava, guessStatic];
+    const guesses = [guessAstroServer, guessNode, guessPython, guessGo, guessProcfile, guessJava];
     const found = guesses.reduce<ProposedLaunch | null>((one, guess) => one ?? guess(facts), null);
-    if (found !== null) return answered(preferSite(facts, found));
+    if (found !== null) return answered(found);
     const broken = manifestFault(facts);
     if (broken !== null) return declined('init-unrecognised', broken, CORRECT);
+    const adapter = astroAdapter(facts);
+    if (adapter !== null) {
+      const remedy = 'Use the adapter @astrojs/node in standalone mode, or none for a site of files.';
+      return declined('init-unrecognised', `Astro has the adapter ${adapter}, which builds for another host`, remedy);
+    }
     const below = programsBelow(facts);
     if (below.length > 0) {
       return declined(
@@ -130,10 +143,6 @@ function programsBelow({ texts }: Facts): readonly string[] {
   return [...new Set(directories)];
 }
 
-/** A site builder's package.json is no program of Node's. */
-const preferSite = (facts: Facts, found: ProposedLaunch): ProposedLaunch =>
-  found.kind === 'node' && listens(facts) === null ? (guessStatic(facts) ?? found) : found;
-
 function targetName(name: string, { repository, prefix }: Facts): string {
   const from = [name.replace(/^@[^/]*\//, ''), `${repository}/${prefix}`.replace(/\/+$/, '').split('/').at(-1) ?? ''];
   const names = from.map((one) =>
@@ -160,7 +169,7 @@ function withHost(facts: Facts, health: HealthGuess): HealthGuess {
   return { ...health, value: { ...health.value, host }, guesses: [...health.guesses, guess] };
 }
 
-function healthOf(facts: Facts, wishes: Wishes, isStatic: boolean): HealthGuess {
+function healthOf(facts: Facts, wishes: Wishes): HealthGuess {
   if (wishes.tcp) {
     const speaks = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
     return { value: { kind: 'tcp' }, guesses: [speaks], doubts: [] };
@@ -175,7 +184,6 @@ function healthOf(facts: Facts, wishes: Wishes, isStatic: boolean): HealthGuess 
           because: wishes.embedded ? embedded : `${embedded} imports @idunn/workload`,
         };
   if (wishes.health !== null) return { value: { kind, path: wishes.health }, guesses: [speaks], doubts: [] };
-  if (isStatic) return { value: { kind, path: '/' }, guesses: [], doubts: [] };
   const found = guessHealthPath(facts);
   if (found !== null) {
     const path: Guess = { what: `${found.path} answers 200 while it is healthy`, because: `${found.where} names it` };

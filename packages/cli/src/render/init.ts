@@ -1,5 +1,5 @@
 import type { CheckAnswer } from '../edge/check-files.ts';
-import type { Doubt, Guess, ProposedLaunch } from '../init/model.ts';
+import type { AnyProposal, Doubt, Guess } from '../init/model.ts';
 import { renderFault } from './refusal.ts';
 import { type Style, signsOf } from './style.ts';
 import { plural } from './words.ts';
@@ -7,8 +7,8 @@ import { plural } from './words.ts';
 /** What `idunn init` did and what it rests on. */
 export interface InitReport {
   readonly target: string;
-  readonly kind: ProposedLaunch['kind'];
-  /** How the program would be started; `null` while the files have faults. */
+  readonly kind: AnyProposal['kind'];
+  /** How the program would be started; `null` while the files have faults, and for a static release. */
   readonly start: CheckAnswer['start'];
   /** False when the files were only printed. */
   readonly written: boolean;

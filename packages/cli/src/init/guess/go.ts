@@ -43,7 +43,6 @@ export function guessGo(facts: Facts): ProposedLaunch | null {
     variables: [],
     several: null,
     brought: null,
-    files: [],
     guesses: [
       { what: `go builds ${from} to one file, which is started`, because: `go.mod, and package main in ${first}` },
       ...(beside === null

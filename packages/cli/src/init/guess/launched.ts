@@ -22,7 +22,6 @@ export function launched(facts: Facts, started: Started, because: string): Omit<
     variables,
     several,
     brought: language === 'node' && sources(facts).length === 0 ? brought : null,
-    files: [],
     guesses: [{ what: said(service), because }, ...built.guesses],
     doubts: [...started.doubts, ...built.doubts],
   };

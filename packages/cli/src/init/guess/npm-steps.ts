@@ -14,7 +14,7 @@ export interface GuessedSteps {
 }
 
 /** Dependencies are installed from the lockfile, then built, tested, and stripped of what only the build needs. */
-export function npmSteps(facts: Facts): GuessedSteps {
+export function npmSteps(facts: Facts, sealed: 'packages' | 'output' = 'packages'): GuessedSteps {
   const manifest = manifestOf(facts);
   if (manifest === null) return { steps: [], guesses: [], doubts: [] };
   const steps: BuildStep[] = [];
@@ -29,13 +29,14 @@ export function npmSteps(facts: Facts): GuessedSteps {
   const build = manifest.scripts?.['build'];
   const test = manifest.scripts?.['test'];
   const builds = typeof build === 'string';
-  const tests = typeof test === 'string' && !test.includes('no test specified');
-  const whole = development && (builds || tests || siblings.length > 0);
+  const prunes = sealed === 'packages';
+  const tests = prunes && typeof test === 'string' && !test.includes('no test specified');
+  const whole = development && (!prunes || builds || tests || siblings.length > 0);
   const step = (id: string, argv: BuildStep['argv'], stage: BuildStep['stage'], cwd?: string): void =>
     void steps.push({ id, stage, argv, ...(cwd === undefined ? {} : { cwd }), timeoutMs: BUILD_MS });
   const manager = packageManager(facts);
   if (needs || whole) {
-    const { cache, guess } = npmCache(facts, manager, whole);
+    const { cache, guess } = npmCache(facts, manager, whole && prunes);
     const argv = whole ? manager.whole : manager.serving;
     const more = {
       ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
@@ -74,7 +75,7 @@ export function npmSteps(facts: Facts): GuessedSteps {
   }
   if (builds) script('build', build, 'build');
   if (tests) script('test', test, 'test');
-  if (whole) step('prune', manager.prune, 'build', workspace?.root.path);
+  if (whole && prunes) step('prune', manager.prune, 'build', workspace?.root.path);
   const wanted = manifest.engines?.['node'];
   if (typeof wanted === 'string') {
     guesses.push({ what: `it wants Node ${wanted}`, because: 'engines.node of package.json' });

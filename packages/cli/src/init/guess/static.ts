@@ -1,77 +1,92 @@
-import { type Facts, firstTracked, textOf } from '../facts.ts';
-import type { BuildStep, ProposedLaunch } from '../model.ts';
-import { npmSteps } from './npm-steps.ts';
-import { STATIC_SERVER } from './static-server.ts';
+import { type Facts, firstTracked, isTracked } from '../facts.ts';
+import type { BuildStep, Doubt, ProposedLaunch, ProposedSite } from '../model.ts';
+import { listens } from './health.ts';
+import { launched } from './launched.ts';
+import { manifestOf, nameOf } from './manifest.ts';
+import { type GuessedSteps, npmSteps } from './npm-steps.ts';
+import { astroAdapter, type SiteBuilder, siteBuilder } from './site-builders.ts';
+import { ALONE, type Started } from './started.ts';
 
 const BUILD_MS = 600_000;
 const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
-const SERVER = 'deployment/idunn/serve.mjs';
 
-/** A site of files alone, committed or built. Until Idunn publishes such trees itself, a small server of Node does. */
-export function guessStatic(facts: Facts): ProposedLaunch | null {
-  const built = buildsSite(facts);
+/** A site of files, committed or built. `service` is what the repository would otherwise be taken for. */
+export function guessSite(facts: Facts, service: ProposedLaunch | null): Omit<ProposedSite, 'target'> | null {
+  const builder = siteBuilder(facts);
+  if (service !== null && !onlyBuildsSite(facts, service, builder)) return null;
   const index = firstTracked(facts, ['index.html', ...PLACES.map((place) => `${place}/index.html`)]);
-  if (built === null && index === null) return null;
-  const path = built?.output ?? (index?.includes('/') ? (index.split('/')[0] ?? '.') : '.');
+  if (builder === null && (index === null || astroAdapter(facts) !== null)) return null;
+  const path = builder?.output ?? (index?.includes('/') ? (index.split('/')[0] ?? '.') : '.');
+  const built = builder === null ? { steps: [], guesses: [], doubts: [] } : buildOf(facts, builder);
+  const fallback = builder?.isSinglePage === true ? 'index.html' : null;
   return {
     kind: 'static',
-    name: '',
-    steps: built?.steps ?? [],
-    artifacts: [
-      { id: 'site', path, kind: 'directory' },
-      { id: 'server', path: SERVER, kind: 'file' },
-    ],
-    service: { artifact: 'server', path: null, interpreter: 'node' },
-    args: [{ slot: 'artifact:site' }],
-    variables: [],
-    several: null,
-    brought: null,
-    files: [{ path: SERVER, text: STATIC_SERVER }],
+    steps: built.steps,
+    artifacts: [{ id: 'site', path, kind: 'directory' }],
+    fallback,
     guesses: [
       {
-        what: `it is a site of files, in ${path === '.' ? 'the repository itself' : `${path}/`}`,
-        because: built?.because ?? `${index} is committed`,
+        what: `it is a static release of ${path === '.' ? 'the repository itself' : `${path}/`}, with no process`,
+        because: builder?.because ?? `${index} is committed`,
       },
-      {
-        what: `${SERVER} serves it, a server of its own without dependencies`,
-        because: 'static releases, which need no process, come in a later version of Idunn',
-      },
+      ...built.guesses,
+      ...(fallback === null
+        ? []
+        : [{ what: `${fallback} answers paths without a file`, because: 'Vite builds a single-page app' }]),
     ],
-    doubts:
-      path === '.'
-        ? [
-            {
-              what: 'the whole repository would be served, whatever is committed in it',
-              remedy: 'Move the pages into public/ and run idunn init again, unless everything is public.',
-            },
-          ]
-        : [],
+    doubts: [
+      ...built.doubts,
+      ...(path === '.' ? [ALL_PUBLIC] : []),
+      ...(isTracked(facts, '.gitmodules') ? [SUBMODULES] : []),
+    ],
   };
 }
 
-/** Site builders, and where each leaves its site. */
-const BUILDERS: Readonly<Record<string, string>> = {
-  astro: 'dist',
-  vite: 'dist',
-  '@11ty/eleventy': '_site',
-  vitepress: '.vitepress/dist',
+const ALL_PUBLIC: Doubt = {
+  what: 'the whole repository would be served, whatever is committed in it',
+  remedy: 'Move the pages into public/ and run idunn init again, unless everything is public.',
 };
 
-function buildsSite(facts: Facts): { steps: readonly BuildStep[]; output: string; because: string } | null {
-  const text = textOf(facts, 'package.json');
-  if (text === null) return null;
-  const builder = Object.keys(BUILDERS).find((name) => text.includes(`"${name}"`));
-  const builds = /"build"\s*:/.test(text) && !/"start"\s*:\s*"(?:[A-Z_]+=\S+ )*node /.test(text);
-  if (builder === undefined || !builds) return null;
+const SUBMODULES: Doubt = {
+  what: 'the repository has submodules, such as a theme, and the binding admits none',
+  remedy: 'Add a [[source.submodule]] with path, origin and ref for each: docs/sources.md.',
+};
+
+/** The package.json of a site may name a main file, or start a server for development. */
+function onlyBuildsSite(facts: Facts, { kind, service }: ProposedLaunch, builder: SiteBuilder | null): boolean {
+  if (kind !== 'node' || listens(facts) !== null) return false;
+  const hasStart = manifestOf(facts)?.scripts?.['start'] !== undefined;
+  if (!hasStart) return true;
+  return builder === null
+    ? /^node_modules\/.*\b(?:http-server|serve|sirv|live-server)\b/.test(service.path ?? '')
+    : !/^(?:[A-Z_]+=\S+ )*node /.test(String(manifestOf(facts)?.scripts?.['start']));
+}
+
+/** Only the output is sealed, so nothing is pruned. A site's tests are left out: most need a browser. */
+function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): GuessedSteps {
+  const packages = npmSteps(facts, 'output');
+  const isBuilt = packages.steps.some(({ id }) => id === 'build');
+  const own: BuildStep[] = isBuilt ? [] : [{ id: 'build', stage: 'build', argv, timeoutMs: BUILD_MS }];
+  const runs = own.map(() => ({ what: `step "build" runs ${argv.join(' ')}`, because: `${name} builds the site` }));
   return {
-    steps:
-      facts.workspace !== undefined
-        ? npmSteps(facts).steps.filter(({ id }) => id !== 'prune')
-        : [
-            { id: 'install', stage: 'build', argv: ['npm', 'ci'], timeoutMs: BUILD_MS },
-            { id: 'build', stage: 'build', argv: ['npm', 'run', 'build'], timeoutMs: BUILD_MS },
-          ],
-    output: BUILDERS[builder] ?? 'dist',
-    because: `package.json has a build script and uses ${builder}`,
+    steps: [...packages.steps, ...own],
+    guesses: [...packages.guesses, ...runs, ...guesses],
+    doubts: [...packages.doubts, ...doubts],
   };
+}
+
+/** With its adapter for Node, Astro builds a server. */
+export function guessAstroServer(facts: Facts): ProposedLaunch | null {
+  if (astroAdapter(facts) !== '@astrojs/node' || listens(facts) !== null) return null;
+  const started: Started = {
+    ...ALONE,
+    service: { artifact: 'app', path: 'dist/server/entry.mjs', interpreter: 'node' },
+    args: [],
+    variables: [
+      ['HOST', '{host}'],
+      ['PORT', '{port}'],
+    ],
+    language: 'node',
+  };
+  return { kind: 'node', name: nameOf(facts), ...launched(facts, started, 'Astro has the adapter @astrojs/node') };
 }

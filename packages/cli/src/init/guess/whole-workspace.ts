@@ -9,7 +9,7 @@ import { packageManager } from './package-manager.ts';
  */
 export function withWholeWorkspace(facts: Facts, proposal: Proposal): Proposal {
   const { workspace } = facts;
-  if (workspace === undefined || proposal.kind === 'static') return proposal;
+  if (workspace === undefined) return proposal;
   const { root, member } = workspace;
   if (!proposal.steps.some(({ cwd }) => cwd === root.path)) return proposal;
   const hoists = packageManager(facts).name !== 'pnpm';

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
-import type { Proposal } from '../model.ts';
+import type { AnyProposal, Proposal } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { RECIPE } from './recipe.ts';
 import { comment, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
@@ -27,11 +27,14 @@ export interface BindingResources {
 
 /** The binding of a proposal. Answers also the programs that it needs and that were not found. */
 export function bindingText(
-  proposal: Proposal,
+  proposal: AnyProposal,
   facts: Facts,
   place: BindingResources,
 ): { readonly text: string; readonly missing: readonly string[] } {
-  const { target, steps, service, stores, variables, open, capabilities } = proposal;
+  const { target, steps } = proposal;
+  const service = proposal.kind === 'static' ? null : proposal;
+  const { stores = [], variables = [], open = [], capabilities = [] }: Partial<Proposal> = service ?? {};
+  const isStream = service?.health.kind === 'tcp';
   const { domain: domains = [] } = place;
   const missing = new Set<string>();
   const where = (name: string): string => {
@@ -40,7 +43,7 @@ export function bindingText(
     return found ?? `/usr/bin/${name}`;
   };
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))].map((name) => [name, where(name)] as const);
-  const started = [service, ...proposal.processes.map(({ program }) => program)];
+  const started = service === null ? [] : [service.service, ...service.processes.map(({ program }) => program)];
   const interpreters = [
     ...new Set(started.flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat())),
   ];
@@ -98,17 +101,17 @@ export function bindingText(
               ]),
           ...open.map(({ name, where: read }) => `# ${name} = ""  (${read})`),
         ].join('\n'),
-    workloadText(proposal, place),
-    '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
+    service === null ? SITE_WORKLOAD : workloadText(service, place),
+    service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
     [
       '# The stable address that clients connect to.',
       '[route]',
-      ...(proposal.health.kind === 'tcp' ? ['protocol = "tcp"'] : []),
+      ...(isStream ? ['protocol = "tcp"'] : []),
       `listen = { host = "${domains.length === 0 ? (place.host ?? '127.0.0.1') : '0.0.0.0'}", port = ${place.port} }`,
       ...(domains.length === 0 ? [] : [`names = ${listOf(domains)}`, 'redirect = { host = "0.0.0.0", port = 80 }']),
       ...(place.prefix === undefined ? [] : [`prefixes = ${listOf(place.prefix)}`]),
       ...(place.stripPrefix === true ? ['strip_prefix = true'] : []),
-      ...(proposal.health.kind === 'tcp'
+      ...(isStream
         ? []
         : [
             '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then trusted.',
@@ -121,6 +124,12 @@ export function bindingText(
   ]);
   return { text, missing: [...missing] };
 }
+
+const SITE_WORKLOAD = [
+  '# Idunn serves the files behind [route]. For a web server of your own, see docs/static.md.',
+  '[workload]',
+  'driver = "static-release"',
+].join('\n');
 
 function workloadText({ singleProcess }: Proposal, { users: [user, alternate] = [] }: BindingResources): string | null {
   const lines = [

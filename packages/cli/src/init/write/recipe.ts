@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { BuildStep, Packaged, Proposal, ProposedProcess } from '../model.ts';
+import type { AnyProposal, BuildStep, Packaged, Proposal, ProposedProcess, ProposedSite } from '../model.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
 /** Where a recipe is, from the directory of its program. */
@@ -12,8 +12,8 @@ const HEALTH: Readonly<Record<Proposal['health']['kind'], string>> = {
 };
 
 /** The recipe of a proposal, with what each line does. `prefix` is the program's directory, from the tree's top. */
-export function recipeText(proposal: Proposal, prefix: string): string {
-  const { target, steps, artifacts, service, args, health, stores, schema, capabilities, variables } = proposal;
+export function recipeText(proposal: AnyProposal, prefix: string): string {
+  const { target, steps, artifacts } = proposal;
   const at = (path: string): string => posix.join(prefix === '' ? '.' : prefix, path);
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))];
   return paragraphs([
@@ -26,12 +26,29 @@ export function recipeText(proposal: Proposal, prefix: string): string {
       ? null
       : `${comment('Programs that the steps start; the binding says where each is.')}\n` +
         `[runner.build]\nprograms = ${listOf(programs)}`,
-    steps.length === 0 ? comment('No [[step]]: the committed files are started as they are.') : null,
+    steps.length === 0 ? comment('No [[step]]: the committed files are used as they are.') : null,
     ...steps.map((step) => stepText(step, prefix)),
     comment('What is sealed and installed, read-only, after the steps.'),
     ...artifacts.map(
       ({ id, path, kind }) => `[[artifact]]\nid = ${quoted(id)}\npath = ${quoted(at(path))}\nkind = ${quoted(kind)}`,
     ),
+    ...(proposal.kind === 'static' ? [siteText(proposal)] : serviceText(proposal)),
+  ]);
+}
+
+const siteText = ({ fallback }: ProposedSite): string =>
+  [
+    '# No process is started: the files of this artifact are served.',
+    '[static_release]',
+    'artifact = "site"',
+    ...(fallback === null
+      ? []
+      : ['# Answers a browser that opens a path without a file.', `fallback = ${quoted(fallback)}`]),
+  ].join('\n');
+
+function serviceText(proposal: Proposal): readonly (string | null)[] {
+  const { service, args, health, stores, schema, capabilities, variables } = proposal;
+  return [
     [
       '# How it is started. There is no shell: arguments are passed as written.',
       '[service]',
@@ -91,7 +108,7 @@ export function recipeText(proposal: Proposal, prefix: string): string {
           ]),
         ].join('\n'),
     ...capabilities.map(({ name, schema: of }) => `[[capability]]\nname = ${quoted(name)}\nschema = ${quoted(of)}`),
-  ]);
+  ];
 }
 
 const processText = ({ id, program: { path, interpreter, interpreterArgs, module }, args }: ProposedProcess): string =>

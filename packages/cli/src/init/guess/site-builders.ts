@@ -1,0 +1,131 @@
+import { posix } from 'node:path';
+import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
+import type { BuildStep, Doubt, Guess } from '../model.ts';
+import { manifestOf } from './manifest.ts';
+
+/** A site generator that the repository uses. */
+export interface SiteBuilder {
+  readonly name: string;
+  readonly because: string;
+  /** Builds the site where package.json has no build script. */
+  readonly argv: BuildStep['argv'];
+  readonly output: string;
+  /** Every page is made in the browser, so a path without a file gets index.html. */
+  readonly isSinglePage: boolean;
+  readonly guesses: readonly Guess[];
+  readonly doubts: readonly Doubt[];
+}
+
+const configsOf = (name: string): string[] => ['js', 'mjs', 'cjs', 'ts', 'mts'].map((ending) => `${name}.${ending}`);
+const HUGO_CONFIGS = ['hugo', 'config/_default/hugo', 'config', 'config/_default/config'].flatMap((name) =>
+  ['toml', 'yaml', 'yml', 'json'].map((ending) => `${name}.${ending}`),
+);
+
+/** Each generator's configuration, and how that and the command line name its output. */
+const BUILDERS = [
+  { name: 'astro', configs: configsOf('astro.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
+  {
+    name: 'vitepress',
+    configs: configsOf('.vitepress/config'),
+    key: 'outDir',
+    flag: '--outDir',
+    output: '.vitepress/dist',
+  },
+  {
+    name: '@11ty/eleventy',
+    configs: ['.eleventy.js', ...configsOf('eleventy.config')],
+    key: 'output|setOutputDirectory',
+    flag: '--output',
+    output: '_site',
+  },
+  { name: 'hugo', configs: HUGO_CONFIGS, key: 'publish[dD]ir', flag: '--destination|-d', output: 'public' },
+  { name: 'vite', configs: configsOf('vite.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
+] as const;
+
+export function siteBuilder(facts: Facts): SiteBuilder | null {
+  const manifest = manifestOf(facts);
+  const packages = { ...manifest?.dependencies, ...manifest?.devDependencies };
+  const builder = BUILDERS.find(({ name }) => (name === 'hugo' ? isHugo(facts) : Object.hasOwn(packages, name)));
+  if (builder === undefined) return null;
+  const { name } = builder;
+  const file = firstTracked(facts, builder.configs);
+  const config = configText(facts, file);
+  const script = String(manifest?.scripts?.['build'] ?? '');
+  const root = name === 'vite' ? (setting(config, 'root') ?? '.') : '.';
+  // Without a page of its own, Vite builds a library or a framework's server.
+  if (name === 'vite' && !facts.tracked.some((path) => isPageIn(root, path))) return null;
+  if (name === 'astro' && astroAdapter(facts) !== null) return null;
+  const flagged = new RegExp(`\\s(?:${builder.flag})[= ]["']?([^\\s"']+)`).exec(script)?.[1];
+  const named = flagged ?? setting(config, builder.key);
+  const within = name === 'vitepress' ? (/vitepress build ([^\s-]\S*)/.exec(script)?.[1] ?? '.') : root;
+  const output = posix.join(within, named ?? builder.output).replace(/\/$/, '');
+  const isComputed = named === undefined && new RegExp(`\\b(?:${builder.key})\\s*[:(,]`).test(config);
+  const base = setting(config, 'base|pathPrefix')?.replace(/\/$/, '') ?? '';
+  return {
+    name,
+    because: name === 'hugo' ? `${file} is committed` : `package.json depends on ${name}`,
+    argv:
+      name === 'hugo'
+        ? ['hugo']
+        : ['npm', 'exec', '--no', '--', ...(name === '@11ty/eleventy' ? ['eleventy'] : [name, 'build'])],
+    output,
+    isSinglePage:
+      name === 'vite' && setting(config, 'appType') !== 'mpa' && isTracked(facts, posix.join(root, 'index.html')),
+    guesses:
+      named === undefined
+        ? []
+        : [
+            {
+              what: `the build writes to ${output}/`,
+              because: `${flagged === undefined ? file : 'scripts.build'} says so`,
+            },
+          ],
+    doubts: [
+      ...(isComputed
+        ? [{ what: `${file} computes the output directory; ${output}/ is assumed`, remedy: CORRECT }]
+        : []),
+      ...(/^\/./.test(base)
+        ? [
+            {
+              what: `${file} expects the site under ${base}`,
+              remedy: `Serve it there: idunn init --prefix ${base} --strip-prefix.`,
+            },
+          ]
+        : []),
+    ],
+  };
+}
+
+const CORRECT = 'Correct the path of the [[artifact]] in the recipe.';
+
+const isPageIn = (root: string, path: string): boolean =>
+  path.endsWith('.html') && posix.dirname(path) === posix.join(root, '.');
+
+/** Many programs have a config.toml; Hugo's stands beside its content. */
+function isHugo(facts: Facts): boolean {
+  const file = firstTracked(facts, HUGO_CONFIGS);
+  if (file === null) return false;
+  return (
+    file.includes('hugo.') ||
+    (/baseurl/i.test(configText(facts, file)) && facts.tracked.some((path) => path.startsWith('content/')))
+  );
+}
+
+/** The package that makes an Astro project a server; `null` for one that builds only files. */
+export function astroAdapter(facts: Facts): string | null {
+  const config = configText(facts, firstTracked(facts, configsOf('astro.config')));
+  const name = /\badapter\s*:\s*(\w+)/.exec(config)?.[1];
+  if (name === undefined) return null;
+  return new RegExp(`import\\s+${name}\\s+from\\s*["']([^"']+)`).exec(config)?.[1] ?? name;
+}
+
+/** Without the lines that are comments. */
+const configText = (facts: Facts, file: string | null): string =>
+  (textOf(facts, file ?? '') ?? '').replaceAll(/^\s*(?:\/\/|#|\/?\*).*$/gm, '');
+
+/** A text that a configuration gives literally, also as `resolve(__dirname, 'text')`, or bare as YAML does. */
+function setting(config: string, key: string): string | undefined {
+  const literal = `\\s*[:=(]\\s*(?:[\\w.]+\\((?:__dirname|import\\.meta\\.dirname),\\s*)?["'\`]([^"'\`$\\n]+)["'\`]`;
+  const found = new RegExp(`\\b(?:${key})["']?${literal}|^(?:${key}):[ \\t]*([\\w./-]+)`, 'm').exec(config);
+  return found?.[1] ?? found?.[2];
+}
