@@ -135,7 +135,7 @@ driver = "static-release"
 export function compileStatic(recipeText: string, bindingText: string, ...others: string[]): Outcome<AnyPlan> {
   const [asked, bound] = [recipe(recipeText), binding(bindingText)];
   const fleet = fleetOf(bound, ...others.map((text) => binding(text)));
-  const lineage = (path: string): string[] => (path === '/' ? [path] : [path, ...lineage(dirname(path))]);
+  const lineage = (path: string): string[] => (path === '/' ? [''] : [path, ...lineage(dirname(path))]);
   const directories = Object.fromEntries(
     hostQuestions(fleet, bound).directories.map((path) => [path, seen(lineage(path))]),
   );

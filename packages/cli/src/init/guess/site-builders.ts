@@ -123,9 +123,9 @@ export function astroAdapter(facts: Facts): string | null {
 const configText = (facts: Facts, file: string | null): string =>
   (textOf(facts, file ?? '') ?? '').replaceAll(/^\s*(?:\/\/|#|\/?\*).*$/gm, '');
 
-/** A text that a configuration gives literally, also as `resolve(__dirname, 'text')`, or bare as YAML does. */
+/** A text that a configuration gives literally, also as `resolve(__dirname, 'text')`, or bare in Hugo's YAML. */
 function setting(config: string, key: string): string | undefined {
   const literal = `\\s*[:=(]\\s*(?:[\\w.]+\\((?:__dirname|import\\.meta\\.dirname),\\s*)?["'\`]([^"'\`$\\n]+)["'\`]`;
-  const found = new RegExp(`\\b(?:${key})["']?${literal}|^(?:${key}):[ \\t]*([\\w./-]+)`, 'm').exec(config);
+  const found = new RegExp(`\\b(?:${key})["']?${literal}|^(?=publish)(?:${key}):[ \\t]*([\\w./-]+)`, 'm').exec(config);
   return found?.[1] ?? found?.[2];
 }
