@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client, TransactionAnswer } from '@idunn/client';
 import type { Fleet } from '../tests/e2e/lib/fleet.ts';
@@ -10,7 +10,7 @@ import { killAt, STEPS } from './lib/site/kill-at.ts';
 import { newTally, type Site, startVisitors, visit } from './lib/site/visitors.ts';
 import { portOf, withFleet } from './lib/stage.ts';
 
-/** More than are retained, so that directories are deleted under the load too. */
+/** More than are retained, so that only `keep_assets` keeps an old directory. */
 const BUILDS = 4;
 const VISITORS = 20;
 const KILLS_FOR_A_STEP = 8;
@@ -24,6 +24,7 @@ retention = { releases = 2 }
 
 [workload]
 driver = "static-release"
+current_link = "${fleet.work}/current"
 keep_assets = "${keepAssets}"
 carry = { source = "${fleet.work}/config.json", destination = "config.json" }
 `;
@@ -57,13 +58,14 @@ export const proof: Proof = {
       const repository = join(fleet.work, 'site');
       const builds: Build[] = [];
       for (let edition = 1; edition <= BUILDS; edition++) builds.push(await buildEdition(repository, edition));
-      const site: Site = { url: fleet.url, builds, settled: null };
+      const site: Site = { url: fleet.url, builds, linkedPage: join(fleet.work, 'current/site/index.html') };
       const bind = (keepAssets: string): Promise<void> =>
         writeFile(
           join(fleet.directory, 'bindings/site.toml'),
           bindingOf(fleet, repository, builds[0]?.commit ?? '', keepAssets),
         );
-      await rm(join(fleet.directory, 'bindings/ghostlight.toml'));
+      // The site takes the address of the fleet's example service, which is never deployed here.
+      await fleet.bind((text) => text.replace(`port = ${portOf(fleet)}`, 'port = 9'));
       await bind('1d');
       let pid = await fleet.daemon();
 
@@ -76,7 +78,6 @@ export const proof: Proof = {
         if (next === undefined) throw new Error('there is no build to flip to');
         const config = JSON.stringify({ flip: served.length });
         await writeFile(join(fleet.work, 'config.json'), config);
-        site.settled = null;
         const transaction = await submit(fleet.client, kind === 'up' ? next : null);
         await meanwhile?.(transaction);
         const view = await ended(fleet.client, transaction);
@@ -86,7 +87,6 @@ export const proof: Proof = {
         const isServed = page === next.files.get('/index.html') && carried === config;
         if (view.result?.outcome !== 'admitted' || !isServed) wrong.push(`${kind}: ${JSON.stringify(view.result)}`);
         served.push(next);
-        site.settled = next;
         return view;
       }
 

@@ -41,7 +41,7 @@ export async function buildEdition(repository: string, edition: number): Promise
     await mkdir(dirname(join(repository, file)), { recursive: true });
     await writeFile(join(repository, file), text);
   }
-  git(repository, 'init', '--quiet', '--initial-branch=main');
+  if (edition === 1) git(repository, 'init', '--quiet', '--initial-branch=main');
   await promisify(execFile)(process.execPath, [VITE, 'build'], { cwd: repository });
   const dist = join(repository, 'dist');
   const files = new Map<string, string>();

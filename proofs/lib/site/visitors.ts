@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Build } from './app.ts';
 
@@ -11,7 +12,7 @@ export interface Tally {
   readonly failed: string[];
   /** Visits whose page is that of no build, or that got an asset whose bytes are not those of the page's build. */
   readonly mixed: string[];
-  /** Visits that loaded their last asset when another build was known to be served. */
+  /** Visits that asked for their last asset when the link already named another build. */
   straddled: number;
 }
 
@@ -20,8 +21,8 @@ export const newTally = (): Tally => ({ visits: 0, requests: 0, failed: [], mixe
 export interface Site {
   readonly url: string;
   readonly builds: readonly Build[];
-  /** The build that the last finished flip named; `null` during a flip. */
-  settled: Build | null;
+  /** The page behind the current link, on the disk. */
+  readonly linkedPage: string;
 }
 
 /** As a browser does: the page, then what it names, then after `reading` the chunk that the script names. */
@@ -58,19 +59,19 @@ export async function visit(
   };
   const loaded = await assetsOf(page);
   await reading();
-  const isOld = site.settled !== null && site.settled !== build;
+  const isOld = readFileSync(site.linkedPage, 'utf8') !== page;
   if ((await assetsOf(loaded)) !== '' && isOld) tally.straddled += 1;
   if (isMixed) tally.mixed.push(`${path} of ${build?.commit ?? 'no build'}`);
   return build;
 }
 
-/** Visitors who each read for another time, from not at all to a second. Answers how to stop them. */
+/** Visitors who each read for another time, up to a second. Answers how to stop them. */
 export function startVisitors(site: Site, count: number): () => Promise<Tally> {
   const tally = newTally();
   const stop = new AbortController();
   const visitors = Array.from({ length: count }, async (_, index) => {
     const path = index % 2 === 0 ? '/' : `/stories/${index}`;
-    while (!stop.signal.aborted) await visit(site, tally, path, () => pause((1_000 * index) / count));
+    while (!stop.signal.aborted) await visit(site, tally, path, () => pause((1_000 * (index + 1)) / count));
   });
   return async () => {
     stop.abort();

@@ -189,7 +189,7 @@ function healthOf(facts: Facts, wishes: Wishes): HealthGuess {
     const path: Guess = { what: `${found.path} answers 200 while it is healthy`, because: `${found.where} names it` };
     return { value: { kind, path: found.path }, guesses: [speaks, path], doubts: [] };
   }
-  const listening = listens(facts);
+  const listening = listens(facts) ?? astroAdapter(facts);
   return {
     value: { kind, path: '/' },
     guesses: [speaks],

@@ -14,6 +14,7 @@ const SHOP = {
   'apps/api/server.js': SERVER,
   'apps/web/package.json': json({ name: 'web', scripts: { start: 'next start' }, dependencies: { next: '15' } }),
   'apps/site/package.json': json({ name: 'site', scripts: { build: 'vite build' }, devDependencies: { vite: '6' } }),
+  'apps/site/index.html': '',
   'packages/db/package.json': json({ name: 'db', scripts: { build: 'tsc' }, dependencies: { base: '*' } }),
   'packages/db/index.ts': `import { DatabaseSync } from 'node:sqlite';\nnew DatabaseSync(process.env.DATABASE_PATH);`,
   'packages/base/package.json': json({ name: 'base', scripts: { build: 'tsc' }, devDependencies: { db: '*' } }),

@@ -80,10 +80,13 @@ function siteRows(plan: StaticPlanAnswer): [string, string][] {
     carry === null ? null : ['carries', `${carry.source} as ${carry.destination}`],
     fallback === null ? null : ['fallback', `${fallback}, for a page that has no file`],
     ['route', plan.route === null ? `none; point your web server at ${served}` : routeOf(plan.route)],
-    plan.route === null ? null : ['old assets', `served for ${duration(keepAssetsMs)} after a flip`],
+    plan.route === null ? null : ['old assets', `served for ${longTime(keepAssetsMs)} after a flip`],
   ];
   return [...grantRows(plan), ...rows.filter((row) => row !== null)];
 }
+
+const HOUR_MS = 3_600_000;
+const longTime = (ms: number): string => (ms % HOUR_MS === 0 ? `${ms / HOUR_MS} h` : duration(ms));
 
 /** Who brought each artifact of a target that is never built here. */
 export function prebuiltRows(

@@ -53,7 +53,7 @@ export function siteBuilder(facts: Facts): SiteBuilder | null {
   const script = String(manifest?.scripts?.['build'] ?? '');
   const root = name === 'vite' ? (setting(config, 'root') ?? '.') : '.';
   // Without a page of its own, Vite builds a library or a framework's server.
-  if (name === 'vite' && !facts.tracked.some((path) => isPageIn(root, path))) return null;
+  if (name === 'vite' && !config.includes('.html') && !facts.tracked.some((path) => isPageIn(root, path))) return null;
   if (name === 'astro' && astroAdapter(facts) !== null) return null;
   const flagged = new RegExp(`\\s(?:${builder.flag})[= ]["']?([^\\s"']+)`).exec(script)?.[1];
   const named = flagged ?? setting(config, builder.key);
