@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
@@ -38,4 +38,34 @@ test('a site of files is described by idunn init, served, and changed without a 
   await reader;
   assert.equal(second.code, 0, JSON.stringify(second.outcome));
   assert.deepEqual([...seen].toSorted(), ['200 <p>one', '200 <p>two']);
+});
+
+test('the example site is deployed by the binding of its README, from its commit and from an upload', async (t) => {
+  const fleet = await makeFleet(t);
+  const source = join(fleet.work, 'gazette');
+  await cp(new URL('../../examples/gazette', import.meta.url), source, { recursive: true });
+  git(source, 'init', '--quiet', '--initial-branch=main');
+  const commit = commitAll(source, 'The site');
+  const carried = join(fleet.work, 'gazette.json');
+  await writeFile(carried, '{"town":"Uppsala"}');
+  const port = Number(new URL(fleet.url).port) + 19;
+  const binding = (/```toml\n([^]*?)```/.exec(await readFile(join(source, 'README.md'), 'utf8'))?.[1] ?? '')
+    .replace('/srv/git/gazette', source)
+    .replace('FIRST_COMMIT', commit)
+    .replace('/etc/gazette.json', carried)
+    .replace('8080', String(port));
+  const bindingFile = join(fleet.directory, 'bindings/gazette.toml');
+  const get = async (path: string): Promise<string> => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
+  await writeFile(bindingFile, binding);
+  await fleet.daemon();
+  assert.match((await fleet.idunn('plan', 'gazette')).out, /carries +\S+gazette\.json as config\.json/);
+  assert.equal((await fleet.up('gazette')).outcome.outcome, 'admitted');
+  assert.match(await get('/archive/'), /Earlier issues/);
+  assert.equal(await get('/config.json'), '{"town":"Uppsala"}');
+
+  await writeFile(bindingFile, `${binding}[prebuilt]\nupload = true\n`);
+  await writeFile(join(source, 'public/index.html'), '<p>built elsewhere');
+  const uploaded = await fleet.up('gazette', '--ref', commit, '--artifact', `site=${join(source, 'public')}`);
+  assert.equal(uploaded.outcome.outcome, 'admitted', JSON.stringify(uploaded.outcome));
+  assert.equal(await get('/'), '<p>built elsewhere');
 });
