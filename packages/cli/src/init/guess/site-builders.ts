@@ -50,7 +50,8 @@ export function siteBuilder(facts: Facts): SiteBuilder | null {
   const { name } = builder;
   const file = firstTracked(facts, builder.configs);
   const config = configText(facts, file);
-  const script = String(manifest?.scripts?.['build'] ?? '');
+  const build = manifest?.scripts?.['build'];
+  const script = typeof build === 'string' ? build : '';
   const root = name === 'vite' ? (setting(config, 'root') ?? '.') : '.';
   // Without a page of its own, Vite builds a library or a framework's server.
   if (name === 'vite' && !config.includes('.html') && !facts.tracked.some((path) => isPageIn(root, path))) return null;
