@@ -2,6 +2,7 @@ import { certificateIncidents } from '../decisions/checks/certificates.ts';
 import { leansOnOthers, ROUTE_TROUBLES, routeTroubles } from '../decisions/checks/route-troubles.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import { isFurther } from '../model/replica-name.ts';
+import { servedSite } from '../records/target.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
 
@@ -73,8 +74,8 @@ export class RouteWatch {
   async #read(actor: TargetActor): Promise<void> {
     const { target, record } = actor;
     const { ports, library, incidents } = this.#core;
-    const admitted = record?.value.admitted ?? null;
-    const contract = admitted === null ? null : ((await library.plan(admitted.plan))?.route ?? null);
+    const admitted = record === null ? null : (record.value.admitted ?? servedSite(record.value));
+    const contract = admitted === null ? null : ((await library.anyPlan(admitted.plan))?.route ?? null);
     const isPolled = contract !== null && leansOnOthers(contract);
     const served =
       contract === null ? null : await ports.route.read(contract.name).finally(() => this.#poll(actor, isPolled));
