@@ -13,6 +13,7 @@ const { values, positionals } = parseArgs({
 const DEAREST_FIRST = [
   'deploy-under-load',
   'static-flip',
+  'profile',
   'podman',
   'copy-true',
   'region-drain',

@@ -27,6 +27,7 @@ export const subjectName = matching(
   /^(?:profile:)?[a-z0-9][a-z0-9-]{0,62}$/,
   'Expected a target or profile:NAME; a name has up to 63 characters: a-z, 0-9 and -.',
 );
+export const targetOrBatch = (text: string): string => (text.startsWith('batch:') ? text : targetName(text));
 /** Whom a takeover sets aside: an owner, or an activation. */
 export const standingName = matching(
   /^(?:act-[\u0021-\u007e]{1,251}|[a-z0-9][a-z0-9-]{0,62}\/[a-z0-9][a-z0-9-]{0,62})$/,

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
-import { backupPath, replicaCount, targetName } from './arguments.ts';
+import { backupPath, replicaCount, subjectName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
+import { isSeveral, more, parallel } from './program-batch.ts';
 import { type Finish, plain, reason, withTransactionOptions } from './program-options.ts';
 
 /** The commands that scale or end a service, or end a fleet. */
@@ -23,10 +24,17 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
     idunn
       .command('down')
       .description('drain and stop a target until the next up; its state is kept')
-      .argument('<target>', 'a target', targetName),
-  ).action(async (target: string, _options, command: Command) => {
+      .argument('<target-or-profile>', 'a target, or profile:NAME; dependents go first', subjectName)
+      .addArgument(more)
+      .addOption(parallel),
+  ).action(async (first: string, others: string[], _options, command: Command) => {
+    const subjects = [first, ...others];
+    if (isSeveral(subjects)) {
+      const { batchCommand } = await import('./commands/batch.ts');
+      return finish(await batchCommand(environment, 'down', subjects, command.optsWithGlobals()));
+    }
     const { down } = await import('./commands/down.ts');
-    finish(await down(environment, target, command.optsWithGlobals()));
+    finish(await down(environment, first, command.optsWithGlobals()));
   });
   withTransactionOptions(
     idunn

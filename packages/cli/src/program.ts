@@ -11,6 +11,7 @@ import {
   stores,
   subjectName,
   targetName,
+  targetOrBatch,
   urlPath,
   wholeNumber,
 } from './arguments.ts';
@@ -18,6 +19,7 @@ import { artifactOption } from './artifact-option.ts';
 import type { Environment } from './edge/environment.ts';
 import { adoptCommand } from './program-adopt.ts';
 import { backupCommands } from './program-backup.ts';
+import { isBatchId, isSeveral, more, onlyForOne, parallel } from './program-batch.ts';
 import { certificateCommands } from './program-certificate.ts';
 import { downCommands } from './program-down.ts';
 import { jobCommands } from './program-job.ts';
@@ -95,23 +97,39 @@ export function program(environment: Environment, finish: Finish): Command {
   withTransactionOptions(
     idunn
       .command('up')
-      .description('deploy the newest commit that the binding admits, for a target or a profile')
-      .argument('<target-or-profile>', 'a target, or profile:NAME', subjectName)
+      .description('deploy the newest commit that the binding admits, for targets or profiles')
+      .argument('<target-or-profile>', 'a target, or profile:NAME; providers that they lack come first', subjectName)
+      .addArgument(more)
       .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
       .addOption(artifactOption())
       .option('--no-cache', 'run cached steps again, and replace their results')
-      .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref'),
-  ).action(async (target: string, _options, command: Command) => {
-    if (target.startsWith('profile:') && 'artifact' in command.opts()) {
-      command.error('error: --artifact is for one target, not for a profile');
-    }
-    const { up } = await import('./commands/up.ts');
-    finish(await up(environment, target, command.optsWithGlobals()));
-  });
+      .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
+      .addOption(parallel)
+      .addOption(
+        new Option(
+          '--at <time>',
+          'deploy today’s commits later: 02:00, "2027-01-31 23:30", or with an offset',
+        ).conflicts('artifact'),
+      )
+      .option('--time-zone <zone>', 'the zone of --at, such as Europe/Oslo (default: this machine’s)'),
+  ).action(
+    async (first: string, others: string[], { at, timeZone }: { at?: string; timeZone?: string }, command: Command) => {
+      const subjects = [first, ...others];
+      if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
+      if (isSeveral(subjects) || at !== undefined) {
+        onlyForOne(command, 'artifact');
+        const { batchCommand } = await import('./commands/batch.ts');
+        return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
+      }
+      const { up } = await import('./commands/up.ts');
+      finish(await up(environment, first, command.optsWithGlobals()));
+    },
+  );
   idunn
     .command('plan')
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
-    .argument('<target>', 'a target', targetName)
+    .argument('<target-or-profile>', 'a target; of several, or of profile:NAME, the order is printed', subjectName)
+    .addArgument(more)
     .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
     .addOption(
       new Option('--from <directory>', 'plan a commit of this clone, as up does').conflicts(['rollback', 'to']),
@@ -121,17 +139,27 @@ export function program(environment: Environment, finish: Finish): Command {
     .addOption(
       new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),
     )
-    .action(async (target: string, _options, command: Command) => {
+    .action(async (first: string, others: string[], _options, command: Command) => {
+      const subjects = [first, ...others];
+      if (isSeveral(subjects)) {
+        onlyForOne(command, 'artifact', 'rollback', 'to');
+        const { planBatch } = await import('./commands/batch.ts');
+        return finish(await planBatch(environment, subjects, command.optsWithGlobals()));
+      }
       const { plan } = await import('./commands/plan.ts');
-      finish(await plan(environment, target, command.optsWithGlobals()));
+      finish(await plan(environment, first, command.optsWithGlobals()));
     });
   releaseCommands(idunn, environment, finish);
   idunn
     .command('status')
     .description('show the state of the fleet or of one target')
-    .argument('[target]', 'a target', targetName)
+    .argument('[target]', 'a target, or batch:ID', targetOrBatch)
     .option('-w, --watch', 'update the display on every change')
-    .action(async (target: string | undefined, _options, command: Command) => {
+    .action(async (target: string | undefined, { watch }: { watch?: boolean }, command: Command) => {
+      if (isBatchId(target)) {
+        const { aboutBatch } = await import('./commands/batch.ts');
+        return finish(await aboutBatch(environment, watch ? 'watch' : 'show', target, command.optsWithGlobals()));
+      }
       const { status } = await import('./commands/status.ts');
       finish(await status(environment, target, command.optsWithGlobals()));
     });
@@ -207,18 +235,29 @@ export function program(environment: Environment, finish: Finish): Command {
     idunn
       .command('restart')
       .description('start a new process of the admitted release and hand over to it')
-      .argument('<target>', 'a target', targetName),
-  ).action(async (target: string, _options, command: Command) => {
+      .argument('<target-or-profile>', 'a target, or profile:NAME; providers go first', subjectName)
+      .addArgument(more)
+      .addOption(parallel),
+  ).action(async (first: string, others: string[], _options, command: Command) => {
+    const subjects = [first, ...others];
+    if (isSeveral(subjects)) {
+      const { batchCommand } = await import('./commands/batch.ts');
+      return finish(await batchCommand(environment, 'restart', subjects, command.optsWithGlobals()));
+    }
     const { restart } = await import('./commands/restart.ts');
-    finish(await restart(environment, target, command.optsWithGlobals()));
+    finish(await restart(environment, first, command.optsWithGlobals()));
   });
   for (const [kind, what] of [
-    ['cancel', 'cancel a transaction that has not yet fenced the incumbent'],
+    ['cancel', 'cancel a transaction that has not yet fenced the incumbent, or a batch'],
     ['expire', 'time out the current phase now (from warming to route-observed)'],
   ] as const) {
     withTransactionOptions(
-      idunn.command(kind).description(what).argument('<transaction>', 'a transaction id, as idunn status shows it'),
+      idunn.command(kind).description(what).argument('<transaction>', 'its id, as idunn status shows it'),
     ).action(async (transaction: string, _options, command: Command) => {
+      if (kind === 'cancel' && isBatchId(transaction)) {
+        const { aboutBatch } = await import('./commands/batch.ts');
+        return finish(await aboutBatch(environment, kind, transaction, command.optsWithGlobals()));
+      }
       const { withdraw } = await import('./commands/restart.ts');
       finish(await withdraw(environment, kind, transaction, command.optsWithGlobals()));
     });

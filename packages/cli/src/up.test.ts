@@ -230,23 +230,6 @@ test('the live view draws the running phase in place and leaves the done ones', 
   assert.ok(!text.includes('\u001b[36m'), 'NO_COLOR is respected');
 });
 
-test('a profile runs each of its targets; one that is not there is refused with those that are', async (t) => {
-  const fleet = {
-    schema: 'idunn.fleet-view/v1',
-    fleet: 'test',
-    machine: 'local',
-    directory: '/',
-    targets: ['ghostlight'],
-    profiles: { all: ['ghostlight'] },
-    faults: [],
-  };
-  const { environment, asked, err } = await stage(t, { ...deploying(outcome()), 'GET /v1/fleet': fleet });
-  assert.equal(await run(environment(['up', 'profile:all', '--json'])), 0);
-  assert.deepEqual(asked[1]?.body, { kind: 'up', operationId: 'op-1:ghostlight', target: 'ghostlight', ref: null });
-  assert.equal(await run(environment(['up', 'profile:al'])), 3);
-  assert.match(err.join(''), /Did you mean profile:all\?/);
-});
-
 test('a phase that turned back is not shown as reached', async (t) => {
   const turned = [
     { ...where, event: 'phase', phase: 'planned', tookMs: 3, note: null },

@@ -2,9 +2,17 @@ import type { Answer } from './answer.ts';
 import type { AdoptionRequest, AdoptionResults } from './schemas/adoption.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
+import type { BatchAnswer, BatchPlan } from './schemas/batch.ts';
 import type { ArtifactUploaded, BuildAnswer, ExportedBuild } from './schemas/build.ts';
 import type { CertificateAnswer, CertificateList } from './schemas/certificates.ts';
-import type { ArtifactRequest, AuthorizationRequest, CommandRequest, JobRunRequest } from './schemas/command.ts';
+import type {
+  ArtifactRequest,
+  AuthorizationRequest,
+  BatchPlanRequest,
+  BatchRequest,
+  CommandRequest,
+  JobRunRequest,
+} from './schemas/command.ts';
 import type {
   Doctor,
   FleetAnswer,
@@ -79,6 +87,11 @@ export interface Client {
   /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
   releases(target: string): Promise<Answer<Releases>>;
   command(request: CommandRequest): Promise<Answer<OperationReceiptAnswer>>;
+  submitBatch(request: BatchRequest): Promise<Answer<BatchAnswer>>;
+  planBatch(request: BatchPlanRequest): Promise<Answer<BatchPlan>>;
+  /** With `wait`, the answer is held back for a while if the batch still has the version `after`. */
+  batch(id: string, wait?: { after: number; signal: AbortSignal }): Promise<Answer<BatchAnswer>>;
+  cancelBatch(id: string, reason?: string): Promise<Answer<BatchAnswer>>;
   transaction(id: string): Promise<Answer<TransactionAnswer>>;
   history(options: { subject?: string; limit?: number; before?: number }): Promise<Answer<History>>;
   logs(target: string, options: { lines?: number; activation?: string }): Promise<Answer<LogLines>>;
@@ -162,6 +175,13 @@ export function createClient(socket: DaemonAddress): Client {
     anyRollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),
     releases: (target) => get(`/v1/targets/${encodeURIComponent(target)}/releases`),
     command: (request) => post('/v1/commands', request),
+    submitBatch: (request) => post('/v1/batches', request),
+    planBatch: (request) => post('/v1/batches/plan', request),
+    batch(id, wait) {
+      const path = `/v1/batches/${encodeURIComponent(id)}${query({ after: wait?.after })}`;
+      return askJson({ socket, method: 'GET', path, ...(wait && { signal: wait.signal }) });
+    },
+    cancelBatch: (id, reason) => post(`/v1/batches/${encodeURIComponent(id)}/cancel`, { reason }),
     transaction: (id) => get(`/v1/transactions/${encodeURIComponent(id)}`),
     history: (options) => get(`/v1/history${query(options)}`),
     logs: (target, options) => get(`/v1/targets/${encodeURIComponent(target)}/logs${query(options)}`),

@@ -79,6 +79,8 @@ export function apiParts(
   return {
     engine,
     clock: machine.clock,
+    timers: machine.timers,
+    batchSettings: () => fleet.last.fleet.daemon,
     requester: createRequesters({ peerOf, loginOf }),
     async runsAs() {
       const found: Record<string, NonNullable<TargetStatus['runsAs']>> = {};

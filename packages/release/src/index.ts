@@ -83,6 +83,7 @@ export type * from './ports/stage-port.ts';
 export { keepUpload, type UploadedArtifact } from './prebuilt/uploads.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';
+export { resolveTime } from './schedule/due-time.ts';
 export { dueTime, nextTime, type Schedule } from './schedule/schedule.ts';
 export {
   type BuildObservations,

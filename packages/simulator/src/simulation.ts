@@ -1,6 +1,7 @@
 import {
   createEngine,
   type decide,
+  type decideBatch,
   type decideContinuity,
   type EngineApi,
   type EngineEvent,
@@ -67,6 +68,7 @@ export interface Report {
 export interface Broken {
   readonly decide?: typeof decide;
   readonly decideContinuity?: typeof decideContinuity;
+  readonly decideBatch?: typeof decideBatch;
   /** Around what one engine is given. */
   readonly ports?: (ports: EnginePorts) => EnginePorts | FleetPorts;
 }
@@ -307,8 +309,8 @@ export class Simulation implements Struck {
       onFault: (fault: unknown) => this.faults.push(fault),
     };
     const around = this.#broken.ports?.(ports) ?? ports;
-    const { decide, decideContinuity } = this.#broken;
-    const engine = answering(this.world, createEngine(around, options, decide, decideContinuity));
+    const { decide, decideContinuity, decideBatch } = this.#broken;
+    const engine = answering(this.world, createEngine(around, options, decide, decideContinuity, decideBatch));
     this.#rival?.join(world);
     this.#life = life;
     this.engine = engine;

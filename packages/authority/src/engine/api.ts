@@ -8,6 +8,7 @@ import type { EndedRun } from '../records/jobs.ts';
 import type { MigrationView } from '../records/migration.ts';
 import type { Requester } from '../records/requester.ts';
 import type { UpRequest } from '../records/up.ts';
+import type { BatchesApi } from './batches-api.ts';
 import type { MovesApi, RegionTrouble } from './moves-api.ts';
 import type { FlipView, StaticView } from './site-api.ts';
 
@@ -17,6 +18,8 @@ export type Command = Requester & {
   /** The caller's own id for this exact request; a repeat returns the first answer (I12). */
   readonly operationId: string;
   readonly target: string;
+  /** Taken only while the target's record has this generation, 0 without one; otherwise `intake-uncertain`. */
+  readonly ifGeneration?: number;
 } & (
     | Readonly<UpRequest>
     /** A retained release again: the one that `to` names, else the one before the latest. */
@@ -349,6 +352,8 @@ export interface EngineApi {
   /** All that is amiss in the region now, with services or machines. What is not listed any more closes. */
   reportRegion(troubles: readonly RegionTrouble[]): void;
   readonly moves: MovesApi;
+  /** `submitBy`: from now on their commands take this way, so that they meet the checks of any other command. */
+  readonly batches: BatchesApi & { submitBy(submit: EngineApi['submit']): void };
   subscribe(listener: (event: EngineEvent) => void): () => void;
   /** Stops acting after the step at hand; nothing that runs is stopped. */
   stop(): Promise<void>;

@@ -1,4 +1,5 @@
 import { moment, type Outcome, ok } from '@idunn/kernel';
+import { decideBatch as decideBatchStep } from '../decisions/batches/batch.ts';
 import { decide as decideStep } from '../decisions/decide.ts';
 import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
@@ -25,6 +26,7 @@ import type {
   TargetView,
   Withdrawal,
 } from './api.ts';
+import { BatchBook } from './batch-book.ts';
 import { BuildGate, recordCollected, releasesToKeep } from './collect.ts';
 import type { EngineCore } from './core.ts';
 import { type Causes, IncidentBook } from './incident-book.ts';
@@ -61,6 +63,7 @@ export function createEngine(
   options: EngineOptions,
   decide: typeof decideStep = decideStep,
   decideContinuity: typeof decideContinuityStep = decideContinuityStep,
+  decideBatch: typeof decideBatchStep = decideBatchStep,
 ): EngineApi {
   const ports = fleetPortsOf(given, options.machine);
   const journal = new Journal(ports.store);
@@ -98,6 +101,7 @@ export function createEngine(
     }),
     emit: (event) => {
       for (const told of replicas.told(event)) for (const listener of listeners) listener(told);
+      if (event.event === 'outcome') batches.changed(event.target);
     },
     fault: (fault, target) => options.onFault?.(fault, target),
     takenPorts: (except) => [...actors.values()].filter(({ target }) => target !== except).flatMap(portsOf),
@@ -112,6 +116,7 @@ export function createEngine(
       routes.lookAt(actors.get(target));
       sites.lookAt(actors.get(target));
       links.look();
+      batches.changed(target);
       // The observer's admission is what its dependents wait for.
       if (target === options.observerTarget) for (const actor of actors.values()) actor.wake();
       if (stopped) return;
@@ -128,6 +133,7 @@ export function createEngine(
 
   const replicas = new ReplicaBook(core, { actors, actorOf, submit: (command) => api.submit(command) });
   const jobs = new JobBook(core);
+  const batches = new BatchBook(core, (command) => api.submit(command), decideBatch);
   const moves = new MoveBook(core, actorOf);
   const routes = new RouteWatch(core, () => actors.values());
   const sites = new SiteWatch(core);
@@ -237,6 +243,7 @@ export function createEngine(
   const api: EngineApi = {
     async start(): Promise<void> {
       await Promise.all([core.incidents.load(), jobs.load()]);
+      await batches.load();
       const [targets, kept] = await Promise.all([journal.all('target'), journal.all('continuity')]);
       const continuity = new Map(kept.map((held) => [held.value.target, held]));
       const found = targets.map((target) => ({
@@ -251,6 +258,7 @@ export function createEngine(
       const observer = targets.find(({ value }) => value.target === options.observerTarget)?.value.admitted ?? null;
       links.start(observer !== null && observer.runningSince.bootId !== moment(ports.clock).bootId);
       verdicts.start();
+      batches.start();
     },
 
     async submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>> {
@@ -312,6 +320,8 @@ export function createEngine(
 
     moves,
 
+    batches,
+
     subscribe(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);
@@ -325,7 +335,7 @@ export function createEngine(
       sites.stop();
       links.stop();
       verdicts.stop();
-      await Promise.all([stops.stop(), jobs.stop()]);
+      await Promise.all([stops.stop(), jobs.stop(), batches.stop()]);
       await Promise.all([core.incidents.stop(), ...[...actors.values()].map((actor) => actor.settled())]);
     },
   };

@@ -25,6 +25,7 @@ export type Causes = ReadonlyMap<IncidentCode, string>;
 export type IncidentSource =
   | 'adoption'
   | 'backups'
+  | 'batches'
   | 'certificates'
   | 'jobs'
   | 'work'

@@ -51,6 +51,7 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
   if (known !== null) return repeated(known, { ...command, request: requestOf(command) });
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const held = await journal.read('target', command.target);
+    if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
     // Where something is on duty, its transaction decides.
     const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
     const away = home?.kind === 'elsewhere' ? whyNotHome(command.target, home, true) : null;
@@ -216,13 +217,14 @@ async function aheadOf(journal: Journal, target: TargetRecord): Promise<Operatio
     .map(({ value }) => ({ transaction: value.id, actor: value.actor, phase: value.state.phase }));
 }
 
+/** Whoever reaches the operator's socket may repeat what was asked for there: their names tell, they do not part. */
+export const roleOf = (actor: string): string => actor.replace(/^(?:login|user):.*/, 'operator');
+
 /** The first answer to a repeat of exactly this request by exactly this requester; anything else is a conflict. */
 export function repeated(
   { value, generation }: Versioned<OperationRecord>,
   asked: Requester & { readonly target: string; readonly request: OperationRecord['request'] },
 ): Outcome<OperationReceipt> {
-  // Whoever reaches the operator's socket may repeat what was asked for there: their names tell, they do not part.
-  const roleOf = (actor: string): string => actor.replace(/^(?:login|user):.*/, 'operator');
   const told = ({ request, target, actor, tenant }: typeof asked): string =>
     canonicalJson({ ...request, of: target, by: roleOf(actor), tenant });
   if (told(asked) === told(value)) return ok(receiptOf(value, generation, true));

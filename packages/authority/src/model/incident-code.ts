@@ -42,6 +42,7 @@ export const INCIDENT_CODES = [
   'site-flip-unfinished',
   'site-link-unexpected',
   'site-route-disagrees',
+  'schedule-missed',
   'stop-unreadable',
   'store-fault',
   'unrecorded-process',

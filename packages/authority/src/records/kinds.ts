@@ -1,5 +1,6 @@
 import type { RecordKey, RecordKind, Space } from '@idunn/kernel';
 import type { z } from 'zod';
+import { batchSchema } from './batch.ts';
 import { incarnationRecordSchema, planRecordSchema } from './content.ts';
 import { continuitySchema } from './continuity.ts';
 import { incidentSchema } from './incident.ts';
@@ -12,6 +13,7 @@ import { desiredSchema, targetSchema } from './target.ts';
 import { transactionSchema } from './transaction.ts';
 
 const kinds = {
+  batch: { space: 'catalogue', schemas: { 'idunn.batch/v1': batchSchema } },
   desired: { space: 'catalogue', schemas: { 'idunn.desired/v1': desiredSchema } },
   operation: { space: 'catalogue', schemas: { 'idunn.operation/v1': operationSchema } },
   receipts: { space: 'catalogue', schemas: { 'idunn.receipts/v1': receiptsSchema } },

@@ -44,9 +44,10 @@ test('bash completes commands, options, choices and the targets of the fleet', a
   );
   assert.deepEqual(await complete('up', 'pro'), ['profile:all']);
   assert.deepEqual(await complete('up', 'profile', ':', 'a'), ['all'], 'as the shell splits it');
-  assert.deepEqual(await complete('plan', ''), ['ghostlight'], 'profiles only where one may stand');
+  assert.deepEqual(await complete('logs', ''), ['ghostlight'], 'profiles only where one may stand');
   assert.deepEqual(await complete('up', '--timeout', '5', 'g'), ['ghostlight'], 'the value of an option is no target');
-  assert.deepEqual(await complete('up', 'ghostlight', 'g'), [''], 'there is one target only');
+  assert.deepEqual(await complete('logs', 'ghostlight', 'g'), [''], 'there is one target only');
+  assert.deepEqual(await complete('up', 'almanac', 'g'), ['ghostlight'], 'up takes several');
   const flags = await complete('up', 'ghostlight', '--');
   assert.deepEqual(flags.length, new Set(flags).size, 'each option once');
 });

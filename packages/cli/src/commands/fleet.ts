@@ -1,4 +1,4 @@
-import { type CommandRequest, type FleetEnding, fleetIdIn, type Status } from '@idunn/client';
+import { type FleetEnding, fleetIdIn, type Status } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { isRunning, removeFleetFiles } from '../edge/fleet-files.ts';
@@ -11,9 +11,9 @@ import { type Leftover, renderLeftovers } from '../render/removal.ts';
 import { applyChanges } from '../setup/apply.ts';
 import { unitState } from '../setup/look.ts';
 import { removeUnit } from '../setup/removal.ts';
+import { runBatch } from './batch.ts';
 import { confirmName } from './confirm.ts';
 import type { FollowOptions } from './follow.ts';
-import { run } from './up.ts';
 
 export interface EndFleetOptions extends CommonOptions, Pick<FollowOptions, 'plain' | 'reason'> {
   readonly confirm?: string;
@@ -73,10 +73,13 @@ async function fleetDown(context: Context, status: Status, options: EndFleetOpti
     const instead = `idunn drain ${machine} beforehand would have moved them`;
     environment.err.write(`No other machine of the region starts ${own.join(', ')} once down; ${instead}.\n`);
   }
-  for (const { target } of running) {
-    const code = await run(context, { kind: 'down', operationId: environment.freshId('op'), target }, options);
-    if (code !== EXIT.done) return code;
-  }
+  const code = await endTargets(
+    context,
+    'down',
+    running.map(({ target }) => target),
+    options,
+  );
+  if (code !== EXIT.done) return code;
   const ended = await stopPrograms(context, false, options);
   if (typeof ended === 'number') return ended;
   const back = 'idunn daemon --detach starts the daemon again, and idunn up TARGET each target.';
@@ -105,16 +108,8 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept)];
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
-  for (const target of targets) {
-    const request: CommandRequest = {
-      kind: 'remove',
-      operationId: environment.freshId('op'),
-      target,
-      deleteState: false,
-    };
-    const code = await run(context, request, options);
-    if (code !== EXIT.done) return code;
-  }
+  const code = await endTargets(context, 'remove', targets, options);
+  if (code !== EXIT.done) return code;
   const ended = await stopPrograms(context, true, options);
   if (typeof ended === 'number') return ended;
   // The unit starts a copy of Idunn that is deleted next.
@@ -131,6 +126,17 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves });
   else printLines(environment.out, renderLeftovers(head, leaves));
   return EXIT.done;
+}
+
+function endTargets(
+  context: Context,
+  kind: 'down' | 'remove',
+  names: readonly string[],
+  options: EndFleetOptions,
+): Promise<number> {
+  if (names.length === 0) return Promise.resolve(EXIT.done);
+  const targets = names.map((target) => ({ target, ref: null }));
+  return runBatch(context, { kind, title: `fleet ${kind}`, targets }, options);
 }
 
 const OUTLASTING: ReadonlySet<Leftover['what']> = new Set(['state', 'backups', 'steward-freeze']);

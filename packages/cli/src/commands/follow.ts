@@ -1,7 +1,7 @@
 import type { CommandRequest, Followed, OutcomeEvent, OutcomeLine, OutcomeNameAnswer } from '@idunn/client';
 import { type Context } from '../context.ts';
 import { printJson } from '../render/print.ts';
-import { type Reporter, reporterFor } from '../render/reporter.ts';
+import { type Reporter, type ReportKind, reporterFor } from '../render/reporter.ts';
 import { duration } from '../render/words.ts';
 import { shellQuoted } from '../shell.ts';
 import { unmeasured } from './outcome-line.ts';
@@ -18,7 +18,10 @@ export interface FollowOptions {
 }
 
 /** How long a daemon that is gone is asked for again before we stop looking on. */
-const GIVE_UP_MS = 60_000;
+export const GIVE_UP_MS = 60_000;
+
+export const reportKindOf = ({ json, environment }: Context, { plain }: FollowOptions): ReportKind =>
+  json ? 'json' : environment.out.terminal && plain !== true ? 'live' : 'plain';
 
 /** A command that was recorded, and the transaction that it began or is about. */
 export interface Taken {
@@ -36,9 +39,8 @@ export async function followTransaction(
   taken: Taken,
   options: FollowOptions,
 ): Promise<OutcomeNameAnswer> {
-  const { environment, client, json } = context;
+  const { environment, client } = context;
   const { target, transaction } = taken;
-  const kind = json ? 'json' : environment.out.terminal && options.plain !== true ? 'live' : 'plain';
   if (options.detach === true) return leave(context, taken, 'detached');
   const stop = new AbortController();
   let because: Leaving = 'interrupted';
@@ -51,7 +53,7 @@ export async function followTransaction(
     options.timeout === undefined
       ? () => undefined
       : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
-  const reporter = reporterFor(kind, environment, target, transaction, taken.request.kind);
+  const reporter = reporterFor(reportKindOf(context, options), environment, target, transaction, taken.request.kind);
   const giveUp = (): void => leaveFor(context.server?.whyDown() ? 'server-gone' : 'daemon-gone');
   let endGiveUp: (() => void) | null = null;
   try {
@@ -76,7 +78,7 @@ export async function followTransaction(
 const ended = ({ progress }: Reporter, followed: Followed): OutcomeEvent | null =>
   followed.kind === 'lost' ? null : progress.outcome;
 
-type Leaving = 'detached' | 'interrupted' | 'timeout' | 'daemon-gone' | 'server-gone';
+export type Leaving = 'detached' | 'interrupted' | 'timeout' | 'daemon-gone' | 'server-gone';
 
 function leave(
   { environment, json, server }: Context,
@@ -119,7 +121,7 @@ function choiceOf(request: CommandRequest): string {
   return request.kind === 'rollback' && request.to !== null ? ` --to ${request.to}` : '';
 }
 
-function sentenceOf(because: Leaving): string {
+export function sentenceOf(because: Leaving): string {
   switch (because) {
     case 'detached':
       return 'The command is recorded.';

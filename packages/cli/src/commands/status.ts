@@ -30,7 +30,9 @@ async function narrowed(
 ): ReturnType<Context['client']['status']> {
   const answer = await client.status();
   if (!answer.ok) return answer;
-  const found = { ...answer.value, foundBy: located.by };
+  const { batches: open = [], ...rest } = answer.value;
+  const batches = open.filter((batch) => target === undefined || batch.targets.some((one) => one.target === target));
+  const found = { ...rest, ...(batches.length > 0 && { batches }), foundBy: located.by };
   if (target === undefined) return { ok: true, value: found };
   const targets = found.targets.filter((one) => one.target === target);
   const { region, ...local } = found;

@@ -9,6 +9,7 @@ export interface TextOutput {
   write(text: string): void;
   readonly terminal: boolean;
   readonly columns: number;
+  readonly rows?: number | undefined;
 }
 
 /** Everything that the command touches besides files and the daemon. Tests bring their own. */
@@ -41,7 +42,9 @@ export interface Environment {
   secretInput?(prompt: HiddenPrompt, limitBytes: number): Promise<Buffer | null>;
 }
 
-export const sinkOf = (stream: Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'>): TextOutput => ({
+export const sinkOf = (
+  stream: Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'> & { readonly rows?: number },
+): TextOutput => ({
   write: (text) => void stream.write(text),
   get terminal() {
     return stream.isTTY;
@@ -49,6 +52,9 @@ export const sinkOf = (stream: Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'col
   get columns() {
     // A terminal that CI makes, by ssh -tt or docker run -t, has no columns.
     return stream.columns || 120;
+  },
+  get rows() {
+    return stream.rows === 0 ? undefined : stream.rows;
   },
 });
 

@@ -44,7 +44,7 @@ _idunn() {
     "") words="${commands.map(({ name }) => name).join(' ')}"; options="--fleet --json --help --version" ;;
 ${cases.join('\n')}
   esac
-  if [ "$given" -gt 0 ]; then
+  if [ "$given" -gt 0 ] && [ "$list" != __subjects ]; then
     words=""
   elif [ -n "$list" ] && [[ "$current" != -* ]]; then
     words="$words $(idunn "$list" "\${fleet[@]}" 2>/dev/null)"

@@ -89,6 +89,11 @@ function tell(entries: Entries): Told {
     case 'command.accepted':
     case 'continuity.restart':
       return transactionOf(entries);
+    case 'batch.accepted':
+    case 'batch.scheduled':
+    case 'batch.cancelled':
+    case 'batch.ended':
+      return { what: text(body['title']), outcome: text(body['outcome']) || first.kind.slice('batch.'.length) };
     case 'exec.started':
       return { what: commandOf(body), outcome: last === first ? 'running' : exitOf(bodyOf(last)) };
     case 'job.asked':

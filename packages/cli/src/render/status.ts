@@ -1,6 +1,7 @@
 import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
 import { isReasonToLeave } from '../adopt/service.ts';
 import { OBSERVER } from '../observer-target.ts';
+import { renderBatch } from './batch.ts';
 import { jobLine } from './jobs.ts';
 import { migrationText } from './migration.ts';
 import { waitText } from './phases.ts';
@@ -33,6 +34,7 @@ export function renderStatus(status: Status, foundBy: string, nowMs: number, sty
     ...fleetIncidentLines(status, nowMs, style),
     ...(region === undefined ? [] : ['', ...renderRegion(region, told, nowMs, style)]),
     ...ofAway.map((one) => `${style.bad(signsOf(style).no)} ${one.subject}  ${incidentText(one, nowMs, style)}`),
+    ...(status.batches ?? []).flatMap((batch) => ['', ...renderBatch(batch, nowMs, style)]),
     ...targets.flatMap((target) => ['', ...renderTarget(target, nowMs, style)]),
     ...(status.targets.length === 0 && region === undefined
       ? ['', 'No target yet: add a file under bindings in the fleet’s directory.']

@@ -64,6 +64,33 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...withdrawn, kind: z.literal('expire') }),
 ]);
 
+const batchTargets = z
+  .array(z.strictObject({ target: name, ref: z.string().min(1).max(255).nullable(), artifacts }))
+  .min(1)
+  .refine((list) => new Set(list.map(({ target }) => target)).size === list.length, 'each target is named once');
+
+/** One command over several targets. `remove` keeps their state. */
+export const batchRequest = z
+  .strictObject({
+    ...reasonShape,
+    operationId,
+    kind: z.enum(['up', 'restart', 'down', 'remove']),
+    /** What `status` and `history` call it. */
+    title: z.string().regex(/^\P{Cc}{1,200}$/u, 'a title is one line of up to 200 characters'),
+    targets: batchTargets,
+    noCache: choices.noCache,
+    parallel: z.exactOptional(z.int().min(1).max(64)),
+    at: z.exactOptional(z.strictObject({ time: z.string().max(64), timeZone: z.string().max(64) })),
+  })
+  .refine(
+    ({ kind, at, targets }) => at === undefined || (kind === 'up' && targets.every((one) => !one.artifacts)),
+    'only an up without artifacts can be scheduled',
+  );
+
+export const batchPlanRequest = z.strictObject({ targets: batchTargets });
+
+export const batchCancelRequest = z.strictObject(reasonShape);
+
 export const planRequest = z.strictObject({ target: name, ref: z.string().min(1).max(255).nullable(), artifacts });
 
 export const rollbackPlanRequest = z.strictObject({ target: name, to: retained });
@@ -82,6 +109,8 @@ export const rotateKeyRequest = z.strictObject({ target: name, ...reasonShape })
 
 export type CommandRequest = z.infer<typeof commandRequest>;
 export type ArtifactRequest = z.infer<typeof broughtArtifact>;
+export type BatchRequest = z.infer<typeof batchRequest>;
+export type BatchPlanRequest = z.infer<typeof batchPlanRequest>;
 export type PlanRequest = z.infer<typeof planRequest>;
 export type AuthorizationRequest = z.infer<typeof authorizationRequest>;
 export type JobRunRequest = z.infer<typeof jobRunRequest>;

@@ -42,6 +42,8 @@ export const outcomeLine = z.object({
   transaction: z.string().nullable(),
   event: z.literal('outcome'),
   ...transactionResult.shape,
+  /** `skipped`: a target of a batch that got no command. */
+  outcome: z.enum([...transactionResult.shape.outcome.options, 'skipped']),
   durationMs: z.number().nullable(),
   ownMs: z.number().nullable(),
   requests: transactionResult.shape.requests.nullable(),

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { batchAnswer } from './batch.ts';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
 import { jobStatus } from './job.ts';
 import { regionAnswer } from './region.ts';
@@ -213,6 +214,8 @@ export const status = z.object({
   /** Open incidents of the whole fleet; those of a target stand with it. */
   incidents: z.array(incident),
   targets: z.array(targetStatus),
+  /** Those that are scheduled or running; left out where there are none. */
+  batches: z.exactOptional(z.array(batchAnswer)),
   /** Left out on a machine that is in no region. */
   region: z.exactOptional(regionAnswer),
 });

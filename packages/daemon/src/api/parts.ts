@@ -26,7 +26,7 @@ import type {
   Verify,
   Version,
 } from '@idunn/client';
-import type { Clock, HistoryEntry, Outcome } from '@idunn/kernel';
+import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
 import type { AnyPlan, BuildChoices, Plan, SealedRelease, UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
@@ -91,6 +91,9 @@ export interface ApiParts {
   requester(socket: Socket): Promise<string>;
   readonly engine: EngineApi;
   readonly clock: Clock;
+  readonly timers: Timers;
+  /** As the fleet's files were last read. */
+  batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
   /** By target, whom its admitted process runs as where that is not the daemon's own user. */
   runsAs(): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
   version(): Promise<Version>;

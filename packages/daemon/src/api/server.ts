@@ -9,6 +9,8 @@ import {
 } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
+import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
+import { openBatches } from '../batches/view.ts';
 import { execRoutes } from '../exec/routes.ts';
 import { OBSERVER_TARGET } from '../ground.ts';
 import { adoptionRoute } from './adoption-route.ts';
@@ -85,6 +87,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     if (!checked.ok) return send(reply, checked);
     const gone = new AbortController();
     reply.raw.on('close', () => gone.abort());
+    const needsOthers = 'target' in command ? await whyNotAlone(parts, command, gone.signal) : null;
+    if (needsOthers !== null) return send(reply, needsOthers);
     const receipt =
       command.kind === 'restart'
         ? await submitRestart(parts, command, gone.signal)
@@ -200,6 +204,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   });
   const knowsAtHome: typeof knows = async (target) => atHome(parts, target, await knows(target));
   backupRoutes(server, parts, knows, knowsAtHome);
+  batchRoutes(server, parts, knows);
   certificateRoutes(server, parts, knows);
   adoptionRoute(server, parts, knows);
   planRoutes(server, parts, knows);
@@ -242,6 +247,7 @@ async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
         const adoption = adoptions?.get(view.target);
         return { ...targetStatusOf(view, attended[view.target], runsAs[view.target]), ...(adoption && { adoption }) };
       }),
+    ...(await openBatches(parts.engine.batches)),
     ...(region === null ? {} : { region }),
   };
 }

@@ -130,6 +130,16 @@ export class FakeEngine implements EngineApi {
   get moves(): never {
     throw new Error('this engine is in no region');
   }
+  readonly batches: EngineApi['batches'] = {
+    holderOf: () => Promise.resolve(null),
+    repeat: () => Promise.resolve(null),
+    submit: () => Promise.reject(new Error('this engine takes no batch')),
+    cancel: () => Promise.reject(new Error('this engine takes no batch')),
+    read: () => Promise.resolve(null),
+    open: () => [],
+    submitBy: () => undefined,
+    subscribe: () => () => undefined,
+  };
   reportBackups = (): void => undefined;
   reportCertificates = (): void => undefined;
 
@@ -147,6 +157,8 @@ export class FakeEngine implements EngineApi {
 export function fakeParts(engine: EngineApi): ApiParts {
   return {
     engine,
+    timers: { after: () => () => undefined },
+    batchSettings: () => ({}),
     clock,
     secrets: { list: noSecrets, set: noSecrets, remove: noSecrets, rotateKey: noSecrets },
     pushes: {

@@ -24,7 +24,7 @@ export interface Fleet {
   readonly directories: Directories;
   /** Endpoint ports for bindings that name none. */
   readonly ports: { readonly from: number; readonly to: number };
-  readonly daemon: { readonly queueDepth: number };
+  readonly daemon: { readonly queueDepth: number; readonly parallel?: number; readonly latenessMs?: number };
   /** Who is told of incidents. */
   readonly notify: readonly NotifierFile[];
   /** Who reads repositories for a root daemon, where one is named, and whose local repositories are read. */
@@ -76,7 +76,11 @@ export function assembleFleet(
       root,
       directories,
       ports,
-      daemon: { queueDepth: daemon.queue_depth },
+      daemon: {
+        queueDepth: daemon.queue_depth,
+        ...(daemon.parallel === undefined ? {} : { parallel: daemon.parallel }),
+        ...(daemon.lateness_ms === undefined ? {} : { latenessMs: daemon.lateness_ms }),
+      },
       notify,
       source: { reader: source.reader ?? null, originOwners: source.origin_owners },
       ...(fleet.containers === undefined ? {} : { containers: fleet.containers }),

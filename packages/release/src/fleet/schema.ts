@@ -57,6 +57,10 @@ export const fleetShape = {
     .strictObject({
       /** Commands that may wait behind one target's running transaction. */
       queue_depth: positive(16).default(8),
+      /** Targets of one batch that are at work at once. */
+      parallel: positive(64).optional(),
+      /** How long after its time a scheduled deployment may still begin its handover. */
+      lateness_ms: positive(86_400_000).optional(),
     })
     .default({ queue_depth: 8 }),
   source: z

@@ -2,6 +2,7 @@ import { StoreFault } from '@idunn/kernel';
 import { LostAnswer } from '../ports/life.ts';
 import { absence } from './absence.ts';
 import { apart } from './apart.ts';
+import { batches } from './batches.ts';
 import { claimed } from './claimed.ts';
 import { commands } from './commands.ts';
 import { continuity } from './continuity.ts';
@@ -53,6 +54,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...grants(judged),
   ...nothingLost(judged),
   ...commands(judged.world),
+  ...batches(judged.world),
   ...endings(judged),
   ...staysDown(judged),
   ...claimed(judged),

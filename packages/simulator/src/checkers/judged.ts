@@ -20,6 +20,7 @@ export type Checked =
   | 'apart'
   | 'replicas'
   | 'schema'
+  | 'batch'
   | 'ends'
   | 'leftover'
   | 'fault';

@@ -1,0 +1,122 @@
+import { type Moment, refusal } from '@idunn/kernel';
+import type { BatchEntry, BatchRecord, EntryEnd } from '../../records/batch.ts';
+import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { whyNotWithdrawn } from '../operator/withdrawing.ts';
+import { isLate, isSuperseded, SCHEDULE, servedCommits, wakeInMs, whyLate } from './schedule.ts';
+
+/** Of each entry that `isWatched`: its target's record, and the transaction of its operation id. */
+export interface EntryEvidence {
+  readonly record: TargetRecord | null;
+  readonly transaction: TransactionRecord | null;
+}
+
+export interface BatchEvidence {
+  readonly now: Moment;
+  readonly entries: ReadonlyMap<string, EntryEvidence>;
+}
+
+export type BatchDecision =
+  | { readonly kind: 'persist'; readonly batch: BatchRecord }
+  | { readonly kind: 'submit'; readonly entry: BatchEntry }
+  | { readonly kind: 'cancel'; readonly transaction: string }
+  | { readonly kind: 'rest'; readonly wakeInMs: number | null };
+
+const NOTHING: EntryEvidence = { record: null, transaction: null };
+
+const isRunning = ({ begun, end }: BatchEntry): boolean => begun === true && end === undefined;
+
+export const isWatched = (batch: BatchRecord, entry: BatchEntry): boolean =>
+  isRunning(entry) || entry.missed === true || (batch.schedule !== undefined && entry.end === undefined);
+
+export const endedWell = (end: EntryEnd | undefined): boolean =>
+  end?.outcome === 'admitted' || end?.outcome === 'unchanged' || end?.outcome === 'done';
+
+/** What a batch does next. Every command that it asks for has a derived operation id, and so can be repeated. */
+export function decideBatch(batch: BatchRecord, e: BatchEvidence): BatchDecision {
+  const isDue = e.now.wallMs >= (batch.schedule?.dueMs ?? Number.NEGATIVE_INFINITY);
+  const begun = batch.begunAt === undefined && isDue ? { ...batch, begunAt: e.now } : batch;
+  const next = advance(begun, e);
+  if (next !== batch) return { kind: 'persist', batch: next };
+  const isStopped = batch.cancelled !== undefined || isLate(batch, e.now);
+  for (const entry of batch.entries.filter(isRunning)) {
+    const { record, transaction } = e.entries.get(entry.target) ?? NOTHING;
+    // What is in the queue may be a newer deployment, so a scheduled one waits for its outcome.
+    const isBehind = batch.schedule !== undefined && (record?.queue.length ?? 0) > 0;
+    if (transaction === null && !isBehind) return { kind: 'submit', entry };
+    if (transaction !== null && isStopped && whyNotWithdrawn(transaction, 'cancel') === null) {
+      return { kind: 'cancel', transaction: transaction.id };
+    }
+  }
+  return { kind: 'rest', wakeInMs: wakeInMs(batch, e.now) };
+}
+
+/** Ends what has ended, and begins what may. Answers the same object if nothing changes. */
+function advance(batch: BatchRecord, e: BatchEvidence): BatchRecord {
+  const ends = new Map<string, EntryEnd | undefined>();
+  const settled = batch.entries.map((entry) => {
+    const seen = e.entries.get(entry.target) ?? NOTHING;
+    const end = entry.end === undefined ? endOf(batch, entry, seen, ends, e.now) : null;
+    const next = end === null ? acknowledge(batch, entry, seen) : withEnd(batch, entry, end, seen.record);
+    ends.set(entry.target, next.end);
+    return next;
+  });
+  let room = batch.begunAt === undefined ? 0 : batch.parallel - settled.filter(isRunning).length;
+  const entries = settled.map((entry): BatchEntry => {
+    const isReady = (entry.begun ?? entry.end) === undefined && entry.after.every((one) => endedWell(ends.get(one)));
+    return isReady && room-- > 0 ? { ...entry, begun: true } : entry;
+  });
+  if (batch.endedAt === undefined && entries.every(({ end }) => end !== undefined)) {
+    return { ...batch, entries, endedAt: e.now };
+  }
+  return entries.every((entry, at) => entry === batch.entries[at]) ? batch : { ...batch, entries };
+}
+
+function endOf(
+  batch: BatchRecord,
+  entry: BatchEntry,
+  { record, transaction }: EntryEvidence,
+  ends: ReadonlyMap<string, EntryEnd | undefined>,
+  now: Moment,
+): EntryEnd | null {
+  if (entry.begun === true && transaction !== null) {
+    if (transaction.result === null) return null;
+    const { outcome, refusal: why } = transaction.result;
+    if (outcome === 'cancelled' && transaction.withdrawal?.actor === SCHEDULE) {
+      return { outcome, transaction: transaction.id, refusal: whyLate(batch) };
+    }
+    // The transaction keeps the detail, which may be a whole log.
+    const brief = why === null ? null : refusal(why.code, why.reason.slice(0, 1_000), { remedy: why.remedy });
+    return { outcome, transaction: transaction.id, refusal: brief };
+  }
+  const never = (outcome: EntryEnd['outcome'], why: EntryEnd['refusal']): EntryEnd => ({
+    outcome,
+    transaction: null,
+    refusal: why,
+  });
+  if (batch.cancelled !== undefined) {
+    return never('cancelled', refusal('cancelled-by-operator', `${batch.cancelled.actor} cancelled ${batch.id}.`));
+  }
+  if (isLate(batch, now)) return never('expired', whyLate(batch));
+  const failed = entry.after.find((one) => ends.get(one) !== undefined && !endedWell(ends.get(one)));
+  if (failed !== undefined) {
+    const outcome = ends.get(failed)?.outcome ?? '';
+    return never('skipped', refusal('batch-skipped', `${entry.target} comes after ${failed}, which ended ${outcome}.`));
+  }
+  if (entry.begun === undefined || !isSuperseded(entry, record)) return null;
+  const reason = `${entry.target} was deployed, rolled back or taken down after ${batch.id} was scheduled.`;
+  return never('skipped', refusal('schedule-superseded', reason));
+}
+
+/** Nobody watches a scheduled batch, so whatever it does not deploy is an incident. */
+export function withEnd(batch: BatchRecord, entry: BatchEntry, end: EntryEnd, record: TargetRecord | null): BatchEntry {
+  const isMissed = batch.schedule !== undefined && batch.cancelled === undefined && !endedWell(end);
+  return isMissed ? { ...entry, end, missed: true, served: servedCommits(record) } : { ...entry, end };
+}
+
+/** The incident closes when somebody cancels the batch, or changes what the target serves. */
+function acknowledge(batch: BatchRecord, entry: BatchEntry, { record }: EntryEvidence): BatchEntry {
+  const { missed, ...rest } = entry;
+  if (missed === undefined) return entry;
+  return batch.cancelled !== undefined || servedCommits(record).join() !== entry.served?.join() ? rest : entry;
+}

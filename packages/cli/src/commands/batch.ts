@@ -1,0 +1,156 @@
+import {
+  type Answer,
+  answered,
+  type BatchAnswer,
+  type BatchRequest,
+  type Client,
+  declined,
+  type RefusalAnswer,
+} from '@idunn/client';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { renderBatch, renderBatchPlan, renderScheduled } from '../render/batch.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { nearest } from '../render/words.ts';
+import type { FollowOptions } from './follow.ts';
+import { followBatch, worstExit } from './follow-batch.ts';
+import { type PushOptions, push } from './push.ts';
+import { askUntilAnswered, reject } from './submit.ts';
+
+export interface BatchOptions extends CommonOptions, FollowOptions {
+  readonly operationId?: string;
+  readonly parallel?: number;
+  readonly ref?: string;
+  readonly from?: string;
+  /** `false` with `--no-cache`. */
+  readonly cache?: boolean;
+  readonly at?: string;
+  readonly timeZone?: string;
+}
+
+const PROFILE = 'profile:';
+
+/** `up`, `restart` or `down` of profiles and targets, as one batch. */
+export async function batchCommand(
+  environment: Environment,
+  kind: 'up' | 'restart' | 'down',
+  subjects: readonly string[],
+  options: BatchOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const names = await targetsOf(context.client, subjects);
+  if (!names.ok) return refuse(environment, context.json, names.refusal);
+  // A commit for later must not become the one that a plain `up` takes now.
+  const asked = await withRefs(context, names.value, { ...options, preview: options.at !== undefined });
+  const unpushed = asked.flatMap(({ target, ref }) => (ref.ok ? [] : reject(context, target, ref.refusal)));
+  const targets = asked.flatMap(({ target, ref }) => (ref.ok ? { target, ref: ref.value } : []));
+  if (targets.length === 0 || (unpushed.length > 0 && options.at !== undefined)) return worstExit(unpushed);
+  const title = [kind, ...subjects].join(' ');
+  return worstExit([...unpushed, await runBatch(context, { kind, title, targets }, options)]);
+}
+
+/** Submits the batch and follows it; a repeat of its operation id follows the first one. */
+export async function runBatch(
+  context: Context,
+  { kind, title, targets }: Pick<BatchRequest, 'kind' | 'title' | 'targets'>,
+  options: BatchOptions,
+  /** What a key that may deploy only one target is told. */
+  alone?: RefusalAnswer,
+): Promise<number> {
+  const { environment, client, json, style, server } = context;
+  const { operationId = environment.freshId('op'), reason, parallel, at: time } = options;
+  const request: BatchRequest = {
+    operationId,
+    kind,
+    title: title.slice(0, 200),
+    targets,
+    ...(reason !== undefined && { reason }),
+    ...(parallel !== undefined && { parallel }),
+    ...(options.cache === false && { noCache: true }),
+    ...(time !== undefined && { at: { time, timeZone: options.timeZone ?? ownTimeZone() } }),
+  };
+  const taken = await askUntilAnswered(context, operationId, () => client.submitBatch(request));
+  if (!taken.ok) {
+    const why = taken.refusal.code === 'access-denied' ? (alone ?? taken.refusal) : ofOlderDaemon(taken.refusal);
+    return reject(context, targets.length === 1 ? (targets[0]?.target ?? null) : null, why);
+  }
+  if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options);
+  if (json) printJson(environment, { event: 'batch', ...taken.value });
+  else printLines(environment.out, renderScheduled(taken.value, environment.nowMs(), server?.idunn ?? 'idunn', style));
+  return EXIT.done;
+}
+
+const ofOlderDaemon = (why: RefusalAnswer): RefusalAnswer =>
+  why.reason.startsWith('there is no POST /v1/batches')
+    ? { ...why, reason: 'the daemon is of a version without batches', remedy: 'Run idunn upgrade on its machine.' }
+    : why;
+
+/** A TZ that names no zone leaves it undefined, whatever the type says. */
+const ownTimeZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone || 'UTC';
+
+/** `idunn plan profile:NAME` and `idunn plan A B`: the order, and the commit of each. */
+export async function planBatch(
+  environment: Environment,
+  subjects: readonly string[],
+  options: BatchOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const context = opened.value;
+  const names = await targetsOf(context.client, subjects);
+  if (!names.ok) return refuse(environment, context.json, names.refusal);
+  const targets: BatchRequest['targets'] = [];
+  for (const { target, ref } of await withRefs(context, names.value, { ...options, preview: true })) {
+    if (!ref.ok) return refuse(environment, context.json, ref.refusal);
+    targets.push({ target, ref: ref.value });
+  }
+  return show(context, context.client.planBatch({ targets }), (plan) => renderBatchPlan(plan, context.style));
+}
+
+/** `idunn status BATCH`, with `--watch` to its end, and `idunn cancel BATCH`. */
+export async function aboutBatch(
+  environment: Environment,
+  verb: 'show' | 'watch' | 'cancel',
+  id: string,
+  options: BatchOptions,
+): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, style, json } = opened.value;
+  const render = (batch: BatchAnswer): string[] => renderBatch(batch, environment.nowMs(), style);
+  if (verb === 'show') return show(opened.value, client.batch(id), render);
+  const found = await (verb === 'cancel' ? client.cancelBatch(id, options.reason) : client.batch(id));
+  return found.ok ? followBatch(opened.value, found.value, options) : refuse(environment, json, found.refusal);
+}
+
+async function withRefs(
+  context: Context,
+  targets: readonly string[],
+  { from, ...options }: Partial<PushOptions>,
+): Promise<{ readonly target: string; readonly ref: Answer<string | null> }[]> {
+  const asked = [];
+  for (const target of targets) {
+    const ref = from === undefined ? answered(options.ref ?? null) : await push(context, target, { ...options, from });
+    asked.push({ target, ref });
+  }
+  return asked;
+}
+
+/** Each target once, in the order in which the words name them. */
+async function targetsOf(client: Client, subjects: readonly string[]): Promise<Answer<readonly string[]>> {
+  const fleet = await client.fleet();
+  if (!fleet.ok) return fleet;
+  const profiles = new Map(Object.entries(fleet.value.profiles).map(([name, of]) => [PROFILE + name, of]));
+  const unknown = subjects.find((word) => word.startsWith(PROFILE) && !profiles.has(word))?.slice(PROFILE.length);
+  if (unknown === undefined) return answered([...new Set(subjects.flatMap((word) => profiles.get(word) ?? word))]);
+  const names = Object.keys(fleet.value.profiles);
+  const meant = nearest(unknown, names);
+  return declined(
+    'profile-unknown',
+    `the fleet ${fleet.value.fleet} has no profile ${unknown}`,
+    `${meant === null ? '' : `Did you mean profile:${meant}? `}The fleet has: ${names.join(', ') || 'none'}.`,
+  );
+}

@@ -1,0 +1,97 @@
+import type { BatchAnswer, BatchTarget } from '@idunn/client';
+import { pause } from '@idunn/kernel';
+import type { Context } from '../context.ts';
+import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
+import { type BatchReporter, batchReporter } from '../render/batch-reporter.ts';
+import { printJson } from '../render/print.ts';
+import { awaitCertificates } from './certificate.ts';
+import { type FollowOptions, GIVE_UP_MS, type Leaving, reportKindOf, sentenceOf } from './follow.ts';
+import { unmeasured } from './outcome-line.ts';
+
+const ASK_AGAIN_MS = 250;
+
+export const worstExit = (exits: readonly number[]): number =>
+  exits.includes(EXIT.failed) ? EXIT.failed : Math.max(EXIT.done, ...exits);
+
+function exitOf({ outcome, transaction, refusal }: BatchTarget): number {
+  if (outcome === 'rejected' && transaction === null && refusal !== null) return exitOfRefusal(refusal);
+  return outcome === 'skipped' ? EXIT.refused : exitOfOutcome(outcome ?? 'waiting');
+}
+
+/** Shows a batch until it ends, we are interrupted, or the time is up. Looking away never stops it. */
+export async function followBatch(context: Context, first: BatchAnswer, options: FollowOptions): Promise<number> {
+  const { environment, client, json, server } = context;
+  const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const stop = new AbortController();
+  const leaveFor = (because: Leaving) => (): void => stop.abort(because);
+  const reporter = batchReporter(reportKindOf(context, options), environment, first);
+  if (options.detach === true) stop.abort('detached');
+  const forget = environment.onInterrupt(leaveFor('interrupted'));
+  const endTimeout =
+    options.timeout === undefined ? null : environment.after(options.timeout * 1_000, leaveFor('timeout'));
+  const show = follower(context, reporter, stop.signal);
+  let batch = first;
+  let endGiveUp: (() => void) | null = null;
+  try {
+    await show(batch);
+    while (batch.state !== 'ended' && !stop.signal.aborted) {
+      const next = await client.batch(batch.id, { after: batch.version, signal: stop.signal });
+      if (stop.signal.aborted) break;
+      reporter.lost(next.ok ? null : next.refusal);
+      if (next.ok) {
+        endGiveUp?.();
+        endGiveUp = null;
+        await show((batch = next.value));
+      } else {
+        endGiveUp ??= environment.after(GIVE_UP_MS, leaveFor(server?.whyDown() ? 'server-gone' : 'daemon-gone'));
+        await pause(environment, ASK_AGAIN_MS, stop.signal);
+      }
+    }
+  } finally {
+    stop.abort('interrupted');
+    for (const end of [forget, endTimeout, endGiveUp]) end?.();
+    reporter.end();
+  }
+  const exits = batch.targets.map(exitOf);
+  if (batch.state === 'ended') {
+    for (const one of batch.targets.filter((target) => target.kind === 'up' && exitOf(target) === EXIT.done)) {
+      exits.push(await awaitCertificates(context, one.target, untilMs));
+    }
+  } else if (json) {
+    for (const { target, transaction } of batch.targets.filter(({ state }) => state !== 'ended')) {
+      printJson(
+        environment,
+        unmeasured({ target, transaction, outcome: 'waiting', refusal: null }, environment.nowMs()),
+      );
+    }
+  } else {
+    const idunn = server?.idunn ?? 'idunn';
+    environment.err.write(
+      `${sentenceOf(stop.signal.reason as Leaving)} ${batch.id} continues.\n` +
+        `  look again:  ${idunn} status ${batch.id} --watch\n  withdraw it: ${idunn} cancel ${batch.id}\n`,
+    );
+  }
+  return worstExit(exits);
+}
+
+/** Follows the transaction of each target that has one. A target's outcome is told before its dependents begin. */
+function follower({ client }: Context, reporter: BatchReporter, signal: AbortSignal) {
+  const following = new Map<string, Promise<void>>();
+  const follow = async ({ target, state }: BatchTarget, transaction: string): Promise<void> => {
+    for await (const followed of client.events({ transaction, signal })) {
+      if (followed.kind !== 'lost' && reporter.told(target, followed)) return;
+      // The transactions of a removed target are gone; the batch still has the outcome.
+      if (followed.kind === 'lost' && state === 'ended' && followed.refusal.code === 'transaction-unknown') return;
+    }
+  };
+  return async (batch: BatchAnswer): Promise<void> => {
+    reporter.show(batch);
+    for (const one of batch.targets) {
+      if (one.transaction !== null && !following.has(one.target))
+        following.set(one.target, follow(one, one.transaction));
+      if (one.state !== 'ended') continue;
+      await following.get(one.target);
+      reporter.ended(one);
+    }
+  };
+}

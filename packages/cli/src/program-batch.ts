@@ -1,0 +1,22 @@
+import { Argument, type Command, Option } from 'commander';
+import { subjectName, wholeNumberTo } from './arguments.ts';
+
+export const parallel = new Option(
+  '--parallel <targets>',
+  'of several targets, work on at most this many at once (default: the fleet’s, else 4)',
+).argParser(wholeNumberTo(64));
+
+export const more = new Argument('[more...]', 'further targets or profiles').argParser(
+  (text, before: readonly string[] | undefined) => [...(before ?? []), subjectName(text)],
+);
+
+export const isSeveral = (subjects: readonly string[]): boolean =>
+  subjects.length > 1 || subjects.some((word) => word.startsWith('profile:'));
+
+export const isBatchId = (word: string | undefined): word is string => word?.startsWith('batch:') === true;
+
+/** Ends the command as a usage error if one of these options was given. */
+export function onlyForOne(command: Command, ...options: readonly string[]): void {
+  const given = options.find((name) => name in command.opts());
+  if (given !== undefined) command.error(`error: --${given} is for one target, not for a profile or several`);
+}

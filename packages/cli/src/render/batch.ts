@@ -1,0 +1,133 @@
+import type { BatchAnswer, BatchPlan, BatchTarget } from '@idunn/client';
+import type { TransactionProgress } from './progress.ts';
+import { type Style, signsOf } from './style.ts';
+import { table } from './table.ts';
+import { ago, dateTimeOf, duration, plural, short } from './words.ts';
+
+export const isWell = ({ outcome }: BatchTarget): boolean =>
+  outcome === 'admitted' || outcome === 'unchanged' || outcome === 'done';
+
+const list = (label: string, names: readonly string[]): string =>
+  names.length === 0 ? '' : `${label} ${names.join(', ')}`;
+
+const placeOf = ({ after, neededBy }: Pick<BatchTarget, 'after' | 'neededBy'>): string =>
+  [list('after', after), list('needed by', neededBy)].filter(Boolean).join('; ');
+
+/** The order, a line for each target, and the providers that stay as they are. */
+export const renderOrder = (
+  targets: readonly (Pick<BatchTarget, 'target' | 'after' | 'neededBy'> & { readonly ref: string | null })[],
+  reused: BatchAnswer['reused'],
+  style: Style,
+): string[] =>
+  table([
+    ...targets.map((one) => [`  ${style.bold(one.target)}`, one.ref ?? '', placeOf(one)]),
+    ...reused.map(({ target, neededBy }) => [`  ${target}`, 'stays as it is', list('needed by', neededBy)]),
+  ]).map((line) => line.trimEnd());
+
+export const renderBatchPlan = ({ targets, reused, parallel }: BatchPlan, style: Style): string[] => [
+  `${plural(targets.length, 'target')} in this order, at most ${parallel} at once:`,
+  ...renderOrder(
+    targets.map(({ commit, ...one }) => ({ ...one, ref: commit })),
+    reused,
+    style,
+  ),
+  'Nothing was changed. idunn plan TARGET shows the whole plan of one.',
+];
+
+function dueText({ dueAt, timeZone }: NonNullable<BatchAnswer['schedule']>, nowMs: number): string {
+  const local = `${new Date(dueAt).toLocaleString('sv-SE', { timeZone })} ${timeZone}`;
+  const left = ago(new Date(nowMs).toISOString(), Date.parse(dueAt)).replace(/(.*) ago/, 'in $1');
+  return `${timeZone === 'UTC' ? '' : `${local} = `}${dateTimeOf(dueAt)}${left.startsWith('in ') ? ` (${left})` : ''}`;
+}
+
+export const renderScheduled = (batch: BatchAnswer, nowMs: number, idunn: string, style: Style): string[] =>
+  batch.schedule === undefined
+    ? []
+    : [
+        `${style.bold(batch.title)} is scheduled for ${dueText(batch.schedule, nowMs)}.`,
+        ...renderOrder(batch.targets, batch.reused, style),
+        `No handover begins under a freeze, or after ${dateTimeOf(batch.schedule.latestAt)}.`,
+        'A target that is deployed, rolled back or taken down meanwhile is left as it is.',
+        `  follow it:   ${idunn} status ${batch.id} --watch`,
+        `  withdraw it: ${idunn} cancel ${batch.id}`,
+      ];
+
+export function batchHead(batch: BatchAnswer, nowMs: number, style: Style): string {
+  const { title, id, targets, parallel, schedule, cancelledBy } = batch;
+  const facts = [
+    `${plural(targets.length, 'target')}${targets.length > parallel ? `, ${parallel} at once` : ''}`,
+    ...(schedule === undefined ? [] : [`due ${dueText(schedule, nowMs)}`]),
+    ...(cancelledBy === undefined ? [] : [`cancelled by ${cancelledBy}`]),
+  ];
+  return `${style.bold(title)}  ${style.dim(id)}  ${facts.join('; ')}`;
+}
+
+/** For whom a target that has no transaction waits. */
+export function waitingText({ after, state, ref }: BatchTarget, batch: BatchAnswer): string {
+  if (batch.state === 'scheduled') return [`at ${short(ref ?? '')}`, list('after', after)].filter(Boolean).join(', ');
+  if (state === 'running') return batch.schedule === undefined ? 'being submitted' : 'for the commands in its queue';
+  const ahead = batch.targets.filter((one) => one.state !== 'ended' && after.includes(one.target));
+  return (
+    list(
+      'for',
+      ahead.map(({ target }) => target),
+    ) || 'for its turn'
+  );
+}
+
+/** Sign and name, state, and what there is to say of it. */
+export function targetRow(
+  one: BatchTarget,
+  batch: BatchAnswer,
+  {
+    nowMs,
+    frame,
+    progress,
+  }: { readonly nowMs: number; readonly frame?: number; readonly progress?: TransactionProgress | undefined },
+  style: Style,
+): string[] {
+  const signs = signsOf(style);
+  const row = (sign: string, state: string, detail: string): string[] => [`  ${sign} ${one.target}`, state, detail];
+  if (one.outcome !== null) {
+    const paint = isWell(one) ? style.good : one.outcome === 'skipped' ? style.note : style.bad;
+    const { revision = null, durationMs } = progress?.outcome ?? {};
+    const took = [
+      revision === null ? '' : `at ${short(revision)}`,
+      durationMs === undefined ? '' : `in ${duration(durationMs)}`,
+    ];
+    const detail = one.refusal?.reason.split('\n')[0] ?? took.filter(Boolean).join(' ');
+    return row(paint(isWell(one) ? signs.yes : signs.no), paint(one.outcome), detail);
+  }
+  if (one.transaction === null) {
+    return row(
+      style.dim(signs.wait),
+      batch.state === 'scheduled' ? 'scheduled' : 'waiting',
+      style.dim(waitingText(one, batch)),
+    );
+  }
+  if (frame === undefined) return row(signs.arrow, 'running', one.transaction);
+  const { phases = [], wait = null, step = null } = progress ?? {};
+  const lasting = wait !== null && nowMs - Date.parse(wait.since) >= 1_000 ? `waiting on ${wait.what}` : '';
+  const took = duration(Math.max(0, nowMs - (phases[0]?.atMs ?? nowMs))).padEnd(7);
+  const detail = step === null ? style.note(lasting) : style.dim(`${step.step}: ${step.text}`);
+  const spinner = style.bold(signs.spinner[frame % signs.spinner.length] ?? '');
+  // As wide as the longest phase, so that the columns stand still.
+  return row(spinner, (phases.at(-1)?.phase ?? 'queued').padEnd(19), `${took} ${detail.replaceAll(/\s/g, ' ')}`);
+}
+
+/** A batch as `status` shows it. */
+export const renderBatch = (batch: BatchAnswer, nowMs: number, style: Style): string[] => [
+  batchHead(batch, nowMs, style),
+  style.dim(`  asked by ${batch.actor} ${ago(batch.acceptedAt, nowMs)}${batch.reason ? `: ${batch.reason}` : ''}`),
+  ...table(batch.targets.map((one) => targetRow(one, batch, { nowMs }, style))).map((line) => line.trimEnd()),
+];
+
+export function closingSentence({ title, targets, durationMs }: BatchAnswer, style: Style): string {
+  const counts = [...Map.groupBy(targets, ({ outcome }) => outcome)].map(([outcome, all]) => {
+    const isNamed = !all.every(isWell) && all.length <= 5;
+    return `${all.length} ${outcome}${isNamed ? ` (${all.map(({ target }) => target).join(', ')})` : ''}`;
+  });
+  const sign = targets.every(isWell) ? style.good(signsOf(style).yes) : style.bad(signsOf(style).no);
+  const took = durationMs ? ` after ${duration(durationMs)}` : '';
+  return `${sign} ${style.bold(title)} ended${took}: ${counts.join(', ')}.`;
+}

@@ -1,0 +1,92 @@
+import type { BatchEntry, BatchOrder, DeploymentOrder } from '@idunn/authority';
+import type { BatchPlanRequest, BatchRequest } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { resolveTime } from '@idunn/release';
+import type { ApiParts } from '../api/parts.ts';
+
+const DEFAULT_PARALLEL = 4;
+const DEFAULT_LATENESS_MS = 3_600_000;
+
+export type Ordering = Pick<ApiParts, 'graph' | 'plan' | 'clock' | 'batchSettings'>;
+type Asked = BatchPlanRequest['targets'];
+
+export const parallelOf = (parts: Ordering): number => parts.batchSettings().parallel ?? DEFAULT_PARALLEL;
+
+/** What a request comes to: who goes after whom, with which command, and when. It changes nothing. */
+export async function orderOf(
+  parts: Ordering,
+  request: BatchRequest,
+  signal: AbortSignal,
+): Promise<Outcome<BatchOrder>> {
+  const { kind, title, targets, at, noCache } = request;
+  const common = { title, parallel: request.parallel ?? parallelOf(parts) };
+  if (kind !== 'up') {
+    const order = await parts.graph.orderAdmitted(targets.map(({ target }) => target));
+    const each: BatchEntry['request'] = kind === 'remove' ? { kind, deleteState: false } : { kind };
+    const entries = kind === 'restart' ? order.targets : dependentsFirst(order.targets);
+    const bare = entries.map(({ target, after }) => ({ target, after, neededBy: [], request: each }));
+    return ok({ ...common, reused: [], entries: bare });
+  }
+  const dueMs = at === undefined ? ok(null) : resolveTime(at.time, at.timeZone, parts.clock.wallMs());
+  if (!dueMs.ok) return dueMs;
+  const order: Outcome<Order<{ readonly target: string; readonly commit?: string }>> = await (dueMs.value === null
+    ? parts.graph.orderUp(targets, signal)
+    : pinnedOrder(parts, targets, signal, dueMs.value));
+  if (!order.ok) return order;
+  const named = new Map(targets.map((one) => [one.target, one]));
+  const entries = order.value.targets.map(
+    ({ target, after, neededBy, commit, movesWith }): BatchOrder['entries'][number] => {
+      const { ref = null, artifacts } = named.get(target) ?? {};
+      const choices = { ...(artifacts && { artifacts }), ...(noCache && named.has(target) && { noCache }) };
+      return {
+        target,
+        after,
+        neededBy,
+        request: { kind, ref: commit ?? ref, ...choices, ...(movesWith && { movesWith }) },
+      };
+    },
+  );
+  const latenessMs = parts.batchSettings().latenessMs ?? DEFAULT_LATENESS_MS;
+  const schedule = at &&
+    dueMs.value !== null && { schedule: { dueMs: dueMs.value, timeZone: at.timeZone, latenessMs } };
+  return ok({ ...common, ...schedule, entries, reused: order.value.reused });
+}
+
+const dependentsFirst = (order: DeploymentOrder['targets']): DeploymentOrder['targets'] =>
+  order.toReversed().map((one) => ({
+    ...one,
+    after: order.filter(({ after }) => after.includes(one.target)).map(({ target }) => target),
+  }));
+
+interface Order<More> extends Pick<DeploymentOrder, 'reused'> {
+  readonly targets: readonly (DeploymentOrder['targets'][number] & More)[];
+}
+
+/** The order of exact commits. The named ones are pinned first, so that the order is that of these very commits. */
+export async function pinnedOrder(
+  parts: Ordering,
+  asked: Asked,
+  signal: AbortSignal,
+  dueMs = 0,
+): Promise<Outcome<Order<{ readonly commit: string }>>> {
+  const commits = new Map<string, string>();
+  const pin = async (all: Asked): Promise<Outcome<never> | null> => {
+    for (const { target, ref } of all.filter((one) => !commits.has(one.target))) {
+      const plan = await parts.plan(target, ref, signal);
+      if (!plan.ok) return refused({ ...plan.refusal, reason: `${target}: ${plan.refusal.reason}` });
+      const { commit, authorization } = plan.value.source;
+      if (authorization !== null && Date.parse(authorization.notAfter) <= dueMs) {
+        const reason = `The authorization of ${target} ends before that time, at ${authorization.notAfter}.`;
+        return refused(refusal('schedule-time-invalid', reason, { remedy: 'Sign one that lasts longer.' }));
+      }
+      commits.set(target, commit);
+    }
+    return null;
+  };
+  const pinned = (): Asked => [...commits].map(([target, ref]) => ({ target, ref }));
+  const order = (await pin(asked)) ?? (await parts.graph.orderUp(pinned(), signal));
+  if (!order.ok) return order;
+  const unpinned = await pin(order.value.targets.map(({ target }) => ({ target, ref: null })));
+  const targets = order.value.targets.map((one) => ({ ...one, commit: commits.get(one.target) ?? '' }));
+  return unpinned ?? ok({ targets, reused: order.value.reused });
+}

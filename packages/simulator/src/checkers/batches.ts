@@ -1,0 +1,68 @@
+import type { BatchRecord, TransactionRecord } from '@idunn/authority';
+import type { World } from '../world/world.ts';
+import type { Violation } from './judged.ts';
+
+const WELL: ReadonlySet<string | undefined> = new Set(['admitted', 'unchanged', 'done']);
+
+/**
+ * Holds each batch as it was first stored against the transactions that were stored after it. What the batch says of
+ * its own progress is believed only where it says that it has ended.
+ */
+export function batches(world: World): readonly Violation[] {
+  const asked = new Map<string, BatchRecord>();
+  const latest = new Map<string, BatchRecord>();
+  const transactions = new Map<string, TransactionRecord>();
+  const found: Violation[] = [];
+  const ofBatch = ({ operation }: BatchRecord): TransactionRecord[] =>
+    [...transactions.values()].filter((tx) => tx.operation.startsWith(`${operation}:`));
+
+  function faultsOf(batch: BatchRecord, tx: TransactionRecord, before: TransactionRecord | undefined) {
+    const { schedule, entries, parallel } = batch;
+    const others = ofBatch(batch);
+    const isWell = (target: string): boolean =>
+      others.some((one) => one.target === target && WELL.has(one.result?.outcome));
+    const isLate = schedule !== undefined && tx.since.wallMs > schedule.dueMs + schedule.latenessMs + SLACK_MS;
+    if (before !== undefined)
+      return { 'began its handover too late': isLate && before.state.phase === 'warming' && 'passage' in tx.state };
+    const isNewer = (one: TransactionRecord): boolean =>
+      one.target === tx.target &&
+      one.intakeAt.monotonicMs > batch.at.monotonicMs &&
+      one.request.kind === 'up' &&
+      !others.includes(one) &&
+      (one.result === null || one.result.outcome === 'admitted');
+    return {
+      'went before its providers': entries.find(({ target }) => target === tx.target)?.after.every(isWell) !== true,
+      'was submitted twice': others.some(({ target }) => target === tx.target),
+      'went over the limit': others.filter(({ result }) => result === null).length >= parallel,
+      'went before its time': others.length === 0 && tx.intakeAt.wallMs < (schedule?.dueMs ?? 0),
+      'was submitted after a cancel': latest.get(batch.id)?.cancelled !== undefined,
+      'undid a newer deployment': schedule !== undefined && [...transactions.values()].some(isNewer),
+    };
+  }
+
+  for (const { atMs, mutations } of world.ledger.of('durable')) {
+    for (const { key, next } of mutations.filter((one) => one.next !== null)) {
+      if (key.kind === 'batch') {
+        latest.set(key.id, next as unknown as BatchRecord);
+        if (!asked.has(key.id)) asked.set(key.id, next as unknown as BatchRecord);
+      }
+      if (key.kind !== 'transaction' || asked.size === 0) continue;
+      const tx = next as unknown as TransactionRecord;
+      const batch = [...asked.values()].find(({ operation }) => tx.operation.startsWith(`${operation}:`));
+      for (const [what, isSo] of Object.entries(
+        batch === undefined ? {} : faultsOf(batch, tx, transactions.get(tx.id)),
+      )) {
+        if (isSo) found.push({ of: 'batch', atMs, detail: `${tx.target} ${what}` });
+      }
+      transactions.set(tx.id, tx);
+    }
+  }
+  for (const batch of latest.values()) {
+    const isOver = batch.endedAt !== undefined && ofBatch(batch).every(({ result }) => result !== null);
+    if (!isOver) found.push({ of: 'batch', atMs: world.time.nowMs, detail: `${batch.title} did not end` });
+  }
+  return found;
+}
+
+/** A cancel takes a few turns of the store. */
+const SLACK_MS = 100;
