@@ -25,6 +25,7 @@ import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { metricsOf } from './metrics.ts';
+import { createMigrations } from './migrations.ts';
 import { checkSecrets, createNotifiers } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/keeper.ts';
 import { selfConnection, withConnection } from './observer/self-connection.ts';
@@ -239,6 +240,7 @@ async function engineOver(
     workload: drivers.workload,
     restore: drivers.backup,
     site: drivers.sites.port,
+    migration: createMigrations(ground, drivers),
     channel: openingFirst(
       channelsOf(drivers.channel, drivers.attendant, (activation) => drivers.workload.isAttended(activation)),
       (activation) => drivers.workload.openState(activation),

@@ -392,7 +392,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
 }
 
 /** I11: no mount of a runner shows what the authority keeps, any target's state, or the file of a secret. */
-function hiddenFromSteps({ root, directories, bindings }: Fleet): readonly string[] {
+export function hiddenFromSteps({ root, directories, bindings }: Fleet): readonly string[] {
   const bound = [...bindings.values()].flatMap(({ binding: { state, secret } }) => [
     ...(state === undefined ? [] : [state.root]),
     ...Object.values(secret).flatMap(({ file }) => file ?? []),

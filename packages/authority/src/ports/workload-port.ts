@@ -50,6 +50,8 @@ export interface RehearsalRequest {
   readonly state: StateContract;
   readonly health: HealthContract;
   readonly rehearsal: RehearsalContract;
+  /** A directory whose stores are copied in place of the state's. */
+  readonly copyOf?: string;
 }
 
 export type StopAnswer =

@@ -17,7 +17,7 @@ export const backup = z.object({
   fleet: z.string(),
   target: z.string(),
   /** `replaced`: the copy that a restore keeps of the state that it replaces. */
-  kind: z.enum(['manual', 'scheduled', 'replaced']),
+  kind: z.enum(['manual', 'scheduled', 'replaced', 'migration', 'deployment']),
   takenAt: instant,
   actor: z.string(),
   reason: z.string().nullable(),

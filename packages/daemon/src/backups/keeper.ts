@@ -88,10 +88,10 @@ export class BackupKeeper {
    * This fleet's scheduled backups of a target, newest first. Several fleets may share a directory, and a
    * file that somebody has renamed or copied is theirs.
    */
-  async scheduled(target: string, settings: BackupSettings): Promise<readonly BackupFile[]> {
+  async scheduled(target: string, settings: BackupSettings, kind = 'scheduled'): Promise<readonly BackupFile[]> {
     const isOurs = ({ file, manifest }: BackupFile): boolean =>
       basename(file) === fileNameOf(manifest) &&
-      manifest.kind === 'scheduled' &&
+      manifest.kind === kind &&
       manifest.fleet === this.#ground.fleet.last.fleet.id &&
       manifest.target === target;
     const listed = await this.list(target, settings);
@@ -99,12 +99,18 @@ export class BackupKeeper {
   }
 
   /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim. */
-  async prune(target: string, settings: BackupSettings, newest: string): Promise<void> {
-    const older = (await this.scheduled(target, settings)).filter(({ file }) => file !== newest);
+  async prune(target: string, settings: BackupSettings, newest: string, kind = 'scheduled'): Promise<void> {
+    const older = (await this.scheduled(target, settings, kind)).filter(({ file }) => file !== newest);
     for (const { file } of older.slice(settings.keep - 1)) {
       await unlink(file);
       await this.#record(IDUNN, 'backup.deleted', target, { file });
     }
+  }
+
+  /** A deployment has taken a backup. Those before a change of the schema stay for ever. */
+  async note({ file, bytes, manifest: { target, digest, kind } }: BackupFile): Promise<void> {
+    await this.#record(IDUNN, 'backup.taken', target, { file, bytes, digest });
+    if (kind === 'deployment') await this.prune(target, this.settingsOf(target), file, kind);
   }
 
   /** A target that never served here has the state that its next deployment would have. */

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/authority';
-import { deleteState, removeActivations } from '@idunn/drivers';
+import { deleteState, grantFile, removeActivations } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { hasDynamicUser, removeBuilds } from '@idunn/release';
@@ -48,6 +48,7 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       for (const path of [join(directories.logs, target), ...stops, ...caches]) await removeTree(path);
       await removeCertificates(store, drivers.acme, target);
       await removeTree(join(directories.state, 'pushes', target));
+      await removeTree(grantFile(join(directories.state, 'migrations'), target));
       await keyring.remove(target);
       await ground.secrets.removeAll(target, by);
       for (const kind of DAEMON_KINDS) {

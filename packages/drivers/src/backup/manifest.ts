@@ -15,7 +15,7 @@ export const manifestSchema = z.object({
   fleet: name,
   target: name,
   /** `replaced`: the copy that a restore keeps of the state that it replaces. */
-  kind: z.enum(['manual', 'scheduled', 'replaced']),
+  kind: z.enum(['manual', 'scheduled', 'replaced', 'migration', 'deployment']),
   takenAt: z.iso.datetime(),
   actor: name,
   reason: z.string().nullable(),

@@ -33,6 +33,8 @@ export interface TakeRequest {
   readonly launch: LaunchContract;
   /** A new file in a directory that exists. */
   readonly file: string;
+  /** A state of which no store exists yet is backed up too. */
+  readonly mayBeEmpty?: boolean;
   readonly about: Pick<BackupFacts, 'fleet' | 'target' | 'kind' | 'takenAt' | 'actor' | 'reason' | 'revision'>;
 }
 
@@ -54,7 +56,7 @@ export async function takeBackup(
     const unusable = await beginDraft(request, draft);
     if (unusable !== null) return unwritable(file, unusable);
     if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
-    if (!state.stores.some(({ path }) => existsSync(join(state.root, path)))) {
+    if (request.mayBeEmpty !== true && !state.stores.some(({ path }) => existsSync(join(state.root, path)))) {
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }
     const site = scratch.siteOf(id, signal);

@@ -11,6 +11,8 @@ export interface CopyOrders {
   readonly limitBytes: number;
   /** The copy is to be kept, and no program runs on it: its databases are checked, and all its links stay. */
   readonly isKept?: boolean;
+  /** Nothing is copied: the databases in `from`, which nobody writes, are checked. */
+  readonly checksOnly?: boolean;
   /**
    * Where the program has users of its own: the one that owns the state, whom the copier becomes before it reads. Or
    * `root`, for a state that no user can read; the copier then reads nothing but what it has pinned.

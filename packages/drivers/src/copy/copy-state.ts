@@ -18,6 +18,10 @@ const FLAW_CHARACTERS = 512;
 
 /** Copies the stores of a state that are there; measures all of them, and the disk, before it writes anything. */
 export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
+  if (orders.checksOnly === true) {
+    const because = damageIn(orders.from, orders.stores);
+    return because === null ? { kind: 'copied', bytes: 0 } : { kind: 'failed', because };
+  }
   const { to, limitBytes } = orders;
   const stores = outermost(orders.stores);
   const bytes = stores.reduce((sum, store) => sum + sizeOf(store, orders), 0);

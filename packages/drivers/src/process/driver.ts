@@ -24,7 +24,7 @@ import { observeProcess } from './observe.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { markGone, processFiles } from './process-files.ts';
 import { Rehearsals } from './rehearsal/rehearsals.ts';
-import { clearGroups, groupOf, handleOf, startProgram } from './start.ts';
+import { clearGroups, groupOf, handleOf, type ProcessSite, startProgram } from './start.ts';
 import { stateUsers } from './state-users.ts';
 import { stopTree } from './stop.ts';
 import { readTicket, type Ticket } from './ticket.ts';
@@ -47,6 +47,7 @@ export interface ProcessDriver
     Pick<Joining, 'joined' | 'withoutJoined'> {
   /** The same as `capabilities.provesAllProcessesGone`. */
   readonly endsProvable: boolean;
+  readonly site: ProcessSite;
 }
 
 export function createProcessDriver(options: ProcessDriverOptions): ProcessDriver {
@@ -61,7 +62,7 @@ export function createProcessDriver(options: ProcessDriverOptions): ProcessDrive
 export function createProcessSupervisor(
   options: ProcessDriverOptions,
   ports: () => Ports,
-): Required<Supervisor<ProcessHandle>> {
+): Required<Supervisor<ProcessHandle>> & { readonly site: ProcessSite } {
   const { fleet, roots, clock, timers, rehearsal, killMs = KILL_MS } = options;
   const hierarchies = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8'));
   const from = ownStandpoint(clock.bootId);
@@ -129,6 +130,7 @@ export function createProcessSupervisor(
   }
 
   return {
+    site: { options, machine, digests },
     capabilities: { provesAllProcessesGone: room !== null, canGate: true, survivesReboot: false },
     prepare: async (activation) => makeFifo(filesOf(activation).alive),
     async start(request) {

@@ -30,6 +30,13 @@ export interface ProcessHost {
   readonly prlimit: string | null;
 }
 
+/** What the process driver shares with others that start programs. */
+export interface ProcessSite {
+  readonly options: ProcessDriverOptions;
+  readonly machine: ProcessHost;
+  readonly digests: FileDigests;
+}
+
 export interface StartSite {
   readonly options: ProcessDriverOptions;
   readonly machine: ProcessHost;

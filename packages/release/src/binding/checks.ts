@@ -206,8 +206,10 @@ function checkBackups(document: Document, { state }: Sections<BindingShape>): Co
   if (state === undefined) return [];
   const not = (field: string, message: string): ConfigFault =>
     faultAt(document, ['state', field], 'invalid-value', `state.${field}: ${message}`);
+  const deploys = state.backup_on_deploy === true || state.transition === 'migrate';
   const idle = (['backup_time_zone', 'backup_keep'] as const).filter(
-    (field) => state[field] !== undefined && state.backup_schedule === undefined,
+    (field) =>
+      state[field] !== undefined && state.backup_schedule === undefined && !(field === 'backup_keep' && deploys),
   );
   const isInside = `${state.backup_root}/`.startsWith(`${state.root}/`);
   return [

@@ -3,6 +3,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { bindTogether, type Fleet } from '../fleet/fleet.ts';
+import type { TransitionContract } from '../model/migration.ts';
 import type { LaunchContract, LaunchProgram, Plan } from '../model/plan.ts';
 import { checkEnd, checkPorts } from '../plan/check-holding.ts';
 import { checkSigner, checkStateRoot } from '../plan/check-host.ts';
@@ -66,8 +67,20 @@ export function relocatePlan(relocation: Relocation, host: HostFacts): Outcome<P
     machine,
     source: fleet.id === plan.fleet ? source : { ...source, authorization },
     launch: relocatedLaunch(plan.launch, fleet, bound.binding, host),
+    ...(plan.transition === undefined ? {} : { transition: relocatedTransition(plan.transition, host) }),
     signer: host.signer.value,
   });
+}
+
+/** An interpreter that only a migration uses keeps its digest, and the migration is refused where that differs. */
+function relocatedTransition(transition: TransitionContract, { interpreters }: HostFacts): TransitionContract {
+  const migrations = transition.migrations.map((one) => {
+    const { run } = one;
+    if (run?.program.kind !== 'interpreter' || run.program.origin !== 'host') return one;
+    const found = interpreters[run.program.path];
+    return found?.kind === 'seen' ? { ...one, run: { ...run, program: { ...run.program, digest: found.value } } } : one;
+  });
+  return { ...transition, migrations };
 }
 
 function whyNotRunnable({ launch }: Plan, { interpreters, endsProvable = true }: HostFacts): string | null {

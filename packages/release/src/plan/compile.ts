@@ -76,8 +76,8 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...checkCarry(asked, bound),
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
-    ...checkTransition(asked, bound),
     ...checkRelations(asked, bound),
+    ...checkTransition(asked, bound, hostFacts),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),
   ];
   if (faults.length > 0) return refusedFaults(faults);

@@ -54,6 +54,7 @@ test('I11: a migration gets nothing that the binding or the machine does not gra
   assert.match(faults('\n[[migration]]\nreversible = false\n', PERMIT), /needs irreversible_cut = "permit"/);
   assert.match(faults(step(1, 2, PROGRAM.replace('node', 'perl')), PERMIT), /admits no interpreter "perl"/);
   assert.match(faults(step(1, 2, PROGRAM), PERMIT, { endsProvable: false }), /\[\[migration\]\] needs control groups/);
+  assert.match(faults(step(1, 2, PROGRAM), PERMIT, { uid: 0 }), /never runs as root/);
 });
 
 test('from every schema there is one way, and it ends at the schema of the build', () => {

@@ -5,14 +5,18 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { PlannedMigration } from '../model/migration.ts';
 import type { Plan } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
-import { migrationProgram, type Recipe } from '../recipe/schema.ts';
+import { migrationProgram, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
 
 /** Whether a migration between two schemas is needed depends on the state, so the authority judges its permits. */
-export function checkTransition(asked: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
+export function checkTransition(
+  asked: RecipeDocument,
+  { binding, document }: BindingDocument,
+  host: HostFacts,
+): ConfigFault[] {
   const { state, workload, region } = binding;
   if (state === undefined) return [];
   const faults: ConfigFault[] = [];
@@ -26,6 +30,11 @@ export function checkTransition(asked: RecipeDocument, { binding, document }: Bi
   }
   if (asked.recipe.migration[place]?.reversible === false && state.irreversible_cut !== 'permit') {
     not('irreversible_cut', 'an irreversible migration needs irreversible_cut = "permit" in [state] of the binding');
+  }
+  const program = programsAsked(asked.recipe).find(({ at }) => at[0] === 'migration');
+  if (program !== undefined && state.transition === 'migrate' && host.uid === 0 && workload.user === undefined) {
+    const message = 'a migration never runs as root: name a user in [workload] of the binding';
+    faults.push(faultAt(asked.document, program.at, 'not-admitted', message, document.place(['workload'])));
   }
   if (state.transition === 'none' && state.backup_on_deploy !== true) return faults;
   if (region === undefined && workload.driver === 'process') return faults;

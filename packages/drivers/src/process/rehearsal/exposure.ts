@@ -6,7 +6,7 @@ import type { SecretValue } from '../../secrets/records.ts';
 
 /** I7: without a sandbox a program is tried only where everything that it is given leads to the copy. */
 export function keptToCopy(
-  { target, launch, state }: RehearsalRequest,
+  { target, launch, state }: Pick<RehearsalRequest, 'target' | 'launch' | 'state'>,
   secrets: readonly SecretValue[],
   unconfined: string,
 ): Outcome<'kept'> {

@@ -91,7 +91,8 @@ export class Rehearsals {
     const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
     if (!kept.ok) return kept;
     const { timers } = this.#site.options;
-    const wanted = { state: request.state, launch: request.launch, limitBytes: rehearsal.copyLimitBytes };
+    const state = { ...request.state, root: request.copyOf ?? request.state.root };
+    const wanted = { state, launch: request.launch, limitBytes: rehearsal.copyLimitBytes };
     const copied = await makeCopy(wanted, place.copy, { activation: place.id, timers, signal });
     if (signal.aborted) return failed(request, WITHDRAWN);
     const named = `The state of ${target}`;

@@ -1,0 +1,39 @@
+import { join } from 'node:path';
+import type { StateChange } from '@idunn/authority';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type BackupFile, fileNameOf } from '../backup/directory.ts';
+import type { BackupDriver } from '../backup/driver.ts';
+import { stateOf } from '../backup/restore.ts';
+import { isComplete } from '../backup/take.ts';
+import { unlinkIfThere } from '../files.ts';
+
+export interface BackupOrder {
+  readonly id: string;
+  readonly directory: string;
+  readonly atMs: number;
+  /** The commit that the state belongs to. */
+  readonly revision: string;
+}
+
+/** A backup that lacks a file of a store is no way back, so it is refused. */
+export async function backUpFor(
+  backup: BackupDriver,
+  { plan, from }: StateChange,
+  { id, directory, atMs, revision }: BackupOrder,
+  signal: AbortSignal,
+): Promise<Outcome<BackupFile>> {
+  const { fleet, target, launch, source } = plan;
+  const state = stateOf(plan);
+  const keepsSchema = from === state.schema;
+  const about = {
+    ...{ fleet, target, revision, actor: 'idunn', takenAt: new Date(atMs).toISOString() },
+    kind: keepsSchema ? 'deployment' : 'migration',
+    reason: `before commit ${source.commit.slice(0, 12)}${keepsSchema ? '' : `, from ${from} to ${state.schema}`}`,
+  } as const;
+  const file = join(directory, fileNameOf(about));
+  const taken = await backup.take({ id, state, launch, file, about, mayBeEmpty: true }, signal);
+  if (!taken.ok || isComplete(taken.value)) return taken;
+  await unlinkIfThere(file);
+  const reason = `A backup would not hold all of the state of ${target}: ${taken.value.manifest.flaws.join('; ')}.`;
+  return refused(refusal('migration-backup-incomplete', reason));
+}

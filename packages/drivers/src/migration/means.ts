@@ -1,0 +1,15 @@
+import type { WorkloadPort } from '@idunn/authority';
+import type { Clock } from '@idunn/kernel';
+import type { BackupDriver } from '../backup/driver.ts';
+import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import type { MigrationPrograms } from './programs.ts';
+
+/** What rehearsing a change and making it both need. */
+export interface MigrationMeans extends Pick<WorkloadPort, 'rehearse'> {
+  readonly programs: MigrationPrograms;
+  readonly backup: BackupDriver;
+  readonly lease: SqliteLease;
+  readonly clock: Clock;
+  /** Where a target's backups go. */
+  readonly directoryOf: (target: string) => Promise<string>;
+}

@@ -1,0 +1,95 @@
+import { randomUUID } from 'node:crypto';
+import { access, constants } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { StateChange } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { stateOf } from '../backup/restore.ts';
+import { runArchiver } from '../backup/run-archiver.ts';
+import { unpackedIn } from '../backup/verify.ts';
+import { messageOf } from '../errors.ts';
+import { makeDirectory } from '../files.ts';
+import { chooseUser } from '../user/choose.ts';
+import { giveTo, letPass } from '../user/give.ts';
+import { backUpFor } from './backup.ts';
+import type { MigrationMeans } from './means.ts';
+import { whyBroken } from './stores.ts';
+
+/** Of the copy's lease rows. */
+const EPOCH = 1;
+
+/**
+ * Takes a backup, unpacks it as the way back would, migrates that copy and starts a gated program on it. The expected
+ * gap is the time of the parts that will lie between fence and grant.
+ */
+export async function rehearseChange(
+  means: MigrationMeans,
+  change: StateChange,
+  signal: AbortSignal,
+): Promise<Outcome<{ readonly expectedGapMs: number }>> {
+  const { backup, clock } = means;
+  const { plan, release, from } = change;
+  const { target, launch, health, rehearsal } = plan;
+  const state = stateOf(plan);
+  const directory = await means.directoryOf(target);
+  const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
+  if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
+  let expectedGapMs = 0;
+  const timed = async <T>(work: () => Promise<T>): Promise<T> => {
+    const beganMs = clock.monotonicMs();
+    return work().finally(() => (expectedGapMs += clock.monotonicMs() - beganMs));
+  };
+  const id = `rehearsal-${randomUUID()}`;
+  const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
+  try {
+    const order = { id, directory: kept, atMs: clock.wallMs(), revision: plan.source.commit };
+    const taken = await timed(() => backUpFor(backup, change, order, signal));
+    if (!taken.ok) return taken;
+    const accepting = { ...plan, state: { ...state, accepts: [from] } };
+    const unpacked = await backup.verify({ id, plan: accepting, file: taken.value.file }, signal);
+    if (!unpacked.ok) return unpacked;
+    const isFresh = change.migrations.length === 0;
+    const copy = isFresh ? join(backup.scratch.pathOf(id), 'fresh') : unpackedIn(backup.scratch, id);
+    await makeDirectory(copy);
+    const migrated = await onCopy(means, { id, change, copy, log: join(kept, 'migration.log') }, timed, signal);
+    if (!migrated.ok) return migrated;
+    if (rehearsal !== null) {
+      const request = { requestId: id, target, release, launch, state, health, rehearsal, copyOf: copy };
+      const started = await timed(() => means.rehearse(request, signal));
+      if (!started.ok) return started;
+    }
+    return ok({ expectedGapMs: Math.ceil(expectedGapMs) });
+  } finally {
+    for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
+    backup.discard(id);
+  }
+}
+
+async function onCopy(
+  { programs, backup: { scratch }, lease }: MigrationMeans,
+  run: { readonly id: string; readonly change: StateChange; readonly copy: string; readonly log: string },
+  timed: <T>(work: () => Promise<T>) => Promise<T>,
+  signal: AbortSignal,
+): Promise<Outcome<'migrated'>> {
+  const { id, change, copy } = run;
+  const { plan, from: stateSchema } = change;
+  const state = { ...stateOf(plan), root: copy };
+  const site = scratch.siteOf(id, signal);
+  const failed = (because: string): Outcome<never> =>
+    refused(refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`));
+  const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, site);
+  if (!rows.ok) return rows;
+  const runs = chooseUser(plan.launch, state, []);
+  if (runs !== null) await giveTo(copy, runs);
+  await letPass(scratch.pathOf(id));
+  try {
+    const steps = await timed(() => programs.prepare(run));
+    if (!steps.ok || steps.value.length === 0) return steps.ok ? ok('migrated') : steps;
+    const { outcome, detail } = await timed(() => programs.run(run, steps.value, signal));
+    if (outcome !== 'succeeded') return failed(detail);
+    const broken = await timed(() => whyBroken(lease, state, { epoch: EPOCH, runs }, site));
+    return broken === null ? ok('migrated') : failed(`the migration left the stores unusable: ${broken}.`);
+  } finally {
+    await lease.release(state);
+    await programs.end(id);
+  }
+}

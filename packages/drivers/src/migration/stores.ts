@@ -1,0 +1,90 @@
+import { execFile } from 'node:child_process';
+import { mkdir, realpath, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { MigrationGrant } from '@idunn/authority';
+import { type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { hasOwnUser, type StateContract } from '@idunn/release';
+import { whyImmovable } from '../backup/movable.ts';
+import { stateOf } from '../backup/restore.ts';
+import { runArchiver } from '../backup/run-archiver.ts';
+import { runCopier } from '../copy/run-copier.ts';
+import type { CopySite } from '../copy/run-program.ts';
+import { SIDE_FILES } from '../no-follow.ts';
+import type { SqliteLease } from '../sqlite-lease/driver.ts';
+import { INCOMING, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
+import { takeBack } from '../user/give.ts';
+import type { RunsAs } from '../user/words.ts';
+
+/** Why the lease does not name nobody under this epoch; `null` if it does. Leaves no store open. */
+export async function whyNotFenced(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
+  await lease.release(state);
+  const rows = await lease.read(state);
+  if (rows.kind !== 'seen') return rows.kind === 'absent' ? 'the lease row is gone' : rows.because;
+  const other = Object.values(rows.value).find(
+    (row) => row.epoch !== epoch || row.activation !== null || row.stateId !== state.stateId,
+  );
+  return other === undefined ? null : `the lease names ${other.activation ?? 'nobody'} under epoch ${other.epoch}`;
+}
+
+/** What a migration's program has broken in the stores; `null` if nothing, and they are durable then. */
+export async function whyBroken(
+  lease: SqliteLease,
+  state: StateContract,
+  { epoch, runs }: { readonly epoch: number; readonly runs: RunsAs | null },
+  site: CopySite,
+): Promise<string | null> {
+  const { root, stores } = state;
+  const orders = {
+    from: root,
+    to: '',
+    stores,
+    limitBytes: 0,
+    checksOnly: true,
+    ...(runs === null ? {} : { as: runs }),
+  };
+  const checked = await runCopier(orders, site);
+  if ('because' in checked) return checked.because;
+  const unfenced = await whyNotFenced(lease, state, epoch);
+  if (unfenced !== null) return unfenced;
+  const usable = await lease.prepare(state);
+  if (!usable.ok) return usable.refusal.reason.replace(/\.$/, '');
+  const files = stores.flatMap(({ path }) => [dirname(path), path, ...SIDE_FILES.map((side) => `${path}${side}`)]);
+  // One call for the whole file system is far quicker than one for each file of a directory.
+  const isTree = stores.some(({ kind }) => kind === 'files');
+  await sync([...(isTree ? ['-f'] : []), ...files.map((path) => join(root, path)).filter(isThere)]);
+  return null;
+}
+
+const sync = (words: readonly string[]) =>
+  promisify(execFile)('sync', words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+
+/** Exchanges the stores for empty ones, by the renames of a restore. Answers why not. */
+export async function setAside(lease: SqliteLease, grant: MigrationGrant, site: CopySite): Promise<string | null> {
+  const { id, plan, epoch, from: stateSchema } = grant;
+  const state = stateOf(plan);
+  const immovable = whyImmovable(state);
+  if (immovable !== null) return immovable.reason;
+  const claim = await lease.readClaim(state);
+  if (claim.kind !== 'seen') return 'the owner claim cannot be read';
+  if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
+  const incoming = join(state.root, INCOMING);
+  const copy = join(incoming, 'new');
+  await removeTree(incoming);
+  await mkdir(copy, { recursive: true, mode: 0o700 });
+  await writeFile(join(incoming, 'id'), id, { mode: 0o600 });
+  const written = await runArchiver({ kind: 'rows', copy, state, row: { epoch, stateSchema } }, site);
+  if (!written.ok) return written.refusal.reason;
+  await sync(['-f', incoming]);
+  const exchanged = await lease.exchange(state, { id, claim: claim.value, over: null, keepsOld: true });
+  return exchanged.ok ? null : exchanged.refusal.reason;
+}
+
+/** Finishes an exchange that has begun. Answers where the old stores are; `null` if they are still in their place. */
+export async function finishAside(lease: SqliteLease, { id, plan }: MigrationGrant): Promise<Outcome<string | null>> {
+  const state = stateOf(plan);
+  const finished = await lease.finishExchange(state, { id, keepsOld: true });
+  if (!isRestoring(state)) await removeTree(join(state.root, INCOMING));
+  return finished.ok ? ok(finished.value ? replacedIn(state, id) : null) : finished;
+}
