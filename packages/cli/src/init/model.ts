@@ -113,6 +113,8 @@ export interface Proposal extends ProposedLaunch {
   readonly open: readonly { readonly name: string; readonly where: string }[];
   /** The binding says that the program never starts another process. */
   readonly singleProcess: boolean;
+  /** The binding asks for a backup in each deployment. */
+  readonly backupOnDeploy?: true;
 }
 
 /** The same for a static release. */

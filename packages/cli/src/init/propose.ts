@@ -9,6 +9,7 @@ import { forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
 import { guessJava, guessProcfile } from './guess/java.ts';
 import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
+import { guessMigrations } from './guess/migrations.ts';
 import { embedsWorkload, guessNode } from './guess/node.ts';
 import { withoutVariables } from './guess/plain-words.ts';
 import { guessProcesses } from './guess/processes.ts';
@@ -73,8 +74,11 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
       });
     }
   }
+  const migrates = stores.length === 0 ? null : guessMigrations(facts);
+  if (migrates !== null) guesses.push(migrates);
   const proposal: Proposal = {
     ...launch,
+    ...(migrates === null ? {} : { backupOnDeploy: true }),
     target,
     processes: further.processes,
     health: health.value,

@@ -193,3 +193,16 @@ test('the entries of a Procfile beside web become processes, and what cannot is 
   const without = proposed({ ...facts, controlGroups: false }, 'node', 'web.js');
   assert.deepEqual([without.processes, doubted(without)], [[], ['mail_worker', 'release', 'odd']]);
 });
+
+test('a framework with migrations gets a backup in each deployment, where it keeps state', () => {
+  const backsUp = (dependencies: object, text: string): boolean => {
+    const facts = factsOf({ 'package.json': JSON.stringify({ dependencies }), 'web.js': text });
+    const binding = bindingText(proposed(facts, 'node', 'web.js'), facts, { stateRoot: '/srv/state', port: 8080 });
+    return binding.text.includes('\nbackup_on_deploy = true\n');
+  };
+  const sqlite = "import Database from 'better-sqlite3';";
+  assert.deepEqual(
+    [backsUp({ knex: '3' }, sqlite), backsUp({}, sqlite), backsUp({ knex: '3' }, '')],
+    [true, false, false],
+  );
+});

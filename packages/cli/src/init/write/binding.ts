@@ -84,7 +84,7 @@ export function bindingText(
     stores.length === 0
       ? null
       : `${comment('It belongs to the target: no deployment makes it anew.')}\n` +
-        `[state]\nroot = ${quoted(place.stateRoot)}`,
+        `[state]\nroot = ${quoted(place.stateRoot)}${proposal.backupOnDeploy === true ? BACKUP_ON_DEPLOY : ''}`,
     variables.length + open.length === 0
       ? null
       : [
@@ -130,6 +130,10 @@ const SITE_WORKLOAD = [
   '[workload]',
   'driver = "static-release"',
 ].join('\n');
+
+const BACKUP_ON_DEPLOY = `
+# A new release starts only after a backup, which comes back if it fails: docs/migrations.md.
+backup_on_deploy = true`;
 
 function workloadText({ singleProcess }: Proposal, { users: [user, alternate] = [] }: BindingResources): string | null {
   const lines = [
