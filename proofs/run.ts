@@ -24,6 +24,7 @@ const DEAREST_FIRST = [
   'reboot',
   'systemd-crash',
   'bad-candidates',
+  'migrations',
   'rollback',
   'bucket-race',
   'web-worker',

@@ -26,7 +26,11 @@ export async function backUpFor(
   const state = stateOf(plan);
   const keepsSchema = from === state.schema;
   const about = {
-    ...{ fleet, target, revision, actor: 'idunn', takenAt: new Date(atMs).toISOString() },
+    fleet,
+    target,
+    revision,
+    actor: 'idunn',
+    takenAt: new Date(atMs).toISOString(),
     kind: keepsSchema ? 'deployment' : 'migration',
     reason: `before commit ${source.commit.slice(0, 12)}${keepsSchema ? '' : `, from ${from} to ${state.schema}`}`,
   } as const;

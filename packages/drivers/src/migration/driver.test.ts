@@ -67,7 +67,11 @@ async function fenced(t: TestContext, text: string, { sandbox = without, timeout
   });
   const daemon = (): MigrationPort =>
     createMigrationDriver({
-      ...{ ...bench.driver.site, backup, lease, sandbox, directoryOf },
+      ...bench.driver.site,
+      backup,
+      lease,
+      sandbox,
+      directoryOf,
       directory: join(bench.root, 'migrations'),
       hidden: () => [],
       installed: async () => ok(sealed as unknown as SealedRelease),
@@ -76,7 +80,11 @@ async function fenced(t: TestContext, text: string, { sandbox = without, timeout
       onBackup: () => {},
     });
   const grant: MigrationGrant = {
-    ...{ plan, release: RELEASE, from: 'v1', migrations: [0], epoch: 0 },
+    plan,
+    release: RELEASE,
+    from: 'v1',
+    migrations: [0],
+    epoch: 0,
     id: `tx${bench.root.slice(-6)}-migration`,
     incarnation: `game@${RELEASE}`,
   };

@@ -99,7 +99,10 @@ export class MigrationPrograms {
       if (!running.ok) return running;
       const { words } = running.value;
       const view = {
-        ...{ temporary, activationDirectory: files.directory, release: artifactFile('', ''), cwd: words.cwd },
+        temporary,
+        activationDirectory: files.directory,
+        release: artifactFile('', ''),
+        cwd: words.cwd,
         state: { source: copy ?? state.root, root: state.root },
         interpreter: words.argv[0].startsWith(artifactFile('', '')) ? null : words.argv[0],
         hidden: this.#means.hidden(),

@@ -4,15 +4,16 @@ import type { RouteContract, RouteLimits, RouteTls } from '../model/plan.ts';
 import { rulesOf } from '../proxies/check.ts';
 import type { BoundRoute } from '../proxies/rules.ts';
 
-/** A move gives a program at least this long to start. */
+/** A move or a migration gives a program at least this long to start. */
 const MOVE_HOLD_MS = 15_000;
 
 /** An optional field that is not asked for stays out of the contract, so that the plan keeps its digest. */
 export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 'tcp' | undefined): RouteContract | null {
-  const { route, region } = bound.binding;
+  const { route, region, state } = bound.binding;
   const name = routeName(bound);
   if (route === undefined || name === null) return null;
   const saysHold = Object.hasOwn(bound.document.value['route'] ?? {}, 'hold_ms');
+  const isSlow = region !== undefined || state?.backup_on_deploy === true || (state?.transition ?? 'none') !== 'none';
   const proxy = rulesOf(route)?.contract(route);
   return {
     name,
@@ -25,7 +26,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     redirect: route.redirect ?? null,
     proxyProtocol: route.proxy_protocol,
     idleMs: route.idle_ms,
-    holdMs: region === undefined || saysHold ? route.hold_ms : MOVE_HOLD_MS,
+    holdMs: isSlow && !saysHold ? MOVE_HOLD_MS : route.hold_ms,
     holdRequests: route.hold_requests,
     holdBytes: route.hold_bytes,
     ...(route.trusted_proxies === undefined ? {} : { trustedProxies: route.trusted_proxies }),

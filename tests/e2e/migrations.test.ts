@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { makeFleet, refusalOf } from './lib/fleet.ts';
+import { needsGroups } from './lib/groups.ts';
+import { Migrating } from './lib/migrations.ts';
+import { journal, json } from './lib/world.ts';
+
+test('a migration that fails is undone by its backup, and the mended one is kept', { skip: needsGroups }, async (t) => {
+  const fleet = await makeFleet(t);
+  const world = new Migrating(fleet);
+  await world.permit();
+  await fleet.daemon();
+  assert.equal((await fleet.up('ghostlight')).outcome.outcome, 'admitted');
+  for (const id of ['a', 'b']) await json(fleet.url, '/events', { id, text: id });
+  const before = await journal(fleet.url);
+
+  await world.commit(2);
+  await world.fault('fail');
+  const failed = (await fleet.up('ghostlight')).outcome;
+  assert.equal(failed.outcome, 'rolled-back', JSON.stringify(failed));
+  assert.match(refusalOf(failed).reason, /exit code 1.*half of the journal is gone/s);
+  assert.deepEqual([await journal(fleet.url), world.shape()], [before, 'ghostlight/1']);
+
+  await world.fault(null);
+  const { outcome } = await fleet.up('ghostlight');
+  assert.equal(outcome.outcome, 'admitted', JSON.stringify(outcome));
+  assert.deepEqual([await journal(fleet.url), world.shape()], [before, 'ghostlight/2 v2']);
+  assert.match((await fleet.idunn('logs', 'ghostlight', '--process', 'migration')).out, /user [1-9]/);
+  const listed = await fleet.client.backups('ghostlight');
+  const [newest] = listed.ok ? listed.value.backups : [];
+  assert.deepEqual([newest?.file, newest?.kind], [outcome.migration?.backup, 'migration']);
+});
