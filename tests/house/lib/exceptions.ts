@@ -82,6 +82,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/backup/write-archive.ts`, rule: 'write', because: 'writes backup files' },
   { path: `${drivers}/backup/new-rows.ts`, rule: 'write', because: 'makes the stores that a backup lacks' },
   { path: `${drivers}/backup/restore.ts`, rule: 'write', because: 'brings a backup to the disk of its state' },
+  { path: `${drivers}/migration/grant-book.ts`, rule: 'write', because: 'records what became of a grant' },
+  { path: `${drivers}/migration/programs.ts`, rule: 'write', because: 'writes into the log of a migration' },
   { path: `${drivers}/sqlite-lease/exchange.ts`, rule: 'write', because: 'exchanges the stores of a state' },
   { path: `${daemon}/backups/keeper.ts`, rule: 'write', because: 'deletes old scheduled backups' },
   { path: `${daemon}/backups/settings.ts`, rule: 'write', because: 'makes the default directory of backups' },

@@ -138,7 +138,7 @@ const aboutOld = ({ id, plan, actor, askedAtMs }: ReplaceRequest) =>
   }) as const;
 
 /** Brings the new stores to the disk of the state, durably. */
-async function carry(from: string, incoming: string, id: string): Promise<void> {
+export async function carry(from: string, incoming: string, id: string): Promise<void> {
   await mkdir(incoming, { mode: 0o700 });
   await writeFile(join(incoming, 'id'), id, { mode: 0o600 });
   await rename(from, join(incoming, 'new')).catch((error: unknown) => {

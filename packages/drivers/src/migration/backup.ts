@@ -7,7 +7,7 @@ import { stateOf } from '../backup/restore.ts';
 import { isComplete } from '../backup/take.ts';
 import { unlinkIfThere } from '../files.ts';
 
-export interface BackupOrder {
+export interface BackupPlace {
   readonly id: string;
   readonly directory: string;
   readonly atMs: number;
@@ -19,7 +19,7 @@ export interface BackupOrder {
 export async function backUpFor(
   backup: BackupDriver,
   { plan, from }: StateChange,
-  { id, directory, atMs, revision }: BackupOrder,
+  { id, directory, atMs, revision }: BackupPlace,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const { fleet, target, launch, source } = plan;

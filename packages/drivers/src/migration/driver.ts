@@ -11,10 +11,10 @@ import { closeState, openState } from '../user/door.ts';
 import { backUpFor } from './backup.ts';
 import { GrantBook } from './grant-book.ts';
 import type { MigrationMeans } from './means.ts';
-import { type Account, MigrationPrograms, type ProgramMeans } from './programs.ts';
+import { MigrationPrograms, type ProgramMeans, type RunEnd } from './programs.ts';
 import { rehearseChange } from './rehearse.ts';
 import { finishAside, setAside, whyBroken, whyNotFenced } from './stores.ts';
-import { stepsOf } from './words.ts';
+import { programStepsOf } from './words.ts';
 
 export interface MigrationDriverOptions extends ProgramMeans, Omit<MigrationMeans, 'programs' | 'clock'> {
   /** The commit that served last. */
@@ -96,9 +96,9 @@ class Migrations implements MigrationPort {
       return steps.ok ? isVoid(why ?? '') : steps;
     }
     await this.#book.write(grant, { status: 'spent' });
-    const failed = (detail: string): Account => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
-    const migrate = async (): Promise<Account> => {
-      if (grant.migrations.length === 0) return failed((await setAside(lease, grant, site)) ?? '');
+    const failed = (detail: string): RunEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
+    const migrate = async (): Promise<RunEnd> => {
+      if (grant.migrations.length === 0) return failed((await setAside(this.#means, grant, signal)) ?? '');
       if (steps.value.length === 0) return programs.run(run, [], signal);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
@@ -116,7 +116,7 @@ class Migrations implements MigrationPort {
     if (end !== null) return ok(end);
     const output = await this.#means.programs.lastWords({ id: grant.id, log: this.#logOf(grant) });
     // Without a program nothing was begun that could be half done.
-    const isIdle = grant.migrations.length > 0 && stepsOf(grant).length === 0;
+    const isIdle = grant.migrations.length > 0 && programStepsOf(grant).length === 0;
     const detail = isIdle ? 'the service migrates by itself' : `the daemon ended while the migration ran${output}`;
     return this.#close(grant, { outcome: isIdle ? 'succeeded' : 'interrupted', tookMs: 0, detail });
   }

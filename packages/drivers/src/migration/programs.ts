@@ -24,7 +24,7 @@ import { giveTo, letPass } from '../user/give.ts';
 import { openWay } from '../user/way.ts';
 import { userWords } from '../user/words.ts';
 import { migrationSandbox } from './sandbox.ts';
-import { activationOf, checkSealed, type MigrationStep, stepsOf } from './words.ts';
+import { activationOf, checkSealed, type MigrationStep, programStepsOf } from './words.ts';
 
 const KILL_MS = 5_000;
 /** Last lines of the output in the account of a failure. */
@@ -46,7 +46,7 @@ export interface ProgramRun {
 }
 
 type Ready = MigrationStep & { readonly words: LaunchWords; readonly around: readonly string[] };
-export type Account = Omit<MigrationEnd, 'tookMs'>;
+export type RunEnd = Omit<MigrationEnd, 'tookMs'>;
 
 /** Runs the programs of a change one after the other, in a control group that a later daemon finds too. */
 export class MigrationPrograms {
@@ -58,7 +58,7 @@ export class MigrationPrograms {
 
   /** Starts nothing. Whatever it answers, `end` clears away what it has made. */
   async prepare({ id, change, log, copy }: ProgramRun): Promise<Outcome<readonly Ready[]>> {
-    const steps = stepsOf(change);
+    const steps = programStepsOf(change);
     if (steps.length === 0) return ok([]);
     const { options, machine, digests, directory } = this.#means;
     const { target, launch } = change.plan;
@@ -119,7 +119,7 @@ export class MigrationPrograms {
   }
 
   /** Stops at the first step that fails. Processes may be left until `end`. */
-  async run(run: ProgramRun, steps: readonly Ready[], signal: AbortSignal): Promise<Account> {
+  async run(run: ProgramRun, steps: readonly Ready[], signal: AbortSignal): Promise<RunEnd> {
     for (const step of steps) {
       say(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdir, realpath, writeFile } from 'node:fs/promises';
+import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { MigrationGrant } from '@idunn/authority';
@@ -7,7 +7,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { hasOwnUser, type StateContract } from '@idunn/release';
 import { whyImmovable } from '../backup/movable.ts';
-import { stateOf } from '../backup/restore.ts';
+import { carry, stateOf } from '../backup/restore.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { CopySite } from '../copy/run-program.ts';
@@ -16,6 +16,7 @@ import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, isThere, replacedIn } from '../sqlite-lease/exchange.ts';
 import { takeBack } from '../user/give.ts';
 import type { RunsAs } from '../user/words.ts';
+import type { MigrationMeans } from './means.ts';
 
 /** Why the lease does not name nobody under this epoch; `null` if it does. Leaves no store open. */
 export async function whyNotFenced(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
@@ -53,30 +54,34 @@ export async function whyBroken(
   const files = stores.flatMap(({ path }) => [dirname(path), path, ...SIDE_FILES.map((side) => `${path}${side}`)]);
   // One call for the whole file system is far quicker than one for each file of a directory.
   const isTree = stores.some(({ kind }) => kind === 'files');
-  await sync([...(isTree ? ['-f'] : []), ...files.map((path) => join(root, path)).filter(isThere)]);
+  const words = [...(isTree ? ['-f'] : []), ...files.map((path) => join(root, path)).filter(isThere)];
+  await promisify(execFile)('sync', words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
   return null;
 }
 
-const sync = (words: readonly string[]) =>
-  promisify(execFile)('sync', words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
-
 /** Exchanges the stores for empty ones, by the renames of a restore. Answers why not. */
-export async function setAside(lease: SqliteLease, grant: MigrationGrant, site: CopySite): Promise<string | null> {
+export async function setAside(
+  { lease, backup: { scratch } }: MigrationMeans,
+  grant: MigrationGrant,
+  signal: AbortSignal,
+): Promise<string | null> {
   const { id, plan, epoch, from: stateSchema } = grant;
   const state = stateOf(plan);
   const immovable = whyImmovable(state);
   if (immovable !== null) return immovable.reason;
   const claim = await lease.readClaim(state);
   if (claim.kind !== 'seen') return 'the owner claim cannot be read';
-  if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
-  const incoming = join(state.root, INCOMING);
-  const copy = join(incoming, 'new');
-  await removeTree(incoming);
-  await mkdir(copy, { recursive: true, mode: 0o700 });
-  await writeFile(join(incoming, 'id'), id, { mode: 0o600 });
-  const written = await runArchiver({ kind: 'rows', copy, state, row: { epoch, stateSchema } }, site);
-  if (!written.ok) return written.refusal.reason;
-  await sync(['-f', incoming]);
+  const copy = join(await scratch.begin(id), 'state');
+  try {
+    const orders = { kind: 'rows', copy, state, row: { epoch, stateSchema } } as const;
+    const written = await runArchiver(orders, scratch.siteOf(id, signal));
+    if (!written.ok) return written.refusal.reason;
+    if (hasOwnUser(plan.launch)) await takeBack(await realpath(state.root));
+    await removeTree(join(state.root, INCOMING));
+    await carry(copy, join(state.root, INCOMING), id);
+  } finally {
+    await scratch.end(id);
+  }
   const exchanged = await lease.exchange(state, { id, claim: claim.value, over: null, keepsOld: true });
   return exchanged.ok ? null : exchanged.refusal.reason;
 }
