@@ -11,7 +11,7 @@ import { closeState, openState } from '../user/door.ts';
 import { backUpFor } from './backup.ts';
 import { GrantBook } from './grant-book.ts';
 import type { MigrationMeans } from './means.ts';
-import { MigrationPrograms, type ProgramMeans, type RunEnd } from './programs.ts';
+import { MigrationPrograms, type ProgramMeans, type ProgramsEnd } from './programs.ts';
 import { rehearseChange } from './rehearse.ts';
 import { finishAside, setAside, whyBroken, whyNotFenced } from './stores.ts';
 import { programStepsOf } from './words.ts';
@@ -96,8 +96,8 @@ class Migrations implements MigrationPort {
       return steps.ok ? isVoid(why ?? '') : steps;
     }
     await this.#book.write(grant, { status: 'spent' });
-    const failed = (detail: string): RunEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
-    const migrate = async (): Promise<RunEnd> => {
+    const failed = (detail: string): ProgramsEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
+    const migrate = async (): Promise<ProgramsEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#means, grant, signal)) ?? '');
       if (steps.value.length === 0) return programs.run(run, [], signal);
       const opened = runs === null ? null : await openState(state, runs);

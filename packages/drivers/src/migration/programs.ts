@@ -28,7 +28,7 @@ import { activationOf, checkSealed, type MigrationStep, programStepsOf } from '.
 
 const KILL_MS = 5_000;
 /** Last lines of the output in the account of a failure. */
-const LAST_LINES = 10;
+const LAST_LINES = 20;
 
 export interface ProgramMeans extends ProcessSite, Pick<ReleasePort, 'installed'> {
   /** Private, on a disk: one directory for each run whose processes may live. */
@@ -46,7 +46,7 @@ export interface ProgramRun {
 }
 
 type Ready = MigrationStep & { readonly words: LaunchWords; readonly around: readonly string[] };
-export type RunEnd = Omit<MigrationEnd, 'tookMs'>;
+export type ProgramsEnd = Omit<MigrationEnd, 'tookMs'>;
 
 /** Runs the programs of a change one after the other, in a control group that a later daemon finds too. */
 export class MigrationPrograms {
@@ -119,7 +119,7 @@ export class MigrationPrograms {
   }
 
   /** Stops at the first step that fails. Processes may be left until `end`. */
-  async run(run: ProgramRun, steps: readonly Ready[], signal: AbortSignal): Promise<RunEnd> {
+  async run(run: ProgramRun, steps: readonly Ready[], signal: AbortSignal): Promise<ProgramsEnd> {
     for (const step of steps) {
       say(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);

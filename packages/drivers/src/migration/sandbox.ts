@@ -2,7 +2,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 /** What a migration sees. All paths are absolute. */
-export interface Confinement {
+export interface MigrationSight {
   /** The state, or its copy, and the path under which it is shown. */
   readonly state: { readonly source: string; readonly root: string };
   /** Holds the files of its secrets. */
@@ -22,7 +22,7 @@ type Mount = readonly [path: string, words: readonly string[]];
 const TEMPORARY = ['/tmp', '/var/tmp'];
 
 /** Words before argv: the machine read-only, without a network and without the sockets that command anything. */
-export function migrationSandbox(bubblewrap: string, view: Confinement): readonly string[] {
+export function migrationSandbox(bubblewrap: string, view: MigrationSight): readonly string[] {
   const covered = [...TEMPORARY, '/run', ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
   const show = (path: string): Mount => [path, ['--ro-bind', path, path]];
   const mounts: readonly Mount[] = [
