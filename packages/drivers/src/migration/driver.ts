@@ -100,6 +100,8 @@ class Migrations implements MigrationPort {
     const migrate = async (): Promise<ProgramsEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#means, grant, signal)) ?? '');
       if (steps.value.length === 0) return programs.run(run, [], signal);
+      // A migration may need its database for itself, as to change the page size.
+      await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
       const account = await programs.run(run, steps.value, signal);
@@ -130,6 +132,8 @@ class Migrations implements MigrationPort {
     if (!aside.ok) return aside;
     const state = stateOf(grant.plan);
     const runs = chooseUser(grant.plan.launch, state, []);
+    // Ends the release: a candidate with a user of its own reads a database only while somebody has it open.
+    await lease.prepare(state);
     // A state that cannot be closed now is closed before the next start.
     if (runs !== null) await closeState(state, runs);
     const detail = `the old stores are in ${aside.value}`;

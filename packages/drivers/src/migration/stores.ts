@@ -18,9 +18,8 @@ import { takeBack } from '../user/give.ts';
 import type { RunsAs } from '../user/words.ts';
 import type { MigrationMeans } from './means.ts';
 
-/** Why the lease does not name nobody under this epoch; `null` if it does. Leaves no store open. */
+/** Why the lease does not name nobody under this epoch; `null` if it does. */
 export async function whyNotFenced(lease: SqliteLease, state: StateContract, epoch: number): Promise<string | null> {
-  await lease.release(state);
   const rows = await lease.read(state);
   if (rows.kind !== 'seen') return rows.kind === 'absent' ? 'the lease row is gone' : rows.because;
   const other = Object.values(rows.value).find(
