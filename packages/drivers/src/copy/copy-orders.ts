@@ -30,3 +30,6 @@ export type CopyAnswer =
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }
   /** `denied`: its user may not read all of the state. */
   | { readonly kind: 'failed' | 'denied'; readonly because: string };
+
+/** How the flaw ends of a file that a copy lacks. */
+export const ODD_NAME = 'is left out: its name is not UTF-8';

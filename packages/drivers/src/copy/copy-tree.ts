@@ -17,7 +17,7 @@ import type { SyncPinned } from '@idunn/kernel/ownership';
 import { isErrno } from '../errors.ts';
 import { isDatabase, stampOf } from './catch-bytes.ts';
 import { copyDatabase } from './copy-database.ts';
-import type { CopyOrders } from './copy-orders.ts';
+import { type CopyOrders, ODD_NAME } from './copy-orders.ts';
 import { damageOf } from './damage.ts';
 import { beside, pinSource, type SourceFile, sourceAt } from './source-file.ts';
 import { about, walk } from './walk.ts';
@@ -50,7 +50,7 @@ export async function copyTree(
   const { limitBytes, isKept = false } = orders;
   const modes: (readonly [path: string, mode: number])[] = [];
   let left = limitBytes;
-  for (const { name, path, status } of walk(top, (odd) => onFlaw(odd, 'is left out: its name is not UTF-8'))) {
+  for (const { name, path, status } of walk(top, (odd) => onFlaw(odd, ODD_NAME))) {
     const target = join(to, path);
     left -= status.isFile() ? status.size : 0;
     if (left < 0) throw new Error(`${readlinkSync(top.path)} grew over the limit while it was copied`);

@@ -4,7 +4,7 @@ import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type BackupFile, fileNameOf } from '../backup/directory.ts';
 import type { BackupDriver } from '../backup/driver.ts';
 import { stateOf } from '../backup/restore.ts';
-import { isComplete } from '../backup/take.ts';
+import { ODD_NAME } from '../copy/copy-orders.ts';
 import { unlinkIfThere } from '../files.ts';
 
 export interface BackupPlace {
@@ -36,8 +36,10 @@ export async function backUpFor(
   } as const;
   const file = join(directory, fileNameOf(about));
   const taken = await backup.take({ id, state, launch, file, about, mayBeEmpty: true }, signal);
-  if (!taken.ok || isComplete(taken.value)) return taken;
+  // Other flaws are those of a state that is being written, or were in it before.
+  const lacking = taken.ok ? taken.value.manifest.flaws.filter((flaw) => flaw.endsWith(ODD_NAME)) : [];
+  if (lacking.length === 0) return taken;
   await unlinkIfThere(file);
-  const reason = `A backup would not hold all of the state of ${target}: ${taken.value.manifest.flaws.join('; ')}.`;
+  const reason = `A backup would not hold all of the state of ${target}: ${lacking.join('; ')}.`;
   return refused(refusal('migration-backup-incomplete', reason));
 }

@@ -139,7 +139,7 @@ export class MigrationPrograms {
     const lines = (await tailOf(log, LAST_LINES, await this.#redactors().of(id))).filter(
       (line) => !line.startsWith(OURS),
     );
-    return lines.length === 0 ? '' : `; its last lines:\n${lines.join('\n')}`;
+    return lines.length === 0 ? '' : `; its last lines:\n${lines.map((line) => `  | ${line}`).join('\n')}`;
   }
 
   /** Sees every process of a run gone, then removes what it was given. Answers why not. */

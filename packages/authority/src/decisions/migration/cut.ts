@@ -20,7 +20,7 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
 /** The cause of a failure, with what is where and the commands that lead on. */
 export const givenUp = (cause: Refusal, cut: OpenCut, { target, state }: Plan, more: string): Refusal => ({
   ...cause,
-  reason: `${cause.reason} ${whereabouts(cut, state)} ${more}`,
+  reason: `${cause.reason}${cause.reason.includes('\n') ? '\n' : ' '}${whereabouts(cut, state)} ${more}`,
   remedy: waysOn(target, cut),
 });
 
