@@ -84,7 +84,7 @@ export function bindingText(
     stores.length === 0
       ? null
       : `${comment('It belongs to the target: no deployment makes it anew.')}\n` +
-        `[state]\nroot = ${quoted(place.stateRoot)}${proposal.backupOnDeploy === true ? BACKUP_ON_DEPLOY : ''}`,
+        `[state]\nroot = ${quoted(place.stateRoot)}${'backupOnDeploy' in proposal ? BACKUP_ON_DEPLOY : ''}`,
     variables.length + open.length === 0
       ? null
       : [
