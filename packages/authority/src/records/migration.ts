@@ -56,6 +56,8 @@ export type Migration = z.infer<typeof migrationSchema>;
 
 export function migrationView(migration: Migration | undefined): { readonly migration?: MigrationView } {
   if (migration === undefined) return {};
-  const { kind, from, to, reversible, step, expectedGapMs, tookMs, backup } = migration;
+  const { kind, from, to, reversible, step, expectedGapMs, tookMs, earlier } = migration;
+  // A backup of a half-migrated state is no way back.
+  const backup = earlier?.whole === false ? earlier.backup : migration.backup;
   return { migration: { kind, from, to, reversible, step, expectedGapMs, tookMs, backup } };
 }

@@ -20,7 +20,7 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
 /** The cause of a failure, with what is where and the commands that lead on. */
 export const givenUp = (cause: Refusal, cut: OpenCut, { target, state }: Plan, more: string): Refusal => ({
   ...cause,
-  reason: `${cause.reason}${cause.reason.includes('\n') ? '\n' : ' '}${whereabouts(cut, state)} ${more}`,
+  reason: `${whereabouts(cut, state)} ${more} The cause: ${cause.reason}`,
   remedy: waysOn(target, cut),
 });
 
@@ -38,8 +38,8 @@ const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 const waysOn = (target: string, { backup }: OpenCut): string =>
-  `To go back, run: idunn restore ${target} --from ${shellWord(backup)} ; to go on, commit a mended build and run: ` +
-  `idunn up ${target} ; idunn logs ${target} shows the output.`;
+  `To go back, run: idunn restore ${target} --from ${shellWord(backup)} ; to go on with the state as it is ` +
+  `now, commit a mended build and run: idunn up ${target} ; idunn logs ${target} shows the output.`;
 
 /**
  * The schema that a grant writes into the row. An older build that accepts a migrated state does not undo the
