@@ -57,6 +57,12 @@ const CASES: readonly (readonly [string, Files, string | RegExp])[] = [
     { ...using('@11ty/eleventy', { build: 'eleventy' }), '.eleventy.js': 'dir: { output: "www" }' },
     'www | npm run build',
   ],
+  [
+    'VitePress',
+    { ...using('vitepress', {}), 'docs/.vitepress/config.ts': '' },
+    /^docs\/.vitepress\/dist .* build docs$/,
+  ],
+  ['a library with VitePress', using('vitepress', { build: 'tsc' }), /^nothing in the repository/],
   ['Hugo', { 'hugo.toml': '', 'layouts/index.html': '' }, 'public | hugo'],
   ['Hugo in YAML', { 'config.yaml': 'baseURL: /\r\npublishDir: out\r\n', 'content/a.md': '' }, 'out | hugo'],
   ['Hugo with a theme', { 'hugo.toml': "publishDir = 'www'", '.gitmodules': '' }, /^www \| hugo \| .*submodules/],

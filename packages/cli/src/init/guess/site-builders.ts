@@ -26,7 +26,7 @@ const BUILDERS = [
   { name: 'astro', configs: configsOf('astro.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
   {
     name: 'vitepress',
-    configs: configsOf('.vitepress/config'),
+    configs: [...configsOf('.vitepress/config'), ...configsOf('docs/.vitepress/config')],
     key: 'outDir',
     flag: '--outDir',
     output: '.vitepress/dist',
@@ -45,30 +45,34 @@ const BUILDERS = [
 export function siteBuilder(facts: Facts): SiteBuilder | null {
   const manifest = manifestOf(facts);
   const packages = { ...manifest?.dependencies, ...manifest?.devDependencies };
-  const builder = BUILDERS.find(({ name }) => (name === 'hugo' ? isHugo(facts) : Object.hasOwn(packages, name)));
+  const build = manifest?.scripts?.['build'];
+  const script = typeof build === 'string' ? build : '';
+  // Many a project has VitePress only for its documentation.
+  const uses = (name: string): boolean =>
+    Object.hasOwn(packages, name) && (name !== 'vitepress' || /^$|vitepress/.test(script));
+  const builder = BUILDERS.find(({ name }) => (name === 'hugo' ? isHugo(facts) : uses(name)));
   if (builder === undefined) return null;
   const { name } = builder;
   const file = firstTracked(facts, builder.configs);
   const config = configText(facts, file);
-  const build = manifest?.scripts?.['build'];
-  const script = typeof build === 'string' ? build : '';
   const root = name === 'vite' ? (setting(config, 'root') ?? '.') : '.';
   // Without a page of its own, Vite builds a library or a framework's server.
   if (name === 'vite' && !config.includes('.html') && !facts.tracked.some((path) => isPageIn(root, path))) return null;
   if (name === 'astro' && astroAdapter(facts) !== null) return null;
   const flagged = new RegExp(`\\s(?:${builder.flag})[= ]["']?([^\\s"']+)`).exec(script)?.[1];
   const named = flagged ?? setting(config, builder.key);
-  const within = name === 'vitepress' ? (/vitepress build ([^\s-]\S*)/.exec(script)?.[1] ?? '.') : root;
+  const within =
+    name === 'vitepress'
+      ? (/vitepress build ([^\s-]\S*)/.exec(script)?.[1] ?? (file?.startsWith('docs/') ? 'docs' : '.'))
+      : root;
+  const words = name === '@11ty/eleventy' ? ['eleventy'] : [name, 'build', ...(name === 'vitepress' ? [within] : [])];
   const output = posix.join(within, named ?? builder.output).replace(/\/$/, '');
   const isComputed = named === undefined && new RegExp(`\\b(?:${builder.key})\\s*[:(,]`).test(config);
   const base = setting(config, 'base|pathPrefix')?.replace(/\/$/, '') ?? '';
   return {
     name,
     because: name === 'hugo' ? `${file} is committed` : `package.json depends on ${name}`,
-    argv:
-      name === 'hugo'
-        ? ['hugo']
-        : ['npm', 'exec', '--no', '--', ...(name === '@11ty/eleventy' ? ['eleventy'] : [name, 'build'])],
+    argv: name === 'hugo' ? ['hugo'] : ['npm', 'exec', '--no', '--', ...words],
     output,
     isSinglePage:
       name === 'vite' && setting(config, 'appType') !== 'mpa' && isTracked(facts, posix.join(root, 'index.html')),
