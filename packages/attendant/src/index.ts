@@ -1,1 +1,2 @@
 export { attendantBuild, attendantProgram, rehearserProgram } from './installation.ts';
+export { probeAddress } from './probes/probe.ts';

@@ -22,6 +22,7 @@ import { backupCommands } from './program-backup.ts';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from './program-batch.ts';
 import { certificateCommands } from './program-certificate.ts';
 import { downCommands } from './program-down.ts';
+import { graphCommand } from './program-graph.ts';
 import { jobCommands } from './program-job.ts';
 import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
@@ -288,6 +289,7 @@ export function program(environment: Environment, finish: Finish): Command {
   authorizeCommand(idunn, environment, finish);
   certificateCommands(idunn, environment, finish);
   jobCommands(idunn, environment, finish);
+  graphCommand(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
   accessCommands(idunn, environment, finish);

@@ -32,6 +32,7 @@ import type { MaintenanceRequest } from './schemas/maintenance.ts';
 import type { AnyPlanAnswer, PlanAnswer } from './schemas/plan.ts';
 import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { RegionAnswer, RegionRequest, RegionResults } from './schemas/region.ts';
+import type { GraphAnswer } from './schemas/graph.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
 import type { Verify } from './schemas/sealed.ts';
@@ -109,6 +110,8 @@ export interface Client {
   verify(target: string, options: { source: boolean }): Promise<Answer<Verify>>;
   /** Those that are open, and with `all` those that are over. */
   incidents(options?: { subject?: string; all?: boolean }): Promise<Answer<Incidents>>;
+  /** Of a target, of `profile:NAME` or of all. It reads the sources of those that do not run. */
+  graph(subject?: string): Promise<Answer<GraphAnswer>>;
   jobs(target: string): Promise<Answer<Jobs>>;
   /** Answers once the run is recorded; `jobs` shows what comes of it. */
   runJob(request: JobRunRequest): Promise<Answer<JobRun>>;
@@ -183,6 +186,7 @@ export function createClient(socket: DaemonAddress): Client {
     },
     cancelBatch: (id, reason) => post(`/v1/batches/${encodeURIComponent(id)}/cancel`, { reason }),
     transaction: (id) => get(`/v1/transactions/${encodeURIComponent(id)}`),
+    graph: (subject) => get(`/v1/graph${query(subject === undefined ? {} : { subject })}`),
     history: (options) => get(`/v1/history${query(options)}`),
     logs: (target, options) => get(`/v1/targets/${encodeURIComponent(target)}/logs${query(options)}`),
     followLogs: (target, { lines, signal }) =>

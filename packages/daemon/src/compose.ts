@@ -23,6 +23,7 @@ import { composeBackups } from './backups/parts.ts';
 import { composeCertificates } from './certificates/parts.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
+import { probeExternal } from './graph/probe.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { metricsOf } from './metrics.ts';
 import { createMigrations } from './migrations.ts';
@@ -259,6 +260,7 @@ async function engineOver(
       machineOf: () => machine.name,
       route: drivers.routes,
       home,
+      probe: probeExternal,
       freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {

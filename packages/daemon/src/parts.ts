@@ -18,6 +18,7 @@ import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { forwardedCheck } from './forwarded-check.ts';
 import { createGraph } from './graph/graph.ts';
+import { graphViews } from './graph/view.ts';
 import { type DaemonHost, type Ground, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
@@ -155,6 +156,7 @@ export function apiParts(
     }),
     secrets: secretParts(ground),
     graph: createGraph(ground, drivers.release),
+    graphViews: graphViews(ground, drivers.release, engine),
     pushes: pushParts(ground, drivers.source),
     attended: () => attendedByTarget(drivers.attendant, machine.clock),
     certificates,

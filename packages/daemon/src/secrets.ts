@@ -3,6 +3,7 @@ import type { SecretChange } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
 import type { SecretParts } from './api/parts.ts';
+import { credentialUser } from './graph/admitted.ts';
 import type { Ground } from './ground.ts';
 import { admittedDossier } from './verify/dossier.ts';
 
@@ -14,7 +15,7 @@ const sourceOf = (secret: SecretGrant): Listed['source'] =>
   'file' in secret ? 'file' : 'command' in secret ? 'command' : 'stored';
 
 const isStored = (secrets: readonly SecretGrant[], name: string): boolean =>
-  secrets.some((secret) => secret.name === name && 'storedFor' in secret);
+  secrets.some((secret) => secret.name === name && 'storedFor' in secret && secret.storedAs === undefined);
 
 /** The stored secrets, held against the bindings as they were last read and against what is admitted. */
 export function secretParts({ secrets, fleet, store }: Ground): SecretParts {
@@ -73,6 +74,10 @@ export function secretParts({ secrets, fleet, store }: Ground): SecretParts {
     async remove(target, name, by) {
       if (isStored(await usedBy(target), name)) {
         return refused(refusal('secret-in-use', `${target} could not be restarted without ${name}.`));
+      }
+      const dependent = await credentialUser(store, target, name);
+      if (dependent !== null) {
+        return refused(refusal('secret-in-use', `${dependent} could not be restarted without ${name} of ${target}.`));
       }
       const removed = await secrets.remove(target, name, by);
       return removed.ok ? ok(await answerOf(target, [removed.value])) : removed;

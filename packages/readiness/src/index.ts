@@ -8,7 +8,7 @@ export {
 export { bindProvider } from './graph/choose.ts';
 export { clashOf, Neighbours } from './graph/clash.ts';
 export { type Dependency, type GraphNode, hardDependencies, needText, shortfall } from './graph/node.ts';
-export { type Declared, orderAdmitted, type ResolvedOrder, resolveGraph } from './graph/resolve.ts';
+export { orderAdmitted, type ResolvedOrder, resolveGraph } from './graph/resolve.ts';
 export { lineReader, MAX_LINE_BYTES } from './link/lines.ts';
 export {
   ackSchema,

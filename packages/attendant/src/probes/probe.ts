@@ -1,4 +1,4 @@
-import { type AttendedProbe, type LaunchDocument, type Machine, messageOf } from '@idunn/workload/attending';
+import { type AttendedProbe, type LaunchDocument, type Machine, messageOf, realMachine } from '@idunn/workload/attending';
 import { bad, type ProbeResult } from '../model/reading.ts';
 import { probeCommand } from './command.ts';
 import { probeHttp } from './http.ts';
@@ -27,3 +27,6 @@ export async function lookAt(
     return bad(`the probe cannot be carried out: ${messageOf(error)}`);
   }
 }
+
+/** The same for the daemon, which looks at providers outside the fleet. */
+export const probeAddress = (probing: Probing): Promise<ProbeResult> => lookAt(probing, realMachine);

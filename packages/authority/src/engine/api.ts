@@ -1,6 +1,6 @@
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { Disagreement, IncarnationKey, PresenceState } from '@idunn/readiness';
-import type { RolloutContract } from '@idunn/release';
+import type { PlannedDependency, RolloutContract } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase, SitePhase } from '../model/phase.ts';
 import type { RouteCapabilities } from '../ports/route-port.ts';
@@ -351,6 +351,8 @@ export interface EngineApi {
   reportBinding(target: string, detail: string | null): void;
   /** All that is amiss in the region now, with services or machines. What is not listed any more closes. */
   reportRegion(troubles: readonly RegionTrouble[]): void;
+  /** Why a dependency of a plan is not met now; `null` if it is. An external one is probed. */
+  whyNotReady?(dependency: PlannedDependency): Promise<string | null>;
   readonly moves: MovesApi;
   /** `submitBy`: from now on their commands take this way, so that they meet the checks of any other command. */
   readonly batches: BatchesApi & { submitBy(submit: EngineApi['submit']): void };

@@ -3,6 +3,9 @@ import type { decideContinuity } from '../decisions/restart/continuity.ts';
 import type { EffectKind } from '../decisions/steps/effects.ts';
 import type { DeployEvidence, VerdictStatus } from '../decisions/steps/evidence.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
+import type { Plan } from '@idunn/release';
+import type { GraphEvidence } from '../decisions/steps/graph-evidence.ts';
+import type { TransactionRecord } from '../records/transaction.ts';
 import type { EngineEvent } from './api.ts';
 import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
@@ -18,6 +21,8 @@ export interface EngineCore {
   readonly stopped: boolean;
   readonly decide: typeof decide;
   readonly decideContinuity: typeof decideContinuity;
+  /** Reads other targets for a transaction; `null` if it asks nothing of them. */
+  readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
   fresh(): DeployEvidence['fresh'];
   emit(event: EngineEvent): void;
   fault(fault: unknown, target: string): void;

@@ -29,6 +29,7 @@ import type {
 import { BatchBook } from './batch-book.ts';
 import { BuildGate, recordCollected, releasesToKeep } from './collect.ts';
 import type { EngineCore } from './core.ts';
+import { GraphBook } from './graph-book.ts';
 import { type Causes, IncidentBook } from './incident-book.ts';
 import { takeIn } from './intake.ts';
 import { JobBook } from './job-book.ts';
@@ -93,6 +94,7 @@ export function createEngine(
     },
     decide,
     decideContinuity,
+    graph: { evidence: (tx, plan) => graph.evidence(tx, plan) },
     removing: (target, actor) => stops.removing(target, actor),
     fresh: () => ({
       activation: ports.ids.fresh('act'),
@@ -109,6 +111,7 @@ export function createEngine(
     turned: (target) => {
       jobs.lookAt(actors.get(target));
       moves.turned(actors.get(target));
+      graph.turned(target);
     },
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
@@ -134,6 +137,7 @@ export function createEngine(
   const replicas = new ReplicaBook(core, { actors, actorOf, submit: (command) => api.submit(command) });
   const jobs = new JobBook(core);
   const batches = new BatchBook(core, (command) => api.submit(command), decideBatch);
+  const graph = new GraphBook(core, actors);
   const moves = new MoveBook(core, actorOf);
   const routes = new RouteWatch(core, () => actors.values());
   const sites = new SiteWatch(core);
@@ -317,6 +321,8 @@ export function createEngine(
     reportBinding: (target, detail) => core.incidents.report(target, soleCause('binding-missing', detail), 'binding'),
 
     reportRegion: troubleReporter(core.incidents),
+
+    whyNotReady: (dependency) => graph.whyNotReady(dependency),
 
     moves,
 

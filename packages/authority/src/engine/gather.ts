@@ -23,6 +23,8 @@ export async function gather(
     core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
   const plan = planAtHand(run, plans);
   const context = core.reader;
+  const asked = core.graph?.evidence(run.tx, plan) ?? null;
+  const graph = asked === null ? {} : { graph: await asked };
   const readings = freshReadings(core, run, plan) ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const { phase } = run.tx.state;
@@ -37,6 +39,7 @@ export async function gather(
     ...stop,
     ...(replicas === undefined ? {} : { replicas }),
     ...ofSite,
+    ...graph,
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
     home: core.ports.home?.standing(target.target),

@@ -1,5 +1,5 @@
 import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
-import type { ReleasePort } from '@idunn/release';
+import type { ExternalProbe, ReleasePort } from '@idunn/release';
 import { targetOf } from '../model/replica-name.ts';
 import type { ChannelPort } from './channel-port.ts';
 import type { FreezePort } from './freeze-port.ts';
@@ -50,6 +50,8 @@ export interface FleetPorts {
   readonly store: RecordStore;
   readonly route: RoutePort;
   readonly freeze: FreezePort;
+  /** Looks at a provider outside the fleet once: why it is not healthy, or `null`. Without it, none is. */
+  readonly probe?: ((probe: ExternalProbe) => Promise<string | null>) | undefined;
   /** The region. Without it, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**
@@ -69,10 +71,10 @@ export interface EnginePorts extends Omit<FleetPorts, 'on' | 'machineOf'>, Machi
 export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): FleetPorts {
   if ('on' in ports) return ports;
   // Named one by one, because a spread would lose the methods and getters of a class.
-  const { clock, timers, ids, store, route, freeze, home, links = {} } = ports;
+  const { clock, timers, ids, store, route, freeze, home, probe, links = {} } = ports;
   const observerFor = (target: string): ObserverPort => ports.observerFor(target);
   const machines = { on: () => ports, machineOf: () => machine };
-  return { clock, timers, ids, store, route, freeze, home, links, observerFor, ...machines };
+  return { clock, timers, ids, store, route, freeze, home, probe, links, observerFor, ...machines };
 }
 
 export const machineFor = (ports: FleetPorts, target: string): MachinePorts =>

@@ -1,4 +1,5 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
+import { graphRows } from './graph.ts';
 import { credentialOf, secretOf } from './secrets.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
@@ -61,6 +62,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
     ...transitionRows(plan),
     ['route', route === null ? 'none' : routeOf(route)],
+    ...graphRows(plan),
     ['start', startOf(plan)],
     ['health', healthOf(plan)],
     ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal)] satisfies [string, string]]),

@@ -2,6 +2,7 @@ import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
 import { isReasonToLeave } from '../adopt/service.ts';
 import { OBSERVER } from '../observer-target.ts';
 import { renderBatch } from './batch.ts';
+import { dependencyLine } from './graph.ts';
 import { jobLine } from './jobs.ts';
 import { migrationText } from './migration.ts';
 import { waitText } from './phases.ts';
@@ -109,6 +110,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...siteLines(target.static, style),
     ...authorityLines(target, signs),
     ...replicaLines(target, style),
+    ...(target.dependencies ?? []).map((need) => dependencyLine(need, style)),
     ...driverLines(target),
     ...(target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : []),
     ...attendedLines(target, nowMs, style),

@@ -9,6 +9,7 @@ export * from './common.ts';
 export * from './daemon.ts';
 export * from './event.ts';
 export * from './exec.ts';
+export * from './graph.ts';
 export * from './history.ts';
 export * from './incidents.ts';
 export * from './job.ts';

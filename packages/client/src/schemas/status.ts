@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { batchAnswer } from './batch.ts';
+import { dependencyStatus } from './graph.ts';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
 import { jobStatus } from './job.ts';
 import { regionAnswer } from './region.ts';
@@ -169,6 +170,8 @@ export const targetStatus = z.object({
         .nullable(),
     }),
   ),
+  /** Of what is admitted; left out where there are none. */
+  dependencies: z.exactOptional(z.array(dependencyStatus)),
   /** The user of the admitted process and how far that separates it; left out where it is the daemon's own. */
   runsAs: z.exactOptional(z.object({ uid: z.int(), separation: z.enum(['user-per-target', 'user-per-workload']) })),
   /** `null` for a service, and while a static release is down. */

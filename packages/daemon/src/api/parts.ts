@@ -31,6 +31,7 @@ import type { AnyPlan, BuildChoices, Plan, SealedRelease, UploadedArtifact } fro
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
+import type { GraphViews } from '../graph/view.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { EndingParts } from './ending-parts.ts';
 import type { PushParts } from './push-routes.ts';
@@ -131,6 +132,7 @@ export interface ApiParts {
   readonly secrets: SecretParts;
   readonly pushes: PushParts;
   readonly graph: GraphPort;
+  readonly graphViews?: GraphViews;
   readonly ending: EndingParts;
   /** What was read last of the programs that are attended, by target. */
   attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;

@@ -21,6 +21,7 @@ import { certificateRoutes } from './certificate-routes.ts';
 import { checkCommand, endingRoutes } from './ending-routes.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
+import { graphRoute } from './graph-route.ts';
 import { inspect } from './inspect.ts';
 import { jobsRoutes } from './jobs-route.ts';
 import { logsRoutes } from './logs-route.ts';
@@ -216,6 +217,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   secretsRoutes(server, parts, knows, knowsAtHome);
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);
+  if (parts.graphViews !== undefined) graphRoute(server, parts.graphViews);
   eventsRoute(server, parts.engine, events);
   return server;
 }
@@ -228,6 +230,7 @@ async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
   const views = await parts.engine.targets();
   const attended = await parts.attended();
   const runsAs = await parts.runsAs();
+  const needs = await parts.graphViews?.dependencies();
   const region = parts.region?.view() ?? null;
   return {
     schema: 'idunn.status/v1',
@@ -245,7 +248,9 @@ async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
       .toSorted((a, b) => a.target.localeCompare(b.target))
       .map((view) => {
         const adoption = adoptions?.get(view.target);
-        return { ...targetStatusOf(view, attended[view.target], runsAs[view.target]), ...(adoption && { adoption }) };
+        const dependencies = needs?.get(view.target);
+        const more = { ...(adoption && { adoption }), ...(dependencies && { dependencies }) };
+        return { ...targetStatusOf(view, attended[view.target], runsAs[view.target]), ...more };
       }),
     ...(await openBatches(parts.engine.batches)),
     ...(region === null ? {} : { region }),

@@ -1,7 +1,7 @@
 import type { GraphPort } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Declared, type GraphNode, orderAdmitted, type ResolvedOrder, resolveGraph } from '@idunn/readiness';
-import { atOnce, type Fleet, type ReleasePort } from '@idunn/release';
+import { type GraphNode, orderAdmitted, type ResolvedOrder, resolveGraph } from '@idunn/readiness';
+import { atOnce, type Declaration, type Fleet, type ReleasePort } from '@idunn/release';
 import type { Ground } from '../ground.ts';
 import { admittedNodes } from './admitted.ts';
 
@@ -9,13 +9,13 @@ import { admittedNodes } from './admitted.ts';
 const FETCHES_AT_ONCE = 4;
 
 type Asked = Parameters<GraphPort['orderUp']>[0];
-type Declare = (target: string) => Promise<Declared>;
+type Declare = (target: string) => Promise<Outcome<Declaration>>;
 
 /** Reads each source at most once, and none whose binding ties it to no other target. */
 export function declarations(fleet: Fleet, release: ReleasePort, asked: Asked, signal: AbortSignal): Declare {
   const used = new Set([...fleet.bindings.values()].flatMap(({ binding }) => binding.uses ?? []));
   const refs = new Map(asked.map(({ target, ref }) => [target, ref]));
-  const read = new Map<string, Promise<Declared>>();
+  const read = new Map<string, ReturnType<Declare>>();
   const declare: Declare = async (target) => {
     const { uses = [], peers = [], capabilities = [] } = fleet.bindings.get(target)?.binding ?? {};
     const isTied = uses.length + peers.length > 0 || capabilities.some((name) => used.has(name));

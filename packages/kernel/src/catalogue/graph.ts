@@ -43,6 +43,12 @@ export const graphErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'dependency-not-ready': {
+    reason: 'A provider was not Ready in time.',
+    remedy: 'Run idunn graph to see what blocks it, and deploy again once it is Ready.',
+    blame: 'user',
+    retry: 'final',
+  },
   'target-conflict': {
     reason: 'Two targets must not run side by side.',
     remedy: 'Take one of them down, or remove the entry from conflicts.',

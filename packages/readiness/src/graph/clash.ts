@@ -17,9 +17,8 @@ export function clashOf(coming: GraphNode, other: GraphNode, movesWith: readonly
       const why = `which ${other.target} uses too, and the dependency is private`;
       return refusal('provider-taken', `${target} → needs ${needText(mine)} → ${mine.provider}, ${why}.`);
     }
-    if (movesWith.includes(other.target)) continue;
     const lack = theirs.provider === target ? shortfall(coming, theirs) : null;
-    if (lack !== null) {
+    if (lack !== null && !movesWith.includes(other.target)) {
       const remedy =
         `Keep serving it, deploy both with idunn up ${target} ${other.target}, ` +
         `or run idunn down ${other.target} first.`;

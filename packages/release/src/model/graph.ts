@@ -57,6 +57,8 @@ export interface OpenDependency extends Pick<PlannedDependency, 'kind' | 'capabi
 export interface Declaration extends Omit<GraphContract, 'dependencies'>, Offering {
   readonly address: Address | null;
   readonly dependencies: readonly OpenDependency[];
+  /** Those that the binding takes from outside the fleet. They order nothing. */
+  readonly external?: readonly PlannedDependency[];
 }
 
 const LOOPBACK: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };

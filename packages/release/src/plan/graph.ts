@@ -37,13 +37,14 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
       const reason = `${plan.target} → needs ${schema}, and ${who} "${capability}" under capabilities.`;
       return refused(refusal('provider-missing', reason));
     }
-    dependencies.push(bind(fleet, binding, { kind, capability, schema, provider: provider ?? null }));
+    dependencies.push(bindDependency(fleet, binding, { kind, capability, schema, provider: provider ?? null }));
   }
   const graph = isRelated(recipe) ? { graph: { dependencies, after, before, conflicts } } : {};
   return fillDependencies({ ...plan, ...graph }, inputs, (dependency) => credentialOf(fleet, binding, dependency));
 }
 
-function bind(fleet: Fleet, binding: Binding, dependency: PlannedDependency): PlannedDependency {
+/** The dependency with its address, and its probe if it is outside the fleet. */
+export function bindDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): PlannedDependency {
   const { kind, capability, schema, provider } = dependency;
   const need = { kind, capability, schema, provider };
   const { endpoint, health } = externalOf(binding, capability) ?? {};
@@ -82,7 +83,7 @@ export function stillGrantsCredential(fleet: Fleet, binding: Binding, plan: Plan
 /** Whether today's bindings would bind a dependency of an earlier plan in the same way. */
 export function stillGrantsDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): boolean {
   const { capability, provider, address } = dependency;
-  const now = bind(fleet, binding, dependency);
+  const now = bindDependency(fleet, binding, dependency);
   const isSamePlace = now.address?.host === address?.host && now.address?.port === address?.port;
   return isSamePlace && (provider === null || binding.uses?.includes(capability) === true);
 }

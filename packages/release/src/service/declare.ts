@@ -5,7 +5,8 @@ import type { Fleet } from '../fleet/fleet.ts';
 import type { Declaration } from '../model/graph.ts';
 import { checkAdmission } from '../plan/admit.ts';
 import { checkCapacity } from '../plan/check-capacity.ts';
-import { checkRelations, declarationOf } from '../plan/declaration.ts';
+import { checkRelations, declarationOf, externalOf } from '../plan/declaration.ts';
+import { bindDependency } from '../plan/graph.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
@@ -40,7 +41,11 @@ export async function declare(
     ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, bound),
     ...(isSized ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
   ];
-  return faults.length > 0 ? refusedFaults(faults) : ok(declarationOf(fleet, recipe, binding));
+  if (faults.length > 0) return refusedFaults(faults);
+  const external = recipe.dependency
+    .filter(({ capability }) => externalOf(binding, capability) !== undefined)
+    .map((need) => bindDependency(fleet, binding, { ...need, provider: null }));
+  return ok({ ...declarationOf(fleet, recipe, binding), external });
 }
 
 /** The provider of each dependency that the bindings alone do not settle, by capability. */

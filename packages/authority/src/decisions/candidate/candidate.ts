@@ -1,5 +1,6 @@
 import type { Deployable } from '../../records/replica.ts';
 import { isAfterBoot, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
+import { passPromotionGate, passStartGate } from '../checks/graph.ts';
 import { heldBySomebody, keptApart } from '../checks/lease-at-hand.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { standsAlone } from '../checks/strategy.ts';
@@ -53,6 +54,8 @@ const PHASE_OF_STEP = {
 export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state: Launching): Fallible<Decision> {
   const at = candidateContext(tx, e, state);
   const { subject, plan, untilMs } = at;
+  if (state.phase === 'activation-issued') yield* passStartGate(at);
+  if (state.phase === 'activation-issued' && stopsFirst(e, plan)) yield* passPromotionGate(at);
   if (isPast(e, untilMs)) yield fail(tooLate(tx, e, state));
   if (state.phase === 'activation-issued') yield* awaitDisk(at);
   if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);

@@ -8,6 +8,7 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
+import { whyNotBeside } from '../checks/graph.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
@@ -81,6 +82,7 @@ export function* checkedPlan(
   yield* failOn(whyNotBesideReplicas(tx, e, plan));
   const isAdmitted = admitted !== null && isSamePlan(plan, planOf(e, admitted.plan));
   if (isAdmitted && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
+  yield* failOn(whyNotBeside(tx, e, plan));
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);
   if (claim.kind === 'unknown') {

@@ -2,6 +2,7 @@ import { refusal } from '@idunn/kernel';
 import type { ObservedLaunch, Replica } from '../../records/replica.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isOlderThanClaim } from '../checks/claim.ts';
+import { passPromotionGate } from '../checks/graph.ts';
 import { judgeWord } from '../checks/judge-word.ts';
 import {
   heldApart,
@@ -52,8 +53,12 @@ export function* prepareHandover(
   const { launch } = state;
   if (launch.step !== 'current') throw new Error('a candidate warms only once its activation is current');
   const at = { ...candidateContext(tx, e, state), launch };
-  if (isPast(e, at.untilMs)) yield fail(lateness(at));
+  if (isPast(e, at.untilMs)) {
+    yield* passPromotionGate(at);
+    yield fail(lateness(at));
+  }
   yield* checkCandidate(at);
+  yield* passPromotionGate(at);
   yield* awaitManager(at);
   if (tx.request.kind !== 'continuity') yield* awaitObserver(at);
   yield* awaitRestart(at);

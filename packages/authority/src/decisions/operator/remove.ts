@@ -3,6 +3,7 @@ import { isFurther } from '../../model/replica-name.ts';
 import { requesterIn } from '../../records/requester.ts';
 import { flipsOf, lastServed } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { neededBy } from '../checks/graph.ts';
 import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
 import type { TargetPart } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
@@ -15,6 +16,11 @@ import { takeToStop } from './stop-everything.ts';
  * wait, because no other command can be queued behind it.
  */
 export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
+  const dependents = neededBy(e);
+  if (dependents !== null) {
+    const remedy = 'Take those down first, or deploy them without the dependency.';
+    yield fail(refusal('provider-in-use', `${tx.target} is needed by ${dependents}.`, { remedy }));
+  }
   const taking = yield* takeToStop(tx, e);
   // The command that ends a further replica has read the freeze, or is a `down`, which none stops.
   if (isFurther(tx.target)) return taking;

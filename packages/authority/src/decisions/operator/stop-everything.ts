@@ -2,6 +2,7 @@ import { describeLaunch } from '../../ports/handle.ts';
 import { launchOf } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { neededBy } from '../checks/graph.ts';
 import { incumbentsOf } from '../checks/lease-at-hand.ts';
 import { endIsProvable } from '../checks/strategy.ts';
 import { awaitRequests, endProcess } from '../recovery/clearing.ts';
@@ -27,7 +28,9 @@ export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Per
   }
   const last = lastServed(e.target);
   const plan = last === null ? {} : { plan: last.plan };
-  return enter({ phase: 'stopping', ...plan, gone: false }, { target: { takenBy: tx.id } });
+  const dependents = neededBy(e);
+  const note = dependents === null ? undefined : `needed by ${dependents}`.slice(0, 512);
+  return enter({ phase: 'stopping', ...plan, gone: false }, { target: { takenBy: tx.id }, note });
 }
 
 /**

@@ -21,6 +21,7 @@ import {
   type EffectResult,
   effectKey,
 } from './effects.ts';
+import type { GraphEvidence } from './graph-evidence.ts';
 
 /** What was read about one activation. What was not read this time is unknown, never absent (I10). */
 export interface ActivationEvidence {
@@ -91,6 +92,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly site?: SiteEvidence;
   /** The target's other launches that may run; read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
+  /** Absent where the phase asks nothing of other targets. */
+  readonly graph?: GraphEvidence;
 }
 
 export const NOT_READ = unknown('not read');

@@ -1,0 +1,84 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import { clashOf, hardDependencies, needText } from '@idunn/readiness';
+import { nodeOf, type Plan } from '@idunn/release';
+import { isAfterBoot, type TransactionRecord } from '../../records/transaction.ts';
+import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { wait } from '../steps/decision.ts';
+import type { DeployEvidence } from '../steps/evidence.ts';
+import { type Fallible, fail, failOn } from '../steps/steps.ts';
+
+interface AtGate {
+  readonly tx: TransactionRecord;
+  readonly e: DeployEvidence;
+  readonly plan: Plan;
+  readonly untilMs: number | null;
+}
+
+/** Only these bring a release whose relations nobody has admitted yet. */
+export const bringsRelease = ({ request }: TransactionRecord): boolean =>
+  request.kind === 'up' || request.kind === 'rollback';
+
+function clashes({ tx, e, plan }: Omit<AtGate, 'untilMs'>) {
+  const movesWith = tx.request.kind === 'up' ? tx.request.movesWith : undefined;
+  return (bringsRelease(tx) ? (e.graph?.neighbours ?? []) : []).flatMap(({ node, stage }) => {
+    const why = clashOf(nodeOf(plan), node, movesWith);
+    return why === null ? [] : [{ why, stage, other: node.target }];
+  });
+}
+
+/** Why a plan cannot come beside what runs. */
+export const whyNotBeside = (tx: TransactionRecord, e: DeployEvidence, plan: Plan): Refusal | null =>
+  clashes({ tx, e, plan }).find(({ stage }) => stage === 'runs')?.why ?? null;
+
+/**
+ * The gate before a start. A transaction is durable at this gate before it reads the others, so of two that race at
+ * least one sees the other. If both do, the target with the first name waits for the other to give up.
+ */
+export function* passStartGate(at: AtGate): Fallible {
+  const { tx, e, plan, untilMs } = at;
+  if (tx.request.kind === 'continuity') return yield* letProvidersGoFirst(at);
+  const found = clashes(at);
+  const lost = found.find(({ stage, other }) => stage === 'runs' || (stage === 'starts' && other < plan.target));
+  yield* failOn(lost?.why ?? null);
+  const [first] = found;
+  if (first !== undefined) {
+    if (isPast(e, untilMs)) yield fail(first.why);
+    yield wait(`${first.other} to give way: ${first.why.reason}`, first.why.remedy, { untilMs });
+  }
+  yield* awaitProviders(at, 'start');
+}
+
+/** After a boot a restart waits for half of its time to start, and then starts without its providers (I9). */
+function* letProvidersGoFirst(at: AtGate): Fallible {
+  const untilMs = at.tx.clock.startedAt.monotonicMs + at.plan.deadlines.startMs / 2;
+  if (isAfterBoot(at.tx) && !isPast(at.e, untilMs)) yield* awaitProviders({ ...at, untilMs }, 'start');
+}
+
+/** The gate before the handover, where the incumbent is still untouched (I7). */
+export function* passPromotionGate(at: AtGate): Fallible {
+  if (at.tx.request.kind !== 'continuity') yield* awaitProviders(at, 'promotion');
+}
+
+/** Only the observer's word or a probe makes a provider Ready (I4). A change of a provider wakes the transaction. */
+function* awaitProviders({ e, plan, untilMs }: AtGate, gate: 'start' | 'promotion'): Fallible {
+  for (const need of plan.graph?.dependencies ?? []) {
+    if (need.kind === 'optional' || (need.kind === 'required' && gate === 'start')) continue;
+    const { providers = {} } = e.graph ?? {};
+    const why = Object.hasOwn(providers, need.capability) ? providers[need.capability] : 'it was not looked at';
+    if (why === null) continue;
+    const path = `${plan.target} → needs ${needText(need)} → ${why}`;
+    const remedy = `idunn graph ${plan.target} shows what blocks it`;
+    if (isPast(e, untilMs)) {
+      yield fail(refusal('dependency-not-ready', `${path}.`, { remedy: `${remedy}; deploy again once it is Ready.` }));
+    }
+    yield wait(`a provider: ${path}`, remedy, { untilMs, wakeAtMs: need.probe === undefined ? null : nextLookMs(e) });
+  }
+}
+
+/** The targets that run and need this one, in words; `null` if there is none. */
+export function neededBy({ graph, target }: DeployEvidence): string | null {
+  const needing = (graph?.neighbours ?? []).filter(
+    ({ node, stage }) => stage === 'runs' && hardDependencies(node).some(({ provider }) => provider === target.target),
+  );
+  return needing.length === 0 ? null : [...new Set(needing.map(({ node }) => node.target))].toSorted().join(', ');
+}

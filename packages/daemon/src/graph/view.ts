@@ -1,0 +1,111 @@
+import type { EngineApi } from '@idunn/authority';
+import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { bindProvider } from '@idunn/readiness';
+import type { PlannedDependency, ReleasePort } from '@idunn/release';
+import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import { readRecord } from '../records.ts';
+import { admittedNodes, nodeAt, type PlannedNode } from './admitted.ts';
+import { declarations, resolveWith } from './graph.ts';
+
+type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
+
+export interface GraphViews {
+  /** Of a target, of `profile:NAME` or of the fleet, with everything that those need. */
+  view(subject: string | null, signal: AbortSignal): Promise<Outcome<DeepReadonly<GraphAnswer>>>;
+  /** The dependencies of what is admitted, by target. */
+  dependencies(): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
+}
+
+const NOTHING = { capabilities: [], dependencies: [], after: [], before: [], conflicts: [] } as const;
+
+export function graphViews({ fleet, store }: Ground, release: ReleasePort, engine: EngineApi): GraphViews {
+  async function statusOf(need: PlannedDependency): Promise<DependencyStatus> {
+    const { kind, capability, schema, provider, address = null } = need;
+    const because = await (engine.whyNotReady?.(need) ?? 'it cannot be looked at');
+    return { kind, capability, schema, provider, address, ready: because === null, because };
+  }
+
+  /** The release that a transaction is bringing: that one is what waits. */
+  async function coming(transaction: string | undefined): Promise<PlannedNode | null> {
+    const state = transaction === undefined ? undefined : (await readRecord(store, 'transaction', transaction))?.state;
+    const plan = state && ('subject' in state && state.subject ? state.subject.plan : 'plan' in state && state.plan);
+    return typeof plan === 'string' ? nodeAt(store, plan) : null;
+  }
+
+  return {
+    async dependencies() {
+      const needing = [...(await admittedNodes(store)).values()].filter(({ dependencies }) => dependencies.length > 0);
+      const found = needing.map(async (one) => [one.target, await Promise.all(one.dependencies.map(statusOf))] as const);
+      return new Map(await Promise.all(found));
+    },
+
+    async view(subject, signal) {
+      const { fleet: now, targets: bound } = await fleet.read();
+      const admitted = await admittedNodes(store);
+      const all = [...new Set([...bound, ...admitted.keys()])].filter((target) => target !== OBSERVER_TARGET);
+      const roots = subject === null ? all : rootsOf(subject, now.profiles, all);
+      if ('code' in roots) return refused(roots);
+      const plain = all.filter((target) => now.bindings.get(target)?.binding.external_capability.length === 0);
+      const declare = declarations(now, release, plain.map((target) => ({ target, ref: null })), signal);
+
+      async function fromSource(target: string) {
+        const declared = await declare(target);
+        if (!declared.ok) return { ...NOTHING, refusal: declared.refusal };
+        const chosen = declared.value.dependencies.map(({ candidates, ...need }) => {
+          const provider = bindProvider(target, { ...need, candidates }, admitted);
+          return { ...need, provider: provider.ok ? provider.value : null, why: provider.ok ? null : provider.refusal };
+        });
+        const dependencies = [...chosen, ...(declared.value.external ?? [])];
+        return { ...declared.value, dependencies, refusal: chosen.find(({ why }) => why !== null)?.why ?? null };
+      }
+
+      const targets: Shown[] = [];
+      const reached = new Set(roots);
+      for (const target of reached) {
+        const view = await engine.target(target);
+        const next = await coming(view?.transaction?.id);
+        const known = next ?? admitted.get(target);
+        const node = known === undefined ? await fromSource(target) : { ...known, refusal: null };
+        const dependencies = await Promise.all(node.dependencies.map(statusOf));
+        for (const { provider } of dependencies) if (provider !== null) reached.add(provider);
+        const serving = view?.incarnations.find(({ role }) => role === 'admitted');
+        const { capabilities, after, before, conflicts } = node;
+        targets.push({
+          target,
+          desired: view?.desired ?? 'down',
+          expected: serving?.expected.revision ?? null,
+          ready: serving?.present?.fresh === true && serving.ready !== null,
+          phase: view?.transaction?.phase ?? null,
+          from: next === null ? (known === undefined ? 'source' : 'admitted') : 'transaction',
+          ...{ capabilities, dependencies, after, before, conflicts, refusal: node.refusal },
+          blockedBy: [
+            ...dependencies.filter((one) => !one.ready && one.kind !== 'optional').map((one) => one.provider ?? one.capability),
+            ...[...admitted.values()]
+              .filter((other) => conflicts.includes(other.target) || other.conflicts.includes(target))
+              .map((other) => other.target),
+          ],
+        });
+      }
+      const lacking = targets.filter(({ target, from }) => from === 'source' && subject !== null && roots.includes(target));
+      // A source that is being built cannot be read until the build is over.
+      const isCalm = targets.every(({ phase }) => phase === null);
+      const order = isCalm ? await resolveWith(declare, lacking.map(({ target }) => target), admitted) : null;
+      return ok({ schema: 'idunn.graph/v1', fleet: now.id, targets, refusal: order?.ok === false ? order.refusal : null });
+    },
+  };
+}
+
+function rootsOf(
+  subject: string,
+  profiles: Readonly<Record<string, readonly string[]>>,
+  all: readonly string[],
+): readonly string[] | Refusal {
+  const [, profile] = /^profile:(.*)$/.exec(subject) ?? [];
+  if (profile === undefined) {
+    return all.includes(subject) ? [subject] : refusal('target-unknown', `The fleet has no target ${subject}.`);
+  }
+  const known = Object.keys(profiles).join(', ') || 'none';
+  const unknown = refusal('profile-unknown', `The fleet has no profile ${profile}; it has: ${known}.`);
+  return (Object.hasOwn(profiles, profile) ? profiles[profile] : undefined) ?? unknown;
+}
