@@ -144,6 +144,7 @@ export const DEBIAN_PACKAGES = [
   { package: 'postgresql', program: 'pg_lsclusters', because: 'databases are carried down the ladder' },
   { package: 'python3', program: 'python3', because: 'almanac, an example that knows nothing of Idunn, is tried' },
   { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
+  { package: 'redis-server', program: 'redis-server', because: 'a service depends on it', unit: 'redis-server' },
   { package: 'iproute2', program: 'ip', because: 'the hosts of a region have a network of their own' },
   { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
   { package: 'nginx', program: '/usr/sbin/nginx', because: 'a guide puts it in front of a route', unit: 'nginx' },

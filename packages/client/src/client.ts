@@ -25,6 +25,7 @@ import type {
   Version,
 } from './schemas/daemon.ts';
 import type { ExecEvent, ExecInput, ExecRequest } from './schemas/exec.ts';
+import type { GraphAnswer } from './schemas/graph.ts';
 import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { JobRun, Jobs } from './schemas/job.ts';
@@ -32,7 +33,6 @@ import type { MaintenanceRequest } from './schemas/maintenance.ts';
 import type { AnyPlanAnswer, PlanAnswer } from './schemas/plan.ts';
 import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { RegionAnswer, RegionRequest, RegionResults } from './schemas/region.ts';
-import type { GraphAnswer } from './schemas/graph.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
 import type { Verify } from './schemas/sealed.ts';

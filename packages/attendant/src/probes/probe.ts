@@ -1,4 +1,10 @@
-import { type AttendedProbe, type LaunchDocument, type Machine, messageOf, realMachine } from '@idunn/workload/attending';
+import {
+  type AttendedProbe,
+  type LaunchDocument,
+  type Machine,
+  messageOf,
+  realMachine,
+} from '@idunn/workload/attending';
 import { bad, type ProbeResult } from '../model/reading.ts';
 import { probeCommand } from './command.ts';
 import { probeHttp } from './http.ts';

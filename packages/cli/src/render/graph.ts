@@ -52,7 +52,9 @@ export function renderGraph({ targets, refusal }: GraphAnswer, style: Style): st
   const lines = targets.flatMap((one) => {
     const blocks = blocked.get(one.target)?.map(({ target }) => target);
     const branches = [
-      ...one.capabilities.map(({ name, schema, compatible }) => `offers  ${name}: ${[schema, ...compatible].join(', ')}`),
+      ...one.capabilities.map(
+        ({ name, schema, compatible }) => `offers  ${name}: ${[schema, ...compatible].join(', ')}`,
+      ),
       ...one.dependencies.map((need) => dependencyLine(need, style)),
       ...relations(one).map(([name, text]) => `${name.padEnd(7)} ${text}`),
       ...(one.blockedBy.length === 0 ? [] : [`${style.bad('blocked')} by ${one.blockedBy.join(', ')}`]),

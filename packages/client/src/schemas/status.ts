@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { batchAnswer } from './batch.ts';
 import { dependencyStatus } from './graph.ts';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
+import { dependencyStatus } from './graph.ts';
 import { jobStatus } from './job.ts';
 import { regionAnswer } from './region.ts';
 import { staticStatus } from './site.ts';

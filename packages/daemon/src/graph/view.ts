@@ -17,7 +17,13 @@ export interface GraphViews {
   dependencies(): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
 }
 
-const NOTHING = { capabilities: [], dependencies: [], after: [], before: [], conflicts: [] } as const;
+const NOTHING: Omit<PlannedNode, 'target' | 'address'> = {
+  capabilities: [],
+  dependencies: [],
+  after: [],
+  before: [],
+  conflicts: [],
+};
 
 export function graphViews({ fleet, store }: Ground, release: ReleasePort, engine: EngineApi): GraphViews {
   async function statusOf(need: PlannedDependency): Promise<DependencyStatus> {
@@ -36,7 +42,9 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
   return {
     async dependencies() {
       const needing = [...(await admittedNodes(store)).values()].filter(({ dependencies }) => dependencies.length > 0);
-      const found = needing.map(async (one) => [one.target, await Promise.all(one.dependencies.map(statusOf))] as const);
+      const found = needing.map(
+        async (one) => [one.target, await Promise.all(one.dependencies.map(statusOf))] as const,
+      );
       return new Map(await Promise.all(found));
     },
 
@@ -47,7 +55,12 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
       const roots = subject === null ? all : rootsOf(subject, now.profiles, all);
       if ('code' in roots) return refused(roots);
       const plain = all.filter((target) => now.bindings.get(target)?.binding.external_capability.length === 0);
-      const declare = declarations(now, release, plain.map((target) => ({ target, ref: null })), signal);
+      const declare = declarations(
+        now,
+        release,
+        plain.map((target) => ({ target, ref: null })),
+        signal,
+      );
 
       async function fromSource(target: string) {
         const declared = await declare(target);
@@ -80,18 +93,33 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
           from: next === null ? (known === undefined ? 'source' : 'admitted') : 'transaction',
           ...{ capabilities, dependencies, after, before, conflicts, refusal: node.refusal },
           blockedBy: [
-            ...dependencies.filter((one) => !one.ready && one.kind !== 'optional').map((one) => one.provider ?? one.capability),
+            ...dependencies
+              .filter((one) => !one.ready && one.kind !== 'optional')
+              .map((one) => one.provider ?? one.capability),
             ...[...admitted.values()]
               .filter((other) => conflicts.includes(other.target) || other.conflicts.includes(target))
               .map((other) => other.target),
           ],
         });
       }
-      const lacking = targets.filter(({ target, from }) => from === 'source' && subject !== null && roots.includes(target));
+      const lacking = targets.filter(
+        ({ target, from }) => from === 'source' && subject !== null && roots.includes(target),
+      );
       // A source that is being built cannot be read until the build is over.
       const isCalm = targets.every(({ phase }) => phase === null);
-      const order = isCalm ? await resolveWith(declare, lacking.map(({ target }) => target), admitted) : null;
-      return ok({ schema: 'idunn.graph/v1', fleet: now.id, targets, refusal: order?.ok === false ? order.refusal : null });
+      const order = isCalm
+        ? await resolveWith(
+            declare,
+            lacking.map(({ target }) => target),
+            admitted,
+          )
+        : null;
+      return ok({
+        schema: 'idunn.graph/v1',
+        fleet: now.id,
+        targets,
+        refusal: order?.ok === false ? order.refusal : null,
+      });
     },
   };
 }

@@ -24,6 +24,7 @@ import { observedNotConfigured } from './observed.ts';
 import { oneState } from './one-state.ts';
 import { oneWriter } from './one-writer.ts';
 import { paged } from './paged.ts';
+import { related } from './related.ts';
 import { restored } from './restored.ts';
 import { sealed } from './sealed.ts';
 import { twoAuthorities } from './two-authorities.ts';
@@ -58,6 +59,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...endings(judged),
   ...staysDown(judged),
   ...claimed(judged),
+  ...related(judged),
   ...ownFaults(judged),
 ];
 

@@ -21,6 +21,7 @@ export type Checked =
   | 'replicas'
   | 'schema'
   | 'batch'
+  | 'graph'
   | 'ends'
   | 'leftover'
   | 'fault';

@@ -22,6 +22,8 @@ const RAISING: readonly string[] = [
 const UNREACHED: Partial<Record<Code, string>> = {
   'attendant-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',
   'arrival-overdue': 'the answer to an arrival; moves.test.ts reaches it',
+  'dependency-not-ready': 'these courses have no dependencies; relations.test.ts reaches it',
+  'provider-in-use': 'these courses have no dependencies; relations.test.ts reaches it',
   'home-unknown': 'these courses have no region; guard.test.ts reaches it',
   'move-interrupted': 'the answer to an arrival; moves.test.ts reaches it',
   'region-missing': 'these courses have no region; moves.test.ts reaches it',

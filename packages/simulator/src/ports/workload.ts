@@ -25,6 +25,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       behaviour: world.mute ?? behaviourOf(world.refs.get(commit) ?? ''),
       sealed: digestOf(`executable ${commit}`),
       stateSchema: request.state?.schema ?? null,
+      capabilities: world.projections.get(request.activation.incarnation)?.expected.capabilities ?? [],
       gated: request.start === 'gated',
       besideRows: request.state?.fence === 'tree-empty',
       parent: world.listeners,

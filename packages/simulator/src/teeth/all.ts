@@ -10,6 +10,7 @@ import { TEETH_OF_INCUMBENTS } from './incumbents.ts';
 import { TEETH_OF_KINDS } from './kinds.ts';
 import { TEETH_OF_MIGRATIONS } from './migrations.ts';
 import { TEETH_OF_PROMOTION } from './promotion.ts';
+import { TEETH_OF_RELATIONS } from './relations.ts';
 import { TEETH_OF_RESTORED } from './restored.ts';
 import { TEETH_OF_SPARES } from './spares.ts';
 import { TEETH_OF_STOPS } from './stops.ts';
@@ -34,4 +35,5 @@ export const TEETH: readonly Tooth[] = [
   ...TEETH_OF_COMMANDS,
   ...TEETH_OF_CLAIMS,
   ...TEETH_OF_MIGRATIONS,
+  ...TEETH_OF_RELATIONS,
 ];

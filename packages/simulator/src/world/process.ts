@@ -26,6 +26,7 @@ export class Process {
   readonly behaviour: Behaviour;
   readonly stateful: boolean;
   readonly stateSchema: string | null;
+  readonly capabilities: Presence['capabilities'];
   alive = true;
   /** A child that it has forked lives, and writes. */
   child = false;
@@ -73,6 +74,7 @@ export class Process {
     behaviour: Behaviour;
     sealed: `sha256:${string}`;
     stateSchema: string | null;
+    capabilities?: Presence['capabilities'];
     gated: boolean;
     besideRows: boolean;
     parent: object;
@@ -85,6 +87,7 @@ export class Process {
     this.behaviour = behaviour;
     this.stateful = stateSchema !== null;
     this.stateSchema = stateSchema;
+    this.capabilities = made.capabilities ?? [];
     const identity = {
       kind: 'linux-process' as const,
       pid,
@@ -177,7 +180,7 @@ export class Process {
       epoch: claimed ?? (this.state === 'active' || this.state === 'degraded' ? this.granted : null),
       endpoint: this.behaviour === 'other-endpoint' ? { host: '127.0.0.1', port: 1 } : activation.endpoint,
       stateSchema: this.behaviour === 'other-schema' ? 'events-v0' : this.stateSchema,
-      capabilities: this.behaviour === 'other-capability' ? [{ name: 'undeclared', schema: 'v1' }] : [],
+      capabilities: this.behaviour === 'other-capability' ? [{ name: 'undeclared', schema: 'v1' }] : this.capabilities,
       detail: this.state === 'failed' ? 'the simulated program gave up' : '',
     };
   }

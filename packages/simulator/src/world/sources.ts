@@ -39,6 +39,9 @@ export interface TargetShape {
   readonly migration?: SimulatedMigration;
   /** It belongs to a region, and runs only under its claim. */
   readonly region?: true;
+  /** It provides `events`, in the schema of its state. */
+  readonly provides?: true;
+  readonly graph?: Plan['graph'];
   /** The fleet that it is deployed by; ours where it is left out. */
   readonly fleet?: string;
 }
@@ -179,7 +182,8 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
           ...(shape.proxied === undefined ? {} : { proxy: { driver: 'nginx' } as const }),
         }
       : null,
-    capabilities: [],
+    capabilities: shape.provides === true ? [{ name: 'events', schema, compatible: [] }] : [],
+    ...(shape.graph === undefined ? {} : { graph: shape.graph }),
     rollout:
       shape.alone === true
         ? { strategy: 'stop-then-start', reason: 'it owns a device' }

@@ -1,0 +1,49 @@
+import type { TargetShape } from '../world/sources.ts';
+import type { Judged, Violation } from './judged.ts';
+
+/**
+ * Conflicting targets never run side by side. A new release starts only after its bootstrap providers were Ready, and
+ * is routed only after all its providers were. A provider counts from the observer's receipt to its process's end.
+ */
+export function related({ world, shapes }: Judged): readonly Violation[] {
+  if (Object.values(shapes).every(({ graph }) => graph === undefined)) return [];
+  const found: Violation[] = [];
+  const targetOf = (activation: string): string => world.activations.get(activation)?.target ?? '';
+  const living = new Set<string>();
+  const ready = new Set<string>();
+  const admitted = new Set<string>();
+  /** By candidate: the providers that were not Ready at any time since its start. */
+  const lacking = new Map<string, Set<string>>();
+  const isReady = (provider: string): boolean => [...ready].some((one) => targetOf(one) === provider);
+  const conflicts = (a: string, b: string): boolean => shapes[a]?.graph?.conflicts.includes(b) === true;
+  for (const entry of world.ledger.entries) {
+    const say = (detail: string): void => void found.push({ of: 'graph', atMs: entry.atMs, detail });
+    if (entry.kind === 'told-admitted') admitted.add(entry.incarnation ?? '');
+    if (entry.kind === 'ended') for (const set of [living, ready]) set.delete(entry.activation);
+    if (entry.kind === 'ready') {
+      ready.add(entry.activation);
+      for (const providers of lacking.values()) providers.delete(targetOf(entry.activation));
+    }
+    if (entry.kind === 'routed') {
+      for (const one of entry.activations)
+        for (const name of lacking.get(one) ?? []) say(`${one} serves without ${name}`);
+    }
+    if (entry.kind !== 'started') continue;
+    const target = targetOf(entry.activation);
+    for (const other of [...living].map(targetOf)) {
+      if (conflicts(target, other) || conflicts(other, target)) say(`${target} runs beside ${other}`);
+    }
+    living.add(entry.activation);
+    // What was admitted is brought back without its providers (I9).
+    if (admitted.has(world.activations.get(entry.activation)?.incarnation ?? '')) continue;
+    const unmet = providersOf(shapes[target]).filter(({ provider }) => !isReady(provider));
+    for (const { kind, provider } of unmet) if (kind === 'bootstrap') say(`${target} started before ${provider}`);
+    lacking.set(entry.activation, new Set(unmet.map(({ provider }) => provider)));
+  }
+  return found;
+}
+
+const providersOf = (shape: TargetShape | undefined) =>
+  (shape?.graph?.dependencies ?? []).flatMap(({ kind, provider }) =>
+    provider === null || kind === 'optional' ? [] : [{ kind, provider }],
+  );

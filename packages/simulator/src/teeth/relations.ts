@@ -1,0 +1,26 @@
+import { decide } from '@idunn/authority';
+import { conflicting, depending } from '../relating.ts';
+import type { Tooth } from './tooth.ts';
+
+const trusting: typeof decide = (tx, e) => decide(tx, { ...e, graph: { neighbours: [], providers: { events: null } } });
+
+export const TEETH_OF_RELATIONS: readonly Tooth[] = [
+  {
+    name: 'starts a program because its provider is configured',
+    breaks: 'graph',
+    scenario: depending('bootstrap', { app: 10, db: 600 }),
+    decide: trusting,
+  },
+  {
+    name: 'promotes a program because its provider is configured',
+    breaks: 'graph',
+    scenario: depending('required', { app: 10, db: 600 }),
+    decide: trusting,
+  },
+  {
+    name: 'looks for conflicts only when it plans',
+    breaks: 'graph',
+    scenario: conflicting({ app: 10, other: 10 }),
+    decide: (tx, e) => (tx.state.phase === 'planned' ? decide(tx, e) : trusting(tx, e)),
+  },
+];

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { graph } from '@idunn/client/schemas';
+import { makeFleet, type Ran, refusalOf } from './lib/fleet.ts';
+import { addCounter, addRedis, startRedis } from './lib/redis.ts';
+import { freshValue, piped } from './lib/secrets.ts';
+import { until } from './lib/until.ts';
+
+const done = ({ code, out, err }: Ran): string => {
+  assert.equal(code, 0, out + err);
+  return out + err;
+};
+
+test('a program finds a real Redis, run by the fleet or named by its binding', async (t) => {
+  const fleet = await makeFleet(t);
+  const base = Number(new URL(fleet.url).port);
+  const ports = { cache: base + 18, counter: base + 17, visitor: base + 16, outside: base + 15 };
+  await addRedis(fleet, ports.cache);
+  await addCounter(fleet, 'counter', ports.counter);
+  await addCounter(fleet, 'visitor', ports.visitor, ports.outside);
+  await fleet.daemon();
+  const token = freshValue();
+  const password = `p@ss/w:rd#${token}`;
+  for (const target of ['cache', 'visitor']) done(await piped(fleet, password, 'secret', 'set', target, 'password'));
+  const visit = async (port: number): Promise<string> => (await fetch(`http://127.0.0.1:${port}`)).text();
+  const statusOf = async (name: string) => {
+    const status = await fleet.client.status();
+    return status.ok ? status.value.targets.find(({ target }) => target === name) : undefined;
+  };
+  const pidOf = async (name: string) => (await statusOf(name))?.admitted?.processes[0]?.pid;
+
+  await t.test('the graph shows what blocks what before anything runs', async () => {
+    const { targets, refusal } = graph.parse(JSON.parse(done(await fleet.idunn('graph', 'counter', '--json'))));
+    const shown = targets.map(({ target, blockedBy }) => [target, ...blockedBy]);
+    assert.deepEqual([shown, refusal], [[['counter', 'cache'], ['cache']], null]);
+  });
+
+  await t.test('F30: it gets address and password, and the password is shown nowhere', async () => {
+    done(await fleet.idunn('up', 'cache'));
+    done(await fleet.idunn('up', 'counter'));
+    assert.equal(await visit(ports.counter), ':1');
+    const logs = done(await fleet.idunn('logs', 'counter'));
+    assert.match(logs, /using redis:\/\/:.*@127\.0\.0\.1:/);
+    const plan = done(await fleet.idunn('plan', 'counter', '--json'));
+    const argv = await readFile(`/proc/${await pidOf('counter')}/cmdline`, 'utf8');
+    assert.ok(!(logs + plan + argv).includes(token));
+    assert.match(done(await fleet.idunn('graph', '--dot')), /"counter" -> "cache" \[label="redis\/7\\nbootstrap"\];/);
+  });
+
+  await t.test('the provider is upgraded under its dependent, but may not drop its schema or be removed', async () => {
+    const pid = await pidOf('counter');
+    await fleet.edit('deployment/cache.toml', (text) => text.replace('"redis/7"', '"redis/8"'));
+    const dropped = refusalOf((await fleet.up('cache')).outcome);
+    assert.equal(dropped.reason, 'cache → is needed for redis/7 by counter, and this release serves only redis/8.');
+    await fleet.edit('deployment/cache.toml', (text) => `${text}compatible = ["redis/7"]\n`);
+    done(await fleet.idunn('up', 'cache'));
+    assert.deepEqual([await visit(ports.counter), await pidOf('counter')], [':2', pid]);
+    const removed = await fleet.idunn('remove', 'cache', '--confirm', 'cache');
+    assert.match(removed.out + removed.err, /cache is needed by counter/);
+  });
+
+  await t.test('down says who needs it, and the status names what is not Ready', async () => {
+    assert.match(done(await fleet.idunn('down', 'cache')), /needed by counter/);
+    assert.match(done(await fleet.idunn('status')), /needs +redis\/7, bootstrap → cache at \S+ +✖ cache is down/);
+  });
+
+  await t.test('I4: a provider outside the fleet is waited for until its probe passes', async () => {
+    const up = fleet.up('visitor');
+    const waiting = () => statusOf('visitor').then((status) => status?.transaction?.waitingOn?.what ?? '');
+    await until(waiting, (what) => what.includes(`127.0.0.1:${ports.outside} is not seen healthy: port`));
+    const end = startRedis(t, ports.outside, password);
+    assert.equal((await up).code, 0);
+    assert.equal(await visit(ports.visitor), ':1');
+    await end();
+    await until(
+      () => statusOf('visitor'),
+      (status) => status?.dependencies?.[0]?.ready === false,
+    );
+  });
+});
