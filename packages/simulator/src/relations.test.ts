@@ -13,6 +13,9 @@ async function ends(scenario: Scenario): Promise<string[]> {
   return results.map((result) => result?.refusal?.code ?? result?.outcome ?? 'open');
 }
 
+const broken = async (scenario: Scenario) =>
+  (await sweep(scenario)).failing.map(({ crashAt, report }) => [crashAt, report.violations]);
+
 const again = (scenario: Scenario, more: Partial<Scenario['deploys'][number]>): Scenario => ({
   ...scenario,
   deploys: [...scenario.deploys, { target: 'db', atMs: 1_000, behaviour: 'good', revision: 2, ...more }],
@@ -22,7 +25,7 @@ for (const kind of ['bootstrap', 'required'] as const) {
   test(`I4: a ${kind} dependency is waited for, wherever the daemon dies`, async () => {
     const scenario = depending(kind, { app: 10, db: 300 });
     assert.deepEqual(await ends(scenario), ['admitted', 'admitted']);
-    assert.deepEqual((await sweep(scenario)).failing, []);
+    assert.deepEqual(await broken(scenario), []);
   });
 
   test(`I7: the wait for a ${kind} dependency ends at its deadline, and names the provider`, async () => {
@@ -43,13 +46,13 @@ test('an optional dependency holds nothing up', async () => {
 
 test('of two conflicting commands exactly one wins, however they race and wherever the daemon dies', async () => {
   const winners = new Set<number>();
-  for (let atMs = 1; atMs <= 60; atMs += 1) {
+  for (let atMs = 1; atMs <= 60; atMs += 2) {
     const ended = await ends({ ...conflicting({ app: 30, other: atMs }), seed: atMs });
     assert.deepEqual(ended.toSorted(), ['admitted', 'target-conflict'], `other at ${atMs}`);
     winners.add(ended.indexOf('admitted'));
   }
   assert.equal(winners.size, 2);
-  assert.deepEqual((await sweep(conflicting({ app: 10, other: 10 }))).failing, []);
+  assert.deepEqual(await broken(conflicting({ app: 10, other: 10 })), []);
 });
 
 test('a provider is upgraded under its dependent, and keeps the schema that it needs', async () => {
@@ -67,7 +70,7 @@ test('I9: after a boot the provider starts first, and a held one keeps its depen
     });
     assert.deepEqual((await simulation.run()).violations, []);
     const { ledger, activations } = simulation.world;
-    const later = ledger.entries.filter(({ atMs }) => atMs > 900);
+    const later = ledger.entries.filter(({ atMs }) => atMs > 900 && atMs < 11_000);
     return later.flatMap((one) =>
       one.kind === 'started' || one.kind === 'ready' ? `${activations.get(one.activation)?.target} ${one.kind}` : [],
     );

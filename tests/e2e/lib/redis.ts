@@ -10,7 +10,7 @@ const REDIS = '/usr/bin/redis-server';
 const HEALTH = 'interval_ms = 200\ntimeout_ms = 1000\nfreshness_ms = 5000';
 
 /** The password goes to Redis through its standard input, so that no argument shows it. */
-const START = `exec ${REDIS} "$PWD/redis.conf" - --port "$1" --dir "$2" <<END
+const START = `exec ${REDIS} "$PWD/redis.conf" --port "$1" --dir "$2" - <<END
 requirepass "$PASSWORD"
 END
 `;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { systemTimers as timers } from '@idunn/kernel';
 import type { CommandSecret } from '@idunn/release';
 import { codeOf, must } from '../process/testing/bench.ts';
-import { readSecret } from './gather.ts';
+import { readSecret, variablesOf } from './gather.ts';
 import { ADA, storeBench, valuesOf } from './testing/store.ts';
 
 const command = (words: readonly string[], more: Partial<CommandSecret> = {}): CommandSecret => ({
@@ -43,4 +43,14 @@ test('binary data is a file’s, and never a variable’s', async () => {
   const binary = command(['/usr/bin/printf', 'a\\000b']);
   assert.deepEqual([...must(await readSecret(binary, { timers }))], [97, 0, 98]);
   assert.equal(codeOf(await readSecret({ ...binary, variables: ['KEY'] }, { timers })), 'secret-not-text');
+});
+
+test('a value inside a URL is percent-encoded, and elsewhere left as it is', () => {
+  const around = { URL: { before: 'postgres://app:', after: '@db/x' }, DSN: { before: 'password=', after: '' } };
+  const secret = { name: 'p', storedFor: 'db', variables: ['URL', 'DSN', 'ALONE'], around };
+  assert.deepEqual(variablesOf([secret], [{ name: 'p', bytes: Buffer.from('a@/ø\r\n') }]), {
+    URL: 'postgres://app:a%40%2F%C3%B8@db/x',
+    DSN: 'password=a@/ø',
+    ALONE: 'a@/ø',
+  });
 });

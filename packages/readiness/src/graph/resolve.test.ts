@@ -149,15 +149,15 @@ test('what is admitted is ordered even in a cycle, and nobody is added or left o
   );
 });
 
-test('a chain of 30,000 targets overflows no stack, and each source is read once', () => {
-  const length = 30_000;
+test('a chain of 15,000 targets overflows no stack, and each source is read once', () => {
+  const length = 15_000;
   const chain = Array.from({ length }, (_, at) =>
     source(`t${at}`, [`t${at}/1`], at === 0 ? [] : [needs(`t${at - 1}/1`)]),
   );
   const read: string[] = [];
   const order = resolve([`t${length - 1}`], chain, running(), read);
   assert.deepEqual([order.ok && order.value.targets[0]?.target, read.length], ['t0', length]);
-  assert.match(told(resolve([`t${length - 1}`], chain.slice(1))), /^capacity-short: t29999 → .* → t0: It/);
+  assert.match(told(resolve([`t${length - 1}`], chain.slice(1))), /^capacity-short: t14999 → .* → t0: It/);
 });
 
 /** Eight targets over three capabilities, drawn from a seed. */

@@ -22,6 +22,8 @@ function notResumed({ world, results, deploys, scenario }: Judged): readonly Vio
   if (deaths === 0 || !calm || !isEveryBuildGood(scenario)) return [];
   return results.flatMap((result, index): Violation[] => {
     if (result === null || result.outcome === 'admitted' || result.outcome === 'unchanged') return [];
+    // One of two conflicting deployments ends so without a death too.
+    if (result.refusal?.code === 'target-conflict') return [];
     const why = `${result.outcome} (${result.refusal?.code})`;
     const detail = `deploy ${index} of ${deploys[index]?.target} ended ${why} for a death of Idunn`;
     return [{ of: 'I6', atMs: world.time.nowMs, detail }];

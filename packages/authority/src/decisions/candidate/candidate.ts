@@ -54,8 +54,11 @@ const PHASE_OF_STEP = {
 export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state: Launching): Fallible<Decision> {
   const at = candidateContext(tx, e, state);
   const { subject, plan, untilMs } = at;
-  if (state.phase === 'activation-issued') yield* passStartGate(at);
-  if (state.phase === 'activation-issued' && stopsFirst(e, plan)) yield* passPromotionGate(at);
+  if (state.phase === 'activation-issued') {
+    yield* passStartGate(at);
+    // Their handover begins from here.
+    if (tx.migration !== undefined || stopsFirst(e, plan)) yield* passPromotionGate(at);
+  }
   if (isPast(e, untilMs)) yield fail(tooLate(tx, e, state));
   if (state.phase === 'activation-issued') yield* awaitDisk(at);
   if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);
