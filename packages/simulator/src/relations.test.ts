@@ -70,7 +70,7 @@ test('I9: after a boot the provider starts first, and a held one keeps its depen
     });
     assert.deepEqual((await simulation.run()).violations, []);
     const { ledger, activations } = simulation.world;
-    const later = ledger.entries.filter(({ atMs }) => atMs > 900 && atMs < 11_000);
+    const later = ledger.entries.slice(ledger.entries.findIndex(({ kind }) => kind === 'reboot'));
     return later.flatMap((one) =>
       one.kind === 'started' || one.kind === 'ready' ? `${activations.get(one.activation)?.target} ${one.kind}` : [],
     );
