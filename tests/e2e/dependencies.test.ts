@@ -36,17 +36,19 @@ test('a program finds a real Redis, run by the fleet or named by its binding', a
     assert.deepEqual([shown, refusal], [[['counter', 'cache'], ['cache']], null]);
   });
 
-  await t.test('F30: it gets address and password, and the password is shown nowhere', async () => {
-    done(await fleet.idunn('up', 'cache'));
-    done(await fleet.idunn('up', 'counter'));
-    assert.equal(await visit(ports.counter), ':1');
-    const logs = done(await fleet.idunn('logs', 'counter'));
-    assert.match(logs, /using redis:\/\/:.*@127\.0\.0\.1:/);
-    const plan = done(await fleet.idunn('plan', 'counter', '--json'));
-    const argv = await readFile(`/proc/${await pidOf('counter')}/cmdline`, 'utf8');
-    assert.ok(!(logs + plan + argv).includes(token));
-    assert.match(done(await fleet.idunn('graph', '--dot')), /"counter" -> "cache" \[label="redis\/7\\nbootstrap"\];/);
-  });
+  await t.test(
+    'F30: up brings its provider first; it gets address and password, and the password is shown nowhere',
+    async () => {
+      done(await fleet.idunn('up', 'counter'));
+      assert.equal(await visit(ports.counter), ':1');
+      const logs = done(await fleet.idunn('logs', 'counter'));
+      assert.match(logs, /using redis:\/\/:.*@127\.0\.0\.1:/);
+      const plan = done(await fleet.idunn('plan', 'counter', '--json'));
+      const argv = await readFile(`/proc/${await pidOf('counter')}/cmdline`, 'utf8');
+      assert.ok(!(logs + plan + argv).includes(token));
+      assert.match(done(await fleet.idunn('graph', '--dot')), /"counter" -> "cache" \[label="redis\/7\\nbootstrap"\];/);
+    },
+  );
 
   await t.test('the provider is upgraded under its dependent, but may not drop its schema or be removed', async () => {
     const pid = await pidOf('counter');

@@ -1,6 +1,5 @@
 import { z } from 'zod';
 import { batchAnswer } from './batch.ts';
-import { dependencyStatus } from './graph.ts';
 import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './common.ts';
 import { dependencyStatus } from './graph.ts';
 import { jobStatus } from './job.ts';

@@ -53,7 +53,8 @@ test('all faults come at once, each with its line, and faults of one table do no
     '12:1 invalid-value artifact[0].path: ' +
       'a relative path that stays inside, without "..", ".", // or a slash at its end',
     '16:11 invalid-value service.args[0].slot: a slot is state-root, state-path:ID, endpoint-host, endpoint-port, ' +
-      'endpoint-socket, activation-directory, artifact:ID, operator:ID, secret-file:NAME, secret-directory',
+      'endpoint-socket, activation-directory, artifact:ID, operator:ID, secret-file:NAME, secret-directory, ' +
+      'dependency-host:NAME, dependency-port:NAME, dependency-secret:NAME',
     '25:1 feature-not-yet-supported stores in PostgreSQL: not yet supported',
     '26:1 duplicate-name path "same.db" is used twice',
     '1:1 no-health-contract [health] is missing',
