@@ -91,7 +91,12 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
           ready: serving?.present?.fresh === true && serving.ready !== null,
           phase: view?.transaction?.phase ?? null,
           from: next === null ? (known === undefined ? 'source' : 'admitted') : 'transaction',
-          ...{ capabilities, dependencies, after, before, conflicts, refusal: node.refusal },
+          capabilities,
+          dependencies,
+          after,
+          before,
+          conflicts,
+          refusal: node.refusal,
           blockedBy: [
             ...dependencies
               .filter((one) => !one.ready && one.kind !== 'optional')
@@ -105,20 +110,16 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
       const lacking = targets.filter(
         ({ target, from }) => from === 'source' && subject !== null && roots.includes(target),
       );
-      // A source that is being built cannot be read until the build is over.
-      const isCalm = targets.every(({ phase }) => phase === null);
-      const order = isCalm
-        ? await resolveWith(
-            declare,
-            lacking.map(({ target }) => target),
-            admitted,
-          )
-        : null;
+      const order = await resolveWith(
+        declare,
+        lacking.map(({ target }) => target),
+        admitted,
+      );
       return ok({
         schema: 'idunn.graph/v1',
         fleet: now.id,
         targets,
-        refusal: order?.ok === false ? order.refusal : null,
+        refusal: order.ok ? null : order.refusal,
       });
     },
   };

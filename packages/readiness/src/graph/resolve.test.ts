@@ -162,7 +162,7 @@ test('a chain of 15,000 targets overflows no stack, and each source is read once
 
 /** Eight targets over three capabilities, drawn from a seed. */
 function drawn(roll: (below: number) => number): readonly Source[] {
-  const names = [...'abcdefgh'];
+  const names = 'abcdefgh'.split('');
   const offered = (index: number): string => `c${index % 3}`;
   const kinds = ['required', 'bootstrap', 'optional', 'private', 'shared-infrastructure'] as const;
   return names.map((target, index) => {

@@ -33,7 +33,13 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
   const lanes = createLanes();
   const collector = createCollector(ports);
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
-  const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? ports.source;
+  // A target's source has a lane of its own, so that reading a declaration never waits for a build.
+  const inTurn = createLanes();
+  const source: SourcePort = {
+    resolve: (request, signal) => inTurn(request.target, () => ports.source.resolve(request, signal)),
+    stage: (target, ...rest) => inTurn(target, () => ports.source.stage(target, ...rest)),
+  };
+  const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? source;
 
   async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>> {
     const { target, ref, choices = {}, portsTaken } = order;
@@ -145,7 +151,7 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
     retained === undefined
       ? lanes(target, () => orDiskRefusal(`Planning ${target}`, () => plan({ target, ...order }, signal)))
       : orDiskRefusal(`Checking a release of ${target}`, () =>
-          checkRetained(ports, retained, (request) => lanes(target, () => ports.source.resolve(request, signal))),
+          checkRetained(ports, retained, (request) => lanes(target, () => source.resolve(request, signal))),
         );
 
   return {
@@ -165,7 +171,7 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
       }),
 
     declare: (order, signal) =>
-      lanes(order.target, () => orDiskRefusal(`Reading ${order.target}`, () => declare(ports, order, signal))),
+      orDiskRefusal(`Reading ${order.target}`, () => declare({ ...ports, source }, order, signal)),
 
     installed: (release: Digest): Promise<Outcome<SealedRelease>> =>
       orDiskRefusal('Reading the release', () => ports.releases.verify(release)),
