@@ -61,7 +61,7 @@ test('a provider is upgraded under its dependent, and keeps the schema that it n
   assert.equal((await ends(again(both, { newSchema: true })))[2], 'provider-in-use');
 });
 
-test('I9: after a boot the provider starts first, and a held one keeps its dependent down only for a while', async () => {
+test('I9: after a boot the provider starts first, and a held one keeps its dependent down only briefly', async () => {
   const starts = async (holds: Scenario['holds']) => {
     const simulation = new Simulation({
       ...depending('bootstrap', { db: 10, app: 200 }),

@@ -3,7 +3,7 @@ import type { decide } from '../decisions/decide.ts';
 import type { decideContinuity } from '../decisions/restart/continuity.ts';
 import type { EffectKind } from '../decisions/steps/effects.ts';
 import type { DeployEvidence, VerdictStatus } from '../decisions/steps/evidence.ts';
-import type { GraphEvidence } from '../decisions/steps/graph-evidence.ts';
+import type { GraphEvidence } from '../model/graph-evidence.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { EngineEvent } from './api.ts';

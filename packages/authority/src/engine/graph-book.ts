@@ -2,7 +2,7 @@ import type { Digest } from '@idunn/kernel';
 import { Neighbours, shortfall } from '@idunn/readiness';
 import { nodeOf, type Plan, type PlannedDependency } from '@idunn/release';
 import { bringsRelease } from '../decisions/checks/graph.ts';
-import type { GraphEvidence, NeighbourRelease } from '../decisions/steps/graph-evidence.ts';
+import type { GraphEvidence, NeighbourRelease } from '../model/graph-evidence.ts';
 import { onDuty } from '../records/target.ts';
 import { isAfterBoot, type TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
@@ -51,7 +51,7 @@ export class GraphBook {
     return { neighbours, providers: Object.fromEntries(providers) as GraphEvidence['providers'] };
   }
 
-  /** Why a dependency is not met now, beginning with its provider; `null` if it is. With `wake`, no probe is awaited. */
+  /** Why a dependency is not met now, its provider first; `null` if it is. With `wake`, no probe is awaited. */
   async whyNotReady(need: PlannedDependency, wake?: () => void): Promise<string | null> {
     const { provider, probe, address } = need;
     if (probe !== undefined) {

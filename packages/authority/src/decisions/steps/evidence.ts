@@ -1,6 +1,7 @@
 import { type Digest, type Evidence, type Moment, type Outcome, unknown } from '@idunn/kernel';
 import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
+import type { GraphEvidence } from '../../model/graph-evidence.ts';
 import type { SiteEvidence } from '../../model/site-effects.ts';
 import { DEFAULT_CAPABILITIES, type DriverCapabilities } from '../../ports/capabilities.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
@@ -21,7 +22,6 @@ import {
   type EffectResult,
   effectKey,
 } from './effects.ts';
-import type { GraphEvidence } from './graph-evidence.ts';
 
 /** What was read about one activation. What was not read this time is unknown, never absent (I10). */
 export interface ActivationEvidence {
