@@ -118,6 +118,7 @@ test('the number of idunn scale outlasts a deployment and a down, until the bind
   const fleet = await three();
   await fleet.run(scale(2), 2, times(2, ONE));
   await fleet.run({ kind: 'down' }, 0, []);
+  assert.equal((await fleet.run(scale(3), 0, [])).refusal?.code, 'nothing-to-scale');
   await fleet.run(up(TWO), 0, times(2, TWO));
   Object.assign(fleet.simulation.shapes['app'] ?? assert.fail(), { replicas: 4 });
   assert.equal((await fleet.run(up(ONE), 2, times(4, ONE))).outcome, 'admitted');

@@ -62,6 +62,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
     ...transitionRows(plan),
     ['route', route === null ? 'none' : routeOf(route)],
+    ...(plan.replicas === undefined ? [] : [['replicas', String(plan.replicas)] satisfies [string, string]]),
     ...graphRows(plan),
     ['start', startOf(plan)],
     ['health', healthOf(plan)],

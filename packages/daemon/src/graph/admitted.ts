@@ -1,3 +1,4 @@
+import { isFurther } from '@idunn/authority';
 import { nodeOf } from '@idunn/release';
 import { listRecords, type RecordReader, readServicePlan } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
@@ -12,6 +13,7 @@ export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<st
   const known = lastRead.get(store);
   const nodes = new Map<string, PlannedNode>();
   for (const record of await listRecords(store, 'target', null)) {
+    if (isFurther(record.target)) continue;
     const digest = (record.stranded ?? record.admitted)?.plan;
     const node = digest === undefined ? null : (known?.get(digest) ?? (await nodeAt(store, digest)));
     // A further replica has a record under a name of its own.
