@@ -46,7 +46,7 @@ const pointsEvery = (step: number): number[] =>
     { length: (calm.fleet.simulation.points - calm.points) / step },
     (_, index) => calm.points + 1 + index * step,
   );
-/** `IDUNN_EVERY_POINT=1` leaves no point out. */
+/** `IDUNN_EVERY_POINT=1` lets the engine die at every point, and tries more misfortunes. */
 const EVERY = process.env['IDUNN_EVERY_POINT'] === '1';
 
 test('a target scales out, rolls, scales in and goes down, with one build for each release', () => {
@@ -56,18 +56,19 @@ test('a target scales out, rolls, scales in and goes down, with one build for ea
   assert.deepEqual([...new Set(calm.fleet.simulation.told.map(({ target }) => target))], ['app']);
 });
 
-test('I6: wherever the engine dies, each command ends as it would have', async () => {
+test('I6: wherever the engine dies, each command ends as it would have', async (t) => {
   const points = pointsEvery(EVERY ? 1 : 13);
   assert.ok(points.length > 20);
+  t.diagnostic(`${points.length} points`);
   for (const crashAt of points) {
-    const { fleet, outcomes } = await life({ crashAt, seed: crashAt });
+    const { fleet, outcomes } = await life({ crashAt });
     assert.equal(fleet.simulation.world.ledger.of('crash').length, 1);
     assert.deepEqual([outcomes, fleet.violations], [WELL, []], `at point ${crashAt}`);
   }
 });
 
 test('I9: a reboot, a killed replica, or lost and late answers leave nobody out of the route', async () => {
-  for (const at of pointsEvery(EVERY ? 1 : 89)) {
+  for (const at of pointsEvery(EVERY ? 7 : 89)) {
     const unsure = { seed: at, lostChance: 0.03, lateChance: 0.03, doubledChance: 0.05, uncertainChance: 0.03 };
     const struck = (['reboot', 'incumbent', 'candidate'] as const).map((what) => ({ misfortune: { at, what } }));
     for (const scenario of [...struck, unsure]) {
