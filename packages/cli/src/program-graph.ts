@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { subjectName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import type { Finish } from './program-options.ts';
@@ -8,9 +8,11 @@ export function graphCommand(idunn: Command, environment: Environment, finish: F
     .command('graph')
     .description('show which target needs which, and what blocks what')
     .argument('[target-or-profile]', 'a target, or profile:NAME (default: every target)', subjectName)
-    .addOption(new Option('--dot', 'print it for Graphviz').conflicts('json'))
+    .option('--dot', 'print it for Graphviz')
     .action(async (subject: string | undefined, _options, command: Command) => {
+      const options = command.optsWithGlobals<{ dot?: boolean; json?: boolean }>();
+      if (options.dot && options.json) command.error("error: option '--dot' cannot be used with option '--json'");
       const { graph } = await import('./commands/graph.ts');
-      finish(await graph(environment, subject, command.optsWithGlobals()));
+      finish(await graph(environment, subject, options));
     });
 }
