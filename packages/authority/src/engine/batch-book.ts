@@ -1,6 +1,6 @@
 import { moment, type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
 import { type decideBatch, type EntryEvidence, endedWell, isWatched, withEnd } from '../decisions/batches/batch.ts';
-import { isLate, SCHEDULE, whyLate } from '../decisions/batches/schedule.ts';
+import { isLate, SCHEDULE } from '../decisions/batches/schedule.ts';
 import { type BatchEntry, type BatchRecord, batchIdOf, isBatchId, isClosed, operationOf } from '../records/batch.ts';
 import { askedEntry, type Requester, requesterIn } from '../records/requester.ts';
 import type { Command, EngineApi, Withdrawal } from './api.ts';
@@ -197,7 +197,7 @@ export class BatchBook implements BatchesApi {
 
   #withdrawal(batch: BatchRecord, transaction: string): Withdrawal {
     const { ids, clock } = this.#core.ports;
-    const by = batch.cancelled ?? { actor: SCHEDULE, tenant: batch.tenant, reason: whyLate(batch).reason };
+    const by = batch.cancelled ?? { actor: SCHEDULE, tenant: batch.tenant, reason: `${batch.id} is too late` };
     return { kind: 'cancel', operationId: risingId(ids, clock, 'op'), transaction, ...requesterIn(by) };
   }
 

@@ -123,7 +123,11 @@ export async function aboutBatch(
   const render = (batch: BatchAnswer): string[] => renderBatch(batch, environment.nowMs(), style);
   if (verb === 'show') return show(opened.value, client.batch(id), render);
   const found = await (verb === 'cancel' ? client.cancelBatch(id, options.reason) : client.batch(id));
-  return found.ok ? followBatch(opened.value, found.value, options) : refuse(environment, json, found.refusal);
+  if (!found.ok) return refuse(environment, json, found.refusal);
+  const { state, targets } = found.value;
+  const wasOver = state === 'ended' && targets.every(({ refusal }) => refusal?.code !== 'cancelled-by-operator');
+  if (verb === 'watch' || !wasOver) return followBatch(opened.value, found.value, options);
+  return show(opened.value, Promise.resolve(found), () => [`${id} had ended already. Its incidents close.`]);
 }
 
 async function withRefs(

@@ -31,7 +31,8 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
   const reporters = new Map<string, Reporter>();
   const said = new Set<string>();
   const width = Math.max(...first.targets.map(({ target }) => target.length));
-  let [batch, frame, drawn] = [first, 0, 0];
+  let [batch, frame] = [first, 0];
+  let drawn: readonly string[] = [];
   let lost: RefusalAnswer | null = null;
 
   const outOf = (target: string): TextOutput => ({
@@ -56,12 +57,13 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       targetRow(one, batch, { nowMs, frame, progress: reporters.get(one.target)?.progress }, style),
     );
     const lines = [...table(cells), ...others(batch.targets, shown, style), ...away];
-    if (drawn > 0) out.write(`\u001b[${drawn}A\u001b[J`);
+    if (lines.join() === drawn.join()) return;
+    if (drawn.length > 0) out.write(`\u001b[${drawn.length}A\u001b[J`);
     printLines(
       out,
       lines.map((line) => fit(line.trimEnd(), out.columns - 1)),
     );
-    drawn = lines.length;
+    drawn = lines;
   };
 
   if (kind === 'json') printJson(environment, { event: 'batch', ...first });
@@ -108,7 +110,10 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
           if (!isWell(one)) printLines(out, ['', ...lines]);
         }
       }
-      if (kind !== 'json' && batch.state === 'ended') printLines(out, [closingSentence(batch, style)]);
+      if (kind === 'json' || batch.state !== 'ended') return;
+      // Its transaction knows only that it was cancelled.
+      const late = batch.targets.find((one) => one.transaction !== null && one.refusal?.code === 'schedule-missed');
+      printLines(out, [...why(late?.refusal ?? null, style), closingSentence(batch, style)]);
     },
   };
 }

@@ -7,7 +7,7 @@ import type { ApiParts } from '../api/parts.ts';
 const DEFAULT_PARALLEL = 4;
 const DEFAULT_LATENESS_MS = 3_600_000;
 
-export type Ordering = Pick<ApiParts, 'graph' | 'plan' | 'clock' | 'batchSettings'>;
+export type Ordering = Pick<ApiParts, 'engine' | 'graph' | 'plan' | 'clock' | 'batchSettings'>;
 type Asked = BatchPlanRequest['targets'];
 
 export const parallelOf = (parts: Ordering): number => parts.batchSettings().parallel ?? DEFAULT_PARALLEL;
@@ -21,7 +21,8 @@ export async function orderOf(
   const { kind, title, targets, at, noCache } = request;
   const common = { title, parallel: request.parallel ?? parallelOf(parts) };
   if (kind !== 'up') {
-    const order = await parts.graph.orderAdmitted(targets.map(({ target }) => target));
+    const names = targets.map(({ target }) => target);
+    const order = await parts.graph.orderAdmitted(kind === 'restart' ? await withProcess(parts, names) : names);
     const each: BatchEntry['request'] = kind === 'remove' ? { kind, deleteState: false } : { kind };
     const entries = kind === 'restart' ? order.targets : dependentsFirst(order.targets);
     const bare = entries.map(({ target, after }) => ({ target, after, neededBy: [], request: each }));
@@ -50,6 +51,13 @@ export async function orderOf(
   const schedule = at &&
     dueMs.value !== null && { schedule: { dueMs: dueMs.value, timeZone: at.timeZone, latenessMs } };
   return ok({ ...common, ...schedule, entries, reused: order.value.reused });
+}
+
+/** A static release has nothing to restart. If there are only such, each is refused with the reason. */
+async function withProcess({ engine }: Ordering, targets: readonly string[]): Promise<readonly string[]> {
+  const views = await Promise.all(targets.map((target) => engine.target(target)));
+  const services = targets.filter((_, at) => (views[at]?.static ?? null) === null);
+  return services.length === 0 ? targets : services;
 }
 
 const dependentsFirst = (order: DeploymentOrder['targets']): DeploymentOrder['targets'] =>

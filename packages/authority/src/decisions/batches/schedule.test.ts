@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { at, batchOf, entry, SCHEDULE, serving } from '../testing/batches.ts';
-import { CLOCK_LOOK_MS, isLate, isSuperseded, wakeInMs } from './schedule.ts';
+import { CLOCK_LOOK_MS, isLate, isSuperseded, servedCommits, wakeInMs } from './schedule.ts';
 
 const scheduled = batchOf([entry('web')], { schedule: SCHEDULE });
 
@@ -15,6 +15,12 @@ test('a batch is late by the wall clock, also after a reboot, and a clock that i
 test('the wall clock is looked at again and again, but only for a schedule', () => {
   assert.deepEqual([wakeInMs(scheduled, at(0)), wakeInMs(scheduled, at(99_000))], [CLOCK_LOOK_MS, 1_000]);
   assert.equal(wakeInMs(batchOf([entry('web')]), at(0)), null);
+});
+
+test('a static release counts by its flips', () => {
+  const site = (...commits: string[]) => ({ ...serving(), flips: commits.map((revision) => ({ revision })) as never });
+  const one = entry('web', { served: servedCommits(site('old')) });
+  assert.deepEqual([isSuperseded(one, site('old')), isSuperseded(one, site('newer', 'old'))], [false, true]);
 });
 
 test('whatever changes what serves supersedes a schedule, unless it is the scheduled commit', () => {

@@ -20,7 +20,8 @@ export const isLate = (batch: BatchRecord, now: Moment): boolean => leftMs(batch
 export function whyLate({ id, schedule }: BatchRecord): Refusal {
   const { dueMs = 0, latenessMs = 0 } = schedule ?? {};
   const [due, latest] = [dueMs, dueMs + latenessMs].map((ms) => new Date(ms).toISOString());
-  return refusal('schedule-missed', `${id} was due at ${due}, and had not begun this handover by ${latest}.`);
+  const remedy = `Deploy the target with idunn up, or close the incident with idunn cancel ${id}.`;
+  return refusal('schedule-missed', `It was due at ${due}, and its handover had not begun by ${latest}.`, { remedy });
 }
 
 export function wakeInMs(batch: BatchRecord, now: Moment): number | null {
