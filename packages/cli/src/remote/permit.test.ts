@@ -43,6 +43,9 @@ test('every other route, target, parameter and spelling is denied', async () => 
     'GET /v1/events?transaction=tx-none',
     'GET /v1/events?transaction=tx-own&transaction=tx-other',
     'POST /v1/commands?kind=down',
+    'POST /v1/batches',
+    'POST /v1/batches/plan',
+    'POST /v1/batches/batch:0123456789abcdef/cancel',
   ]) {
     assert.ok('denied' in (await ask(line, UP)), line);
   }
@@ -50,7 +53,14 @@ test('every other route, target, parameter and spelling is denied', async () => 
 
 test('a command is judged by what it parses to, and may have no field that is not listed', async () => {
   const twice = JSON.stringify(UP).replace('}', ',"target":"shop"}');
-  const changes = [{ kind: 'down' }, { target: 'shop' }, { target: ['notes'] }, { force: true }, { actor: 'ada' }];
+  const changes = [
+    { kind: 'down' },
+    { target: 'shop' },
+    { target: ['notes'] },
+    { movesWith: ['shop'] },
+    { force: true },
+    { actor: 'ada' },
+  ];
   for (const body of [null, [], '{', twice, ...changes.map((change) => ({ ...UP, ...change }))]) {
     assert.ok('denied' in (await ask('POST /v1/commands', body)), JSON.stringify(body));
   }

@@ -17,6 +17,15 @@ test('the wall clock is looked at again and again, but only for a schedule', () 
   assert.equal(wakeInMs(batchOf([entry('web')]), at(0)), null);
 });
 
+test('a target that was down is left alone once it was removed, or has served meanwhile', () => {
+  const down = (atMs: number) => ({ ...serving(), down: { last: null, actor: 'ada', tenant: 'local', at: at(atMs) } });
+  const one = entry('web', { served: servedCommits(down(1)) });
+  assert.deepEqual(
+    [down(1), down(2), null].map((record) => isSuperseded(one, record)),
+    [false, true, true],
+  );
+});
+
 test('a static release counts by its flips', () => {
   const site = (...commits: string[]) => ({ ...serving(), flips: commits.map((revision) => ({ revision })) as never });
   const one = entry('web', { served: servedCommits(site('old')) });

@@ -30,12 +30,12 @@ export function wakeInMs(batch: BatchRecord, now: Moment): number | null {
 }
 
 /**
- * The commit that serves and the one before it; none while the target is down. With the second, a deployment that was
- * rolled back leaves a trace. A restart leaves none.
+ * The commit that serves and the one before it, or since when the target is down. With the second commit, a deployment
+ * that was rolled back leaves a trace. A restart leaves none.
  */
 export function servedCommits(record: TargetRecord | null): readonly string[] {
   const serving = record === null ? null : (onDuty(record) ?? servedSite(record));
-  if (record === null || serving === null) return [];
+  if (record === null || serving === null) return record?.down === undefined ? [] : [`down ${record.down.at.wallMs}`];
   return [...new Set([serving, ...admissionsOf(record), ...flipsOf(record)].map(({ revision }) => revision))].slice(
     0,
     2,
