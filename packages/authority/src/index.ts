@@ -5,7 +5,7 @@ export { chooseRelease, whyStateMovedOn } from './decisions/checks/way-back.ts';
 export { decide } from './decisions/decide.ts';
 export { decideContinuity } from './decisions/restart/continuity.ts';
 export type { ContinuityDecision, ContinuityEvidence } from './decisions/restart/restart-steps.ts';
-export { chooseFlip, hasNoProcess, whyMoved } from './decisions/site/flips.ts';
+export { chooseFlip, hasNoProcess, whyLinkBarsRollback, whyMoved } from './decisions/site/flips.ts';
 export type { Decision, Persist, Wait } from './decisions/steps/decision.ts';
 export type { Effect, EffectKind } from './decisions/steps/effects.ts';
 export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } from './decisions/steps/evidence.ts';

@@ -75,7 +75,7 @@ import { barFor } from './routes/bar.ts';
 import { composeRoutes } from './routes/compose.ts';
 import type { FleetRoutes } from './routes/firewall.ts';
 import { composeSites, fileServerOn, type Sites } from './sites.ts';
-import { servedLast } from './verify/dossier.ts';
+import { builtLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
 export interface Drivers {
@@ -201,7 +201,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     source,
     authorizations,
     builds,
-    served: (target) => servedLast(ground.store, target),
+    served: (target) => builtLast(ground.store, target),
     bindProvider: async (target, need) => bindProvider(target, need, await admittedNodes(ground.store)),
     runner,
     key: authority.signingKey,

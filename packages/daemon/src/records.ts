@@ -1,6 +1,6 @@
 import { type KindName, keyOf, type RecordOf, recordsOf } from '@idunn/authority';
 import type { RecordStore } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import type { Plan, StaticPlan } from '@idunn/release';
 
 export type RecordReader = Pick<RecordStore, 'get' | 'list'>;
 
@@ -26,4 +26,10 @@ export async function listRecords<K extends KindName>(
 export async function readServicePlan(store: RecordReader, digest: string): Promise<Plan | null> {
   const plan = (await readRecord(store, 'plan', digest))?.plan;
   return plan?.schema === 'idunn.plan/v1' ? plan : null;
+}
+
+/** `null` also for the plan of a service. */
+export async function readStaticPlan(store: RecordReader, digest: string): Promise<StaticPlan | null> {
+  const plan = (await readRecord(store, 'plan', digest))?.plan;
+  return plan?.schema === 'idunn.static-plan/v1' ? plan : null;
 }

@@ -1,4 +1,4 @@
-import { type Admission, admissionsOf, chooseRelease, type TargetRecord, whyStateMovedOn } from '@idunn/authority';
+import { type Admission, admissionsOf, chooseRelease, flipsOf, type TargetRecord, whyStateMovedOn } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
@@ -6,6 +6,7 @@ import type { ApiParts } from './api/parts.ts';
 import type { Drivers } from './drivers.ts';
 import type { Ground } from './ground.ts';
 import { readRecord } from './records.ts';
+import { siteReleases } from './site-releases.ts';
 import { dossierOf } from './verify/dossier.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
@@ -15,6 +16,8 @@ export function releaseParts(
   { store }: Ground,
   drivers: Drivers,
 ): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared'> {
+  const sites = siteReleases(store, drivers);
+
   /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
     const { release, incarnation } = admission;
@@ -52,17 +55,19 @@ export function releaseParts(
     async releases(target, signal) {
       const record = await readRecord(store, 'target', target);
       const releases: Listed[] = [];
-      if (record !== null) for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
+      if (record !== null && flipsOf(record).length > 0) releases.push(...(await sites.list(record, signal)));
+      else if (record !== null) for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
       return { schema: 'idunn.releases/v1', target, releases };
     },
     async rollbackPlan(target, to, signal) {
       const record = await readRecord(store, 'target', target);
       if (record === null) return refused(refusal('nothing-to-roll-back', `${target} was never deployed.`));
+      if (flipsOf(record).length > 0) return sites.rollbackPlan(record, to, signal);
       const chosen = chooseRelease(record, to);
       return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
     },
     async compared(plan) {
-      if (isStaticPlan(plan)) return plan;
+      if (isStaticPlan(plan)) return sites.compared(plan);
       const record = await readRecord(store, 'target', plan.target);
       const served = record?.admitted ?? record?.down?.last ?? null;
       const before = served === null ? null : await dossierOf(store, served.incarnation);

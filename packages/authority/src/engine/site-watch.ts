@@ -1,5 +1,5 @@
 import { type Evidence, unknown } from '@idunn/kernel';
-import { describeLink } from '../decisions/site/flips.ts';
+import { whyLinkDiffers } from '../decisions/site/flips.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import { machineFor } from '../ports/engine-ports.ts';
 import { servedSite, type TargetRecord } from '../records/target.ts';
@@ -30,14 +30,12 @@ export async function observeSite(
   const link = (await port?.link(plan)) ?? NO_DRIVER;
   const served = plan.route === null ? null : ((await port?.served(plan)) ?? NO_DRIVER);
   const named = link.kind === 'seen' && link.value.kind === 'release' ? link.value.id : null;
+  const differs = whyLinkDiffers(flip, plan, link);
   const causes = new Map<IncidentCode, string>();
   if (flip.unfinished !== undefined) {
     causes.set('site-flip-unfinished', `${flip.transaction}: ${flip.unfinished.reason}`);
-  } else if (link.kind === 'unknown') {
-    causes.set('site-link-unexpected', `${plan.site.currentLink} cannot be read: ${link.because}.`);
-  } else if (named !== directory) {
-    const what = describeLink(plan, link.kind === 'seen' ? link.value : null);
-    causes.set('site-link-unexpected', `${what}, but the newest flip was to ${directory}.`);
+  } else if (differs !== null) {
+    causes.set('site-link-unexpected', differs);
   } else if (served !== null && (served.kind !== 'seen' || served.value !== directory)) {
     const how = served.kind === 'seen' ? `answers from ${served.value}` : 'does not answer from a release';
     causes.set('site-route-disagrees', `The route ${how}${served.kind === 'unknown' ? `: ${served.because}` : ''}.`);

@@ -7,7 +7,8 @@ import { dateTimeOf, short } from './words.ts';
 /** One line for each release, then the reason for each that a rollback would refuse. */
 export function renderReleases({ target, releases }: Releases, style: Style): string[] {
   if (releases.length === 0) return [`${target} has no release yet; idunn up ${target} deploys the first.`];
-  const rows = releases.map(({ build, commit, release, admittedAt, actor, reason, role, refusal }) => [
+  const rows = releases.map(({ directory, build, commit, release, admittedAt, actor, reason, role, refusal }) => [
+    ...(directory === undefined ? [] : [directory]),
     short(build),
     short(commit),
     short(release),
@@ -16,11 +17,12 @@ export function renderReleases({ target, releases }: Releases, style: Style): st
     [role === 'admitted' ? style.good(role) : role, ...(refusal === null ? [] : [style.bad(refusal.code)])].join(', '),
     printable(reason ?? ''),
   ]);
-  const reasons = releases.flatMap(({ release, refusal }) =>
+  const reasons = releases.flatMap(({ directory, release, refusal }) =>
     refusal === null
       ? []
-      : [`No rollback to ${short(release)}: ${printable(refusal.reason)}`, `  ${printable(refusal.remedy)}`],
+      : [`No rollback to ${directory ?? short(release)}: ${printable(refusal.reason)}`, `  ${printable(refusal.remedy)}`],
   );
-  const heads = ['BUILD', 'COMMIT', 'RELEASE', 'ADMITTED', 'BY', 'ROLE', 'REASON'].map((head) => style.dim(head));
+  const first = releases[0]?.directory === undefined ? [] : ['DIRECTORY'];
+  const heads = [...first, 'BUILD', 'COMMIT', 'RELEASE', 'ADMITTED', 'BY', 'ROLE', 'REASON'].map((head) => style.dim(head));
   return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...(reasons.length === 0 ? [] : ['', ...reasons])];
 }

@@ -10,7 +10,10 @@ export const releases = z.object({
       build: digest,
       commit: z.string(),
       release: digest,
+      /** Of a static release, which has no incarnation: `TARGET@RELEASE`. */
       incarnation: incarnationKey,
+      /** Of a static release. */
+      directory: z.exactOptional(z.string()),
       /** A rollback that names no release goes to `previous`. `down` served until the target was taken down. */
       role: z.enum(['admitted', 'down', 'previous', 'earlier']),
       /** Of its latest admission. */

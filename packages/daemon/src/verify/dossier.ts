@@ -1,7 +1,7 @@
-import { isFurther, keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
+import { flipsOf, isFurther, keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
 import type { Digest } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
-import { type RecordReader, readRecord, readServicePlan } from '../records.ts';
+import type { AnyPlan, Plan } from '@idunn/release';
+import { type RecordReader, readRecord, readServicePlan, readStaticPlan } from '../records.ts';
 
 type Admitted = NonNullable<TargetRecord['admitted']>;
 export type StoredIncarnation = RecordOf<'incarnation'>;
@@ -46,6 +46,15 @@ export async function servedLast(store: RecordReader, target: string): Promise<{
   const served = record === null ? null : lastServed(record);
   const plan = served === null ? null : await readServicePlan(store, served.plan);
   return served === null || plan === null ? null : { plan, release: served.release };
+}
+
+/** Like `servedLast`, for a target of either kind. */
+export async function builtLast(store: RecordReader, target: string): Promise<{ plan: AnyPlan; release: Digest } | null> {
+  const record = await readRecord(store, 'target', target);
+  const [flip] = record === null ? [] : flipsOf(record);
+  if (flip === undefined) return servedLast(store, target);
+  const plan = await readStaticPlan(store, flip.plan);
+  return plan === null ? null : { plan, release: flip.release };
 }
 
 /** The newest incarnation that runs a release. */

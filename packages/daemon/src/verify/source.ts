@@ -1,10 +1,10 @@
 import { canonicalJson } from '@idunn/kernel';
-import type { AuditCheck, Plan, SourcePort } from '@idunn/release';
+import type { AnyPlan, AuditCheck, SourcePort } from '@idunn/release';
 import { INSTALLED_ORIGIN } from '@idunn/release';
 
 /** Reads the commit anew from its origin, and derives tree and recipe from it. */
 export async function sourceChecks(
-  { target, source }: Plan,
+  { target, source }: AnyPlan,
   port: Pick<SourcePort, 'resolve'>,
   signal: AbortSignal,
 ): Promise<AuditCheck[]> {

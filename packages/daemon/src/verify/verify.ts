@@ -1,17 +1,18 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type EngineApi, replicaIn, type TargetView } from '@idunn/authority';
+import { type EngineApi, replicaIn, type StaticView, servedSite, type TargetView } from '@idunn/authority';
 import type { Verify } from '@idunn/client';
 import { type KeyRecord, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { type AuditCheck, auditInThread, releaseDirectory } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
-import type { RecordReader } from '../records.ts';
 import { furtherRecords } from '../replicas.ts';
+import { type RecordReader, readRecord, readStaticPlan } from '../records.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
 import { companionChecks } from './companions.ts';
 import { admittedDossier, type Dossier } from './dossier.ts';
 import { replicasCheck, viewOfReplica } from './replicas.ts';
 import { type FilePlace, runtimeChecks } from './runtime.ts';
+import { siteChecks } from './site.ts';
 import { sourceChecks } from './source.ts';
 
 /** Verifications that run side by side; each reads every byte of a release. */
@@ -21,7 +22,7 @@ const LIMIT_MS = 10 * 60_000;
 export interface VerifierParts {
   readonly store: RecordReader;
   readonly engine: Pick<EngineApi, 'target'>;
-  readonly drivers: Pick<Drivers, 'workload' | 'source'>;
+  readonly drivers: Pick<Drivers, 'workload' | 'source' | 'sites'>;
   readonly releases: string;
   readonly timers: Timers;
   /** The fleet's authority keys, retired ones too. */
@@ -62,9 +63,8 @@ async function verify(
   signal: AbortSignal,
 ): Promise<Outcome<Verify>> {
   const [dossier, view] = await Promise.all([admittedDossier(parts.store, target), parts.engine.target(target)]);
-  if (dossier === null || dossier.body === null || view === null) {
-    return refused(refusal('nothing-admitted', `Nothing of ${target} is admitted, so there is nothing to verify.`));
-  }
+  if (view?.static) return verifySite(parts, { target, view: view.static, source }, signal);
+  if (dossier === null || dossier.body === null || view === null) return nothingToVerify(target);
   const { record, plan, body } = dossier;
   const directory = releaseDirectory(parts.releases, body.release);
   const audit = {
@@ -113,6 +113,31 @@ async function processChecks(parts: VerifierParts, dossier: Dossier, view: Targe
     ...authorityChecks(dossier, view, served === 'gone' ? null : (served.socket ?? null)),
     ...readyCheck(dossier, observer),
   ];
+}
+
+const nothingToVerify = (target: string): Outcome<never> =>
+  refused(refusal('nothing-admitted', `Nothing of ${target} is admitted, so there is nothing to verify.`));
+
+async function verifySite(
+  { store, drivers, releases, authorityKeys: keys }: VerifierParts,
+  { target, view, source }: { readonly target: string; readonly view: StaticView; readonly source: boolean },
+  signal: AbortSignal,
+): Promise<Outcome<Verify>> {
+  const record = await readRecord(store, 'target', target);
+  const flip = record === null ? null : servedSite(record);
+  const plan = flip === null ? null : await readStaticPlan(store, flip.plan);
+  if (flip === null || plan === null) return nothingToVerify(target);
+  const { release, revision } = flip;
+  const made = await readRecord(store, 'transaction', flip.directory);
+  const sealedAtMs = (made?.since ?? flip.flippedAt).wallMs;
+  const found = await Promise.all([
+    source ? sourceChecks(plan, drivers.source, signal) : [],
+    auditInThread({ directory: releaseDirectory(releases, release), release, plan, keys, sealedAtMs }, signal),
+    siteChecks(drivers.sites.port, { flip, plan, view }, signal),
+  ]);
+  const checks = found.flat();
+  const about = { target, incarnation: `${target}@${release}`, release, revision };
+  return ok({ schema: 'idunn.verify/v1', ...about, verdict: verdictOf(checks), checks });
 }
 
 /** The worst of them: a difference outweighs what could not be seen, and that outweighs what is well. */

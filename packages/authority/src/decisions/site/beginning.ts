@@ -6,9 +6,9 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { isSamePlan, planRecord, unasked } from '../candidate/preparing.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, resultAbout } from '../steps/decision.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
+import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 import { attempt, bestEffort, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
-import { chooseFlip, describeLink, kindChanged, whyMoved } from './flips.ts';
+import { chooseFlip, kindChanged, whyLinkBarsRollback, whyMoved } from './flips.ts';
 import { readLink } from './sealing.ts';
 import { CHECK, checkOf, linked, siteOf, sitePlan } from './site-steps.ts';
 
@@ -48,13 +48,9 @@ export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to:
   const untilMs = deadlineMs(tx, 'planned', null);
   if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The release was not checked in time.'));
   yield* failOn(whyMoved(plan, sitePlan(e, site.plan)));
-  const named = yield* readLink(e, plan, untilMs);
+  yield* readLink(e, plan, untilMs);
+  yield* failOn(whyLinkBarsRollback(e.target, plan, e.site?.link ?? NOT_READ));
   const served = servedSite(e.target);
-  if (served !== null && served.unfinished === undefined && named !== served.directory) {
-    const link = describeLink(plan, named === null ? null : { kind: 'release', id: named });
-    const remedy = `Deploy the commit that you want: idunn up ${tx.target} --ref COMMIT`;
-    yield fail(refusal('site-link-unexpected', `${link}, but the newest flip was to ${served.directory}.`, { remedy }));
-  }
   const retained = { plan: site.plan, release: site.release };
   const what = 'the check of the retained release';
   yield* attempt(e, { kind: 'plan', ref: null, retained }, { what, untilMs, failFast: true });

@@ -1,8 +1,8 @@
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Evidence, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { routeDriverOf, type StaticPlan } from '@idunn/release';
 import type { SiteLink } from '../../ports/site-port.ts';
 import type { SiteFlip } from '../../records/site.ts';
-import { flipsOf, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';
+import { flipsOf, RETAINED_LIMIT, servedSite, type TargetRecord } from '../../records/target.ts';
 
 /** The flips to keep once `flip` is the newest. Their order is that of the commits, never that of a clock. */
 export function withFlip(target: TargetRecord, flip: SiteFlip, plan: StaticPlan): readonly SiteFlip[] {
@@ -48,6 +48,23 @@ export function whyMoved(served: StaticPlan, next: StaticPlan): Refusal | null {
   const reason = `The ${part} of ${served.target} is ${from[part]}; that of the release is ${to[part]}.`;
   const remedy = `Run idunn down ${served.target}, then idunn up ${served.target} --ref ${next.source.commit}`;
   return refusal('site-moved', reason, { remedy });
+}
+
+/** "The release before" means nothing once somebody else has moved the link. */
+export function whyLinkBarsRollback(target: TargetRecord, plan: StaticPlan, link: Evidence<SiteLink>): Refusal | null {
+  const served = servedSite(target);
+  if (served === null || served.unfinished !== undefined) return null;
+  const why = whyLinkDiffers(served, plan, link);
+  const remedy = `Put the link back, or deploy the commit that you want: idunn up ${target.target} --ref COMMIT`;
+  return why === null ? null : refusal('site-link-unexpected', why, { remedy });
+}
+
+/** `null` if the link was seen to name the flip's directory. */
+export function whyLinkDiffers({ directory }: SiteFlip, plan: StaticPlan, link: Evidence<SiteLink>): string | null {
+  if (link.kind === 'unknown') return `${plan.site.currentLink} cannot be read: ${link.because}.`;
+  const found = link.kind === 'seen' ? link.value : null;
+  if (found?.kind === 'release' && found.id === directory) return null;
+  return `${describeLink(plan, found)}, but the newest flip was to ${directory}.`;
 }
 
 /** What stands at the link, in words; `null` is nothing. */

@@ -1,0 +1,71 @@
+import { chooseFlip, flipsOf, servedSite, type SiteFlip, type TargetRecord, whyLinkBarsRollback, whyMoved } from '@idunn/authority';
+import type { DeepReadonly, Releases } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { planChanges, type StaticPlan } from '@idunn/release';
+import type { Drivers } from './drivers.ts';
+import { type RecordReader, readRecord, readStaticPlan } from './records.ts';
+
+type Listed = DeepReadonly<Releases['releases'][number]>;
+
+/** What a rollback of a static release could go to, and how a plan differs from what is served. These only read. */
+export function siteReleases(store: RecordReader, drivers: Pick<Drivers, 'release' | 'sites'>) {
+  /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
+  async function planOf(record: TargetRecord, flip: SiteFlip, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
+    const { directory: id, release } = flip;
+    const [newest = flip] = flipsOf(record);
+    const [plan, served] = await Promise.all([readStaticPlan(store, flip.plan), readStaticPlan(store, newest.plan)]);
+    if (plan === null || served === null) {
+      return refused(refusal('release-missing', `The plan of ${release} is not recorded.`));
+    }
+    const why = whyMoved(served, plan) ?? whyLinkBarsRollback(record, served, await drivers.sites.port.link(served));
+    if (why !== null) return refused(why);
+    const retained = await drivers.release.planAny({ target: record.target, retained: { plan, release } }, signal);
+    const checked = retained.ok ? await drivers.sites.port.check({ id, plan, release }, signal) : retained;
+    return checked.ok ? ok(plan) : checked;
+  }
+
+  return {
+    async list(record: TargetRecord, signal: AbortSignal): Promise<readonly Listed[]> {
+      const roles = [servedSite(record) === null ? 'down' : 'admitted', 'previous'] as const;
+      const listed: Listed[] = [];
+      for (const [index, flip] of flipsOf(record).entries()) {
+        const { directory, build, revision: commit, release, transaction, flippedAt } = flip;
+        const planned = await planOf(record, flip, signal);
+        const asked = await readRecord(store, 'transaction', transaction);
+        listed.push({
+          build,
+          commit,
+          release,
+          directory,
+          incarnation: `${record.target}@${release}`,
+          role: roles[index] ?? 'earlier',
+          admittedAt: new Date(flippedAt.wallMs).toISOString(),
+          actor: asked?.actor ?? null,
+          reason: asked?.reason ?? null,
+          transaction,
+          refusal: flip.unfinished ?? (planned.ok ? null : planned.refusal),
+        });
+      }
+      return listed;
+    },
+    async rollbackPlan(record: TargetRecord, to: string | null, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
+      const chosen = chooseFlip(record, to);
+      return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
+    },
+    async compared(plan: StaticPlan) {
+      const record = await readRecord(store, 'target', plan.target);
+      const [flip] = record === null ? [] : flipsOf(record);
+      const before = flip === undefined ? null : await readStaticPlan(store, flip.plan);
+      if (flip === undefined || before === null) return plan;
+      const changes = [...planChanges(before, plan)];
+      const site = { id: flip.directory, plan: before, release: flip.release };
+      const now = before.site.carry === null ? null : await drivers.sites.port.check(site, new AbortController().signal);
+      if (now?.ok === true && now.value.carry !== flip.carried) {
+        changes.push({ setting: 'site file', before: flip.carried, after: now.value.carry });
+      }
+      const down = record?.down === undefined ? {} : ({ down: true } as const);
+      const difference = { release: flip.release, commit: flip.revision, changes, changedSecrets: [], ...down };
+      return { ...plan, difference };
+    },
+  };
+}

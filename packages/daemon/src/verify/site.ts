@@ -1,0 +1,25 @@
+import type { SiteFlip, SitePort, StaticView } from '@idunn/authority';
+import type { AuditCheck, StaticPlan } from '@idunn/release';
+
+/** What lies between a sealed tree and a client: the directory, the link and the route. */
+export async function siteChecks(
+  port: Pick<SitePort, 'check'>,
+  { flip, plan, view }: { readonly flip: SiteFlip; readonly plan: StaticPlan; readonly view: StaticView },
+  signal: AbortSignal,
+): Promise<AuditCheck[]> {
+  const { directory: id, release, carried } = flip;
+  const checked = await port.check({ id, plan, release }, signal);
+  const names = (check: string, { state, directory }: StaticView['linked']): AuditCheck => ({
+    check,
+    verdict: state === 'unknown' ? 'unknown' : directory === id ? 'ok' : 'differs',
+    detail: state === 'unknown' ? 'it cannot be read; see idunn status' : `it leads to ${directory ?? 'no release'}`,
+  });
+  const seen = [names('link', view.linked), ...(view.served === null ? [] : [names('route', view.served)])];
+  if (!checked.ok) {
+    const { code, reason } = checked.refusal;
+    return [{ check: 'directory', verdict: code === 'site-directory-altered' ? 'differs' : 'unknown', detail: reason }, ...seen];
+  }
+  // The site file is outside every seal, so a change of its source is no difference.
+  const changed = checked.value.carry === carried ? '' : '; the site file has changed since, and idunn up carries it';
+  return [{ check: 'directory', verdict: 'ok', detail: `${id} holds the sealed files${changed}` }, ...seen];
+}
