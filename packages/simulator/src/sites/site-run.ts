@@ -1,0 +1,184 @@
+import { type Command, createEngine, type EngineApi, type EnginePorts, RECORD_KINDS } from '@idunn/authority';
+import { digestJson, ok, StoreFault } from '@idunn/kernel';
+import { type AnyPlan, type ReleasePort, type StaticPlan } from '@idunn/release';
+import { fakeStore } from '../fake-store.ts';
+import { fakePorts } from '../ports/all.ts';
+import { type Fate, Life, LostAnswer } from '../ports/life.ts';
+import { dice } from '../seed.ts';
+import type { Broken } from '../simulation.ts';
+import { VirtualTime } from '../virtual-time.ts';
+import { digestOf, planFor, refOf, sealedFor } from '../world/sources.ts';
+import { World } from '../world/world.ts';
+import { SiteDisk } from './disk.ts';
+
+export const TARGET = 'site';
+const SHAPE = { stores: 0, routed: true };
+/** Longer than a flip's patience. */
+const COMMAND_LIMIT_MS = 200_000;
+
+/** A command, which is run to its end, or a deed of the world. `up N` deploys the commit N. */
+export type SiteStep = `up ${number}` | 'rollback' | 'restart' | 'down' | 'remove' | Deed;
+
+const withdrawing = (kind: 'cancel' | 'expire') => (run: SiteRun) => {
+  const transaction = [...run.disk.transactions.keys()].at(-1) ?? 'none';
+  void run.engine?.submit({ kind, transaction, operationId: run.fresh('op'), actor: 'bob', tenant: 'local' });
+};
+
+export const DEEDS: Record<Deed, (run: SiteRun) => void> = {
+  'edit the site file': (run) => void (run.disk.siteFile = digestOf(run.fresh('file'))),
+  'delete the site file': ({ disk }) => void (disk.siteFile = null),
+  'replace the link': ({ disk }) => void (disk.link = { kind: 'foreign', what: 'a directory' }),
+  'clear the link': ({ disk }) => void (disk.link = null),
+  'replace the link for a while': (run) => {
+    DEEDS['replace the link'](run);
+    run.time.after(5_000, () => void (run.disk.named === null && DEEDS['clear the link'](run)));
+  },
+  'stall the route': ({ disk, time }) => {
+    disk.stale = disk.named;
+    time.after(3_000, () => void (disk.stale = null));
+  },
+  'freeze for a while': ({ disk, time, world }) => {
+    world.frozen.set(TARGET, { by: 'bob', reason: 'a launch' });
+    disk.frozenAtMs ??= time.nowMs;
+    time.after(3_000, () => void (world.frozen.delete(TARGET) && (disk.frozenAtMs = null)));
+  },
+  'set the clock back': ({ time }) => time.stepWall(-86_400_000),
+  reboot: (run) => {
+    run.time.reboot();
+    run.life?.die('reboot');
+  },
+  cancel: withdrawing('cancel'),
+  expire: withdrawing('expire'),
+};
+type Deed =
+  | `${'edit' | 'delete'} the site file`
+  | `${'replace' | 'clear'} the link`
+  | `${'replace the link' | 'freeze'} for a while`
+  | ('stall the route' | 'set the clock back' | 'reboot' | 'cancel' | 'expire');
+
+export interface SiteScenario {
+  readonly seed: number;
+  readonly steps: readonly SiteStep[];
+  /** What happens at a point: each effect is one, and each durable write has one before it and one after it. */
+  readonly at?: Readonly<Record<number, 'die-before' | 'die-after' | 'lost' | 'doubled' | 'late' | Deed>>;
+}
+
+function staticPlanFor(ref: string): StaticPlan {
+  const { launch: _, ...built } = planFor(TARGET, ref, SHAPE, 'events-v1');
+  const places = { releaseRoot: '/srv/releases', currentLink: '/srv/current' };
+  const carry = { source: '/etc/site.json', destination: 'site.json' };
+  const site = { artifact: 'dist', ...places, carry, fallback: null, keepAssetsMs: 0 };
+  return { ...built, schema: 'idunn.static-plan/v1', site, retainReleases: 2 };
+}
+
+/** The real engine over one static target. */
+export class SiteRun {
+  readonly time = new VirtualTime();
+  readonly world: World;
+  readonly disk: SiteDisk;
+  engine: EngineApi | null = null;
+  life: Life | null = null;
+  points = 0;
+  /** Of each command: its outcome, and its refusal's code. */
+  readonly outcomes: string[] = [];
+  readonly #scenario: SiteScenario;
+  readonly #broken: Broken;
+  readonly #store = fakeStore(RECORD_KINDS, {
+    beforeWrite: () => this.#atWrite(),
+    afterWrite: ({ mutations }) => {
+      this.disk.durable(mutations);
+      return this.#atWrite();
+    },
+  }, { encodesEvery: 13 });
+  #ids = 0;
+
+  constructor(scenario: SiteScenario, broken: Broken = {}) {
+    this.#scenario = scenario;
+    this.#broken = broken;
+    this.world = new World(this.time, dice(scenario.seed));
+    this.disk = new SiteDisk(this.world);
+  }
+
+  readonly fresh = (prefix: string): string => `${prefix}-${(this.#ids += 1)}`;
+
+  async run(): Promise<this> {
+    this.#begin();
+    for (const step of this.#scenario.steps) {
+      if (step in DEEDS) DEEDS[step as Deed](this);
+      else this.outcomes.push(await this.#command(step));
+    }
+    await this.time.run(() => false, this.time.nowMs + 10_000);
+    return this;
+  }
+
+  /** Asks again under the same operation id until an engine has taken it, and waits for its durable end. */
+  async #command(step: string): Promise<string> {
+    const [kind, commit] = step.split(' ');
+    const operationId = this.fresh('op');
+    const about = { ref: refOf('good', Number(commit)), to: null, deleteState: false };
+    const command = { kind, ...about, target: TARGET, operationId, actor: 'ada', tenant: 'local' } as Command;
+    const taken = () => [...this.disk.transactions.values()].find(({ operation }) => operation === operationId);
+    let refused: string | null = null;
+    for (let tries = 0; taken() === undefined && refused === null && tries < 50; tries += 1) {
+      void this.engine?.submit(command).then((answer) => {
+        if (!answer.ok && answer.refusal.code !== 'intake-uncertain') refused = answer.refusal.code;
+      });
+      await this.time.run(() => refused !== null || taken() !== undefined, this.time.nowMs + 100);
+    }
+    if (refused !== null) return `refused: ${refused}`;
+    await this.time.run(() => taken()?.ended === true, this.time.nowMs + COMMAND_LIMIT_MS);
+    const result = taken()?.result ?? null;
+    this.disk.must(result !== null, 'ends', `${step} does not end`);
+    return [result?.outcome, result?.refusal?.code].filter((word) => word !== undefined).join(': ');
+  }
+
+  #fate(): Fate {
+    const what = this.#scenario.at?.[(this.points += 1)] ?? 'go';
+    if (!(what in DEEDS)) return what as Fate;
+    this.time.after(0, () => DEEDS[what as Deed](this));
+    return 'go';
+  }
+
+  #atWrite(): 'go' | 'die' | 'unknown' {
+    const fate = this.#fate();
+    if (!fate.startsWith('die')) return fate === 'lost' ? 'unknown' : 'go';
+    this.life?.die('at a write');
+    return 'die';
+  }
+
+  #begin(): void {
+    const life = new Life(this.world, { fate: () => this.#fate(), garbles: () => false }, () => {
+      this.#store.crash();
+      this.engine = null;
+      this.time.after(25, () => this.#begin());
+    });
+    const means = { shapes: { [TARGET]: SHAPE }, clients: new Map(), store: this.#store.open(), ids: this };
+    const base = fakePorts(this.world, life, means);
+    const ports: EnginePorts = { ...base, release: this.#release(base.release, life), site: this.disk.port(life) };
+    const onFault = (fault: unknown): void => this.disk.must(fault instanceof StoreFault || fault instanceof LostAnswer, 'ends', String(fault));
+    const options = { fleet: 'simulated', machine: 'local', observerTarget: null, targets: () => [TARGET], onFault };
+    this.life = life;
+    this.engine = createEngine(this.#broken.ports?.(ports) ?? ports, options, this.#broken.decide);
+    void this.engine.start();
+  }
+
+  #release(base: ReleasePort, life: Life): ReleasePort {
+    const { releases } = this.world;
+    return {
+      ...base,
+      planAny: ({ ref = '', retained }) =>
+        life.effect('plan', () => ok({ plan: retained?.plan ?? staticPlanFor(ref), fetchMs: 0 })),
+      seal: (plan: AnyPlan) =>
+        life.effect('seal', () => {
+          const like = sealedFor(planFor(TARGET, refOf('good', 0), SHAPE, 'events-v1'));
+          const sealed = { ...like, release: digestJson([plan]), revision: plan.source.commit };
+          releases.set(sealed.release, sealed);
+          return ok({ ...sealed, stepsMs: 1 });
+        }),
+      collect: (keep, before) => {
+        this.disk.collecting(keep);
+        return base.collect(keep, before);
+      },
+    };
+  }
+}

@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Decision, type DeployEvidence, decide, type TransactionRecord } from '@idunn/authority';
+import { absent, ok, refusal } from '@idunn/kernel';
+import { dice } from '../seed.ts';
+import type { Broken } from '../simulation.ts';
+import type { SitePromise } from './disk.ts';
+import { DEEDS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './site-run.ts';
+
+type Mishap = NonNullable<SiteScenario['at']>[number];
+
+async function run(steps: readonly SiteStep[], at: SiteScenario['at'] = {}, seed = 1): Promise<SiteRun> {
+  const done = await new SiteRun({ seed, steps, at }).run();
+  assert.deepEqual(done.disk.violations, [], JSON.stringify({ seed, steps, at }));
+  return done;
+}
+
+/** The steps once for each point of the last `struck` of them, with the mishap there. */
+async function* sweep(steps: readonly SiteStep[], struck: number, mishap: Mishap): AsyncGenerator<SiteRun> {
+  const [from, to] = [(await run(steps.slice(0, -struck))).points, (await run(steps)).points];
+  assert.ok(to - from > 10);
+  for (let point = from + 1; point <= to; point += 1) yield run(steps, { [point]: mishap });
+}
+
+async function statusOf(done: SiteRun) {
+  let view: Awaited<ReturnType<NonNullable<SiteRun['engine']>['target']>> | undefined;
+  void done.engine?.target(TARGET).then((one) => (view = one));
+  await done.time.run(() => view !== undefined, done.time.nowMs + 1_000);
+  return view;
+}
+
+const LIFE: readonly SiteStep[] = ['up 1', 'up 2', 'up 2', 'down', 'rollback'];
+
+for (const mishap of ['die-before', 'die-after', 'lost', 'reboot'] as const) {
+  test(`I6: ${mishap} at each point of a site's life changes no outcome`, async () => {
+    for await (const { outcomes, disk } of sweep([...LIFE, 'remove'], LIFE.length + 1, mishap)) {
+      assert.equal(outcomes.join(), 'admitted,admitted,unchanged,done,admitted,done');
+      assert.deepEqual([disk.link, disk.directories.size, disk.isRouted], [null, 0, false]);
+    }
+  });
+}
+
+const ENDS: readonly (readonly [Mishap, readonly string[]])[] = [
+  ['cancel', ['admitted', 'cancelled: cancelled-by-operator']],
+  ['delete the site file', ['aborted: site-carry-unusable', 'admitted']],
+  ['freeze for a while', ['admitted']],
+  ['stall the route', ['admitted']],
+  ['replace the link for a while', ['aborted: site-link-unexpected', 'admitted', 'rejected: site-link-unexpected']],
+];
+for (const [mishap, expected] of ENDS) {
+  test(`${mishap} at each point of a deployment: it ends whole, or leaves no directory`, async () => {
+    const seen = new Set<string>();
+    for await (const { outcomes, disk } of sweep(['up 1', 'up 2'], 1, mishap)) {
+      seen.add(outcomes[1] ?? '');
+      assert.equal(disk.directories.size, outcomes[1] === 'admitted' ? 2 : 1);
+    }
+    assert.deepEqual([...seen].sort(), expected);
+  });
+}
+
+test('a link that stays replaced ends the flip with an incident, and a rollback is the way on', async () => {
+  let givenUp = 0;
+  const [from, to] = [(await run(['up 1'])).points, (await run(['up 1', 'up 2'])).points];
+  for (let point = from + 1; point <= to; point += 1) {
+    const stuck = await run(['up 1', 'up 2'], { [point]: 'replace the link' });
+    if (stuck.outcomes[1] !== 'operator-required: site-flip-unfinished') continue;
+    givenUp += 1;
+    assert.deepEqual(stuck.engine?.incidents().map(({ code }) => code), ['site-flip-unfinished']);
+    assert.equal((await statusOf(stuck))?.static?.linked.state, 'foreign');
+    const back = await run(['up 1', 'up 2', 'clear the link', 'rollback'], { [point]: 'replace the link' });
+    assert.deepEqual([back.disk.served, back.engine?.incidents()], [[back.disk.named], []]);
+  }
+  assert.ok(givenUp >= 3, `${givenUp}`);
+});
+
+test('I4: a route that stops answering is seen by the status, and becomes an incident', async () => {
+  const done = await run(['up 1', 'restart']);
+  assert.equal(done.outcomes[1], 'refused: site-has-no-process');
+  done.disk.isRouted = false;
+  assert.deepEqual((await statusOf(done))?.static?.served, { state: 'absent', directory: null });
+  await done.time.run(() => false, done.time.nowMs + 35_000);
+  assert.deepEqual(done.engine?.incidents().map(({ code }) => code), ['site-route-disagrees']);
+});
+
+test('seeded runs keep every promise', async () => {
+  const deeds = Object.keys(DEEDS) as (keyof typeof DEEDS)[];
+  const commands: readonly SiteStep[] = ['up 1', 'up 2', 'up 3', 'up 4', 'rollback', 'rollback', 'down', 'remove'];
+  const mends: readonly SiteStep[] = ['edit the site file', 'clear the link'];
+  const mishaps: readonly Mishap[] = ['die-before', 'die-after', 'lost', 'doubled', 'late', ...deeds];
+  const outcomes = new Set<string>();
+  for (let seed = 1; seed <= Number(process.env['IDUNN_SITE_SEEDS'] ?? 60); seed += 1) {
+    const roll = dice(seed);
+    const steps = Array.from({ length: 10 }, () => roll.pick(roll.hits(0.8) ? commands : mends));
+    const at = Object.fromEntries(Array.from({ length: 10 }, () => [roll.between(1, 180), roll.pick(mishaps)]));
+    for (const one of (await run(steps, at, seed)).outcomes) outcomes.add(one.split(':')[0] ?? '');
+  }
+  assert.equal([...outcomes].sort().join(), 'aborted,admitted,cancelled,done,operator-required,refused,rejected,unchanged');
+});
+
+const changing = (change: (next: Decision, tx: TransactionRecord, e: DeployEvidence) => Decision): Broken => ({
+  decide: (tx, e) => change(decide(tx, e), tx, e),
+});
+const assuming = (kind: string, answer: (tx: TransactionRecord) => unknown): Broken => ({
+  decide: (tx, e) => {
+    const next = decide(tx, e);
+    if (next.kind !== 'act' || next.effect.kind !== kind) return next;
+    const { effect } = next;
+    const key = 'site' in effect ? `${kind} ${effect.site.directory} 0` : `${kind} ${'plan' in effect && effect.plan}`;
+    return decide(tx, { ...e, answers: { ...e.answers, [key]: { effect, outcome: ok(answer(tx)), atMs: 0, attempts: 1 } } });
+  },
+});
+const nothing = { subject: null, launch: null, gone: true, withdraw: null };
+const why = refusal('phase-deadline', 'late');
+
+const TEETH: readonly (readonly [SitePromise, string, Broken, SiteStep?])[] = [
+  ['sealed', 'flips without a check', assuming('check-site', () => ({ carry: null }))],
+  ['true-outcome', 'does not ask the route', assuming('serve-site', () => ({ served: null }))],
+  ['freeze', 'reads no freeze', { decide: (tx, e) => decide(tx, { ...e, freeze: absent }) }, 'freeze for a while'],
+  [
+    'intent',
+    'renames before its intent',
+    changing((next, { state }, e) =>
+      next.kind === 'persist' && state.phase === 'sealing' && state.site !== null && !('flip-site' in e.answers)
+        ? { kind: 'act', effect: { kind: 'flip-site', site: state.site } }
+        : next,
+    ),
+  ],
+  [
+    'no-abort',
+    'aborts when the route is slow',
+    changing((next, { state }) =>
+      next.kind === 'wait' && state.phase === 'flipping'
+        ? { kind: 'persist', entered: [], state: { phase: 'aborting', outcome: 'aborted', why, ...nothing } }
+        : next,
+    ),
+    'stall the route',
+  ],
+  [
+    'kept',
+    'prunes all but the newest directory',
+    changing((next) =>
+      next.kind === 'act' && next.effect.kind === 'prune-site' ? { ...next, effect: { ...next.effect, keep: [] } } : next,
+    ),
+  ],
+  [
+    'way-back',
+    'orders flips by the wall clock',
+    {
+      decide: (tx, e) => {
+        const flips = (e.target.flips ?? []).toSorted((a, b) => b.flippedAt.wallMs - a.flippedAt.wallMs);
+        const site = e.site && { site: { ...e.site, link: { kind: 'seen', value: { kind: 'release', id: flips[0]?.directory ?? '' } } } as const };
+        return decide(tx, tx.request.kind === 'rollback' && tx.state.phase === 'planned' ? { ...e, ...site, target: { ...e.target, flips } } : e);
+      },
+    },
+    'set the clock back',
+  ],
+  [
+    'ends',
+    'waits on the route for ever',
+    changing((next, { state }) =>
+      state.phase === 'flipping' && state.step === 'renamed'
+        ? { kind: 'wait', what: 'the route', remedy: 'none', untilMs: null, wakeAtMs: null }
+        : next,
+    ),
+  ],
+];
+for (const [promise, name, broken, deed = 'edit the site file'] of TEETH) {
+  test(`${promise}: a variant that ${name} is caught by that checker, whole decisions pass`, async () => {
+    const steps: readonly SiteStep[] = ['up 1', deed, 'up 2', 'rollback'];
+    await run(steps);
+    const { disk } = await new SiteRun({ seed: 1, steps }, broken).run();
+    assert.equal(disk.violations[0]?.of, promise, JSON.stringify(disk.violations));
+  });
+}
