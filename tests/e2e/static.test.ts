@@ -42,7 +42,6 @@ carry = { source = "${config}", destination = "config.json" }
   await fleet.daemon();
   const said = async (code: number, ...words: string[]): Promise<string> => {
     const ran = await fleet.idunn(...words, 'site');
-    t.diagnostic(ran.out + ran.err);
     assert.equal(ran.code, code, ran.out + ran.err);
     return ran.out + ran.err;
   };
@@ -75,19 +74,18 @@ carry = { source = "${config}", destination = "config.json" }
     assert.deepEqual(await served(), ['two', 'south']);
     assert.match(await said(0, 'verify'), /ok: site at /);
     assert.match(await said(0, 'status'), new RegExp(`healthy[^]*answers from ${await linked()}`));
-    assert.match(await said(0, 'history'), /rollback \w{12} .* admitted/);
+    assert.match(await said(0, 'history'), /rollback \w{12} with site file \w{12} .* admitted/);
   });
 
   await t.test('a missing site file and a replaced link move nothing, and status tells of the link', async () => {
     const before = [await linked(), await directories()];
     await rm(config);
-    assert.match(await said(4, 'up'), /its link was not touched[^]*site-carry-unusable/);
+    assert.match(await said(5, 'up'), /its link was not touched[^]*site-carry-unusable/);
     assert.deepEqual([await linked(), await directories()], before);
     await writeFile(config, 'south');
     await rm(link);
     await mkdir(link);
     const status = await fleet.idunn('status', 'site');
-    t.diagnostic(status.out);
     assert.match(status.out, /unhealthy[^]*was replaced[^]*site-link-unexpected/);
     assert.match(await said(3, 'rollback'), /site-link-unexpected/);
     await rm(link, { recursive: true });

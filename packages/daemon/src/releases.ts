@@ -1,4 +1,11 @@
-import { type Admission, admissionsOf, chooseRelease, flipsOf, type TargetRecord, whyStateMovedOn } from '@idunn/authority';
+import {
+  type Admission,
+  admissionsOf,
+  chooseRelease,
+  flipsOf,
+  type TargetRecord,
+  whyStateMovedOn,
+} from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
@@ -56,7 +63,8 @@ export function releaseParts(
       const record = await readRecord(store, 'target', target);
       const releases: Listed[] = [];
       if (record !== null && flipsOf(record).length > 0) releases.push(...(await sites.list(record, signal)));
-      else if (record !== null) for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
+      else if (record !== null)
+        for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
       return { schema: 'idunn.releases/v1', target, releases };
     },
     async rollbackPlan(target, to, signal) {

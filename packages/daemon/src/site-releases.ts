@@ -1,4 +1,12 @@
-import { chooseFlip, flipsOf, servedSite, type SiteFlip, type TargetRecord, whyLinkBarsRollback, whyMoved } from '@idunn/authority';
+import {
+  chooseFlip,
+  flipsOf,
+  type SiteFlip,
+  servedSite,
+  type TargetRecord,
+  whyLinkBarsRollback,
+  whyMoved,
+} from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { planChanges, type StaticPlan } from '@idunn/release';
@@ -59,7 +67,8 @@ export function siteReleases(store: RecordReader, drivers: Pick<Drivers, 'releas
       if (flip === undefined || before === null) return plan;
       const changes = [...planChanges(before, plan)];
       const site = { id: flip.directory, plan: before, release: flip.release };
-      const now = before.site.carry === null ? null : await drivers.sites.port.check(site, new AbortController().signal);
+      const now =
+        before.site.carry === null ? null : await drivers.sites.port.check(site, new AbortController().signal);
       if (now?.ok === true && now.value.carry !== flip.carried) {
         changes.push({ setting: 'site file', before: flip.carried, after: now.value.carry });
       }

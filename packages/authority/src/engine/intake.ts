@@ -1,7 +1,7 @@
 import { canonicalJson, type Mutation, moment, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { chooseRelease } from '../decisions/checks/way-back.ts';
 import { whyNotHome } from '../decisions/region/home.ts';
-import { chooseFlip, hasNoProcess } from '../decisions/site/flips.ts';
+import { chooseFlip, hasNoProcess, OF_PROCESS } from '../decisions/site/flips.ts';
 import { targetOf } from '../model/replica-name.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { MoveRequest } from '../records/move.ts';
@@ -71,7 +71,7 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     if (last?.value.request.kind === 'remove') {
       return refused(refusal('target-being-removed', `${last.value.id} is removing ${command.target}.`));
     }
-    const isOfProcess = ['restart', 'restore', 'takeover'].includes(command.kind);
+    const isOfProcess = OF_PROCESS.has(command.kind);
     if (isOfProcess && servedSite(target) !== null)
       return refused(hasNoProcess(command.target, `idunn ${command.kind}`));
     const nothing = command.kind === 'restart' && onDuty(target) === null && target.move === undefined;

@@ -176,11 +176,13 @@ function transactionOf(entries: Entries): Told {
   const phase = text(bodyOf(entries.findLast((entry) => entry.kind === 'transaction.phase'))['phase']);
   const naming = entries.map(bodyOf).filter(({ outcome }) => !UNDONE.has(text(outcome)));
   const revision = naming.findLast((body) => text(body['revision']) !== '')?.['revision'];
+  const file = end['outcome'] === 'admitted' ? text(objectIn(end['static'])['carried']) : '';
+  const carried = file === '' ? '' : ` with site file ${short(file)}`;
   const commit = text(revision).slice(0, 12) || text(objectIn(request)['ref']).slice(0, 40);
   return {
     what: words(
       kind === 'up' || kind === 'replicate' ? 'deploy' : kind,
-      STARTING.has(kind) ? commit : text(objectIn(request)['replicas']),
+      STARTING.has(kind) ? commit + carried : text(objectIn(request)['replicas']),
     ),
     outcome: 'outcome' in end ? withCode(text(end['outcome']), codeIn(end)) : phase === '' ? 'queued' : `in ${phase}`,
     transaction,

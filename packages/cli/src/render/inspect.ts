@@ -19,6 +19,8 @@ export function renderInspect(answer: Inspect, nowMs: number, style: Style): str
 
 function unsealed({ kind, value }: Inspected): string[] {
   if (kind === 'authorization') return [];
+  if (kind === 'target' && value.static !== null) return ['', `Its files: idunn inspect ${value.static.release}`];
+  if (kind === 'transaction' && value.result?.static !== undefined) return [];
   const isDown = kind === 'target' && value.down !== undefined;
   return [
     '',
@@ -58,6 +60,9 @@ function transactionLines(transaction: TransactionAnswer, style: Style): string[
           `before ${phase}: ${record ?? 'none'}, ${admittedAt === null ? 'held' : `admitted at ${admittedAt}`}`,
         ]),
         ...(migration === undefined ? [] : [['migration', migrationText(migration)] as const]),
+        ...(result?.outcome === 'admitted' && result.static?.carried
+          ? [['site file', result.static.carried] as const]
+          : []),
         ...(waitingOn === null ? [] : [['waits on', `${waitingOn.what}; ${waitingOn.remedy}`] as const]),
         ...(result === null ? [] : [['outcome', `${result.outcome} after ${duration(result.durationMs)}`] as const]),
       ],

@@ -20,9 +20,14 @@ export function renderReleases({ target, releases }: Releases, style: Style): st
   const reasons = releases.flatMap(({ directory, release, refusal }) =>
     refusal === null
       ? []
-      : [`No rollback to ${directory ?? short(release)}: ${printable(refusal.reason)}`, `  ${printable(refusal.remedy)}`],
+      : [
+          `No rollback to ${directory ?? short(release)}: ${printable(refusal.reason)}`,
+          `  ${printable(refusal.remedy)}`,
+        ],
   );
   const first = releases[0]?.directory === undefined ? [] : ['DIRECTORY'];
-  const heads = [...first, 'BUILD', 'COMMIT', 'RELEASE', 'ADMITTED', 'BY', 'ROLE', 'REASON'].map((head) => style.dim(head));
+  const heads = [...first, 'BUILD', 'COMMIT', 'RELEASE', 'ADMITTED', 'BY', 'ROLE', 'REASON'].map((head) =>
+    style.dim(head),
+  );
   return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...(reasons.length === 0 ? [] : ['', ...reasons])];
 }

@@ -1,5 +1,4 @@
-import { hasNoProcess } from '@idunn/authority';
-import { type Requester, type TargetView, WHOLE_FLEET } from '@idunn/authority';
+import { hasNoProcess, type Requester, type TargetView, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, Doctor, Incidents, Keys, Status } from '@idunn/client';
 import {
   authorizationRequest,
@@ -213,8 +212,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   pushRoutes(server, parts.pushes, knows);
   artifactsRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
-  const knowsProcess = (command: string): typeof knows => async (target) =>
-    (await parts.engine.target(target))?.static ? refused(hasNoProcess(target, command)) : knowsAtHome(target);
+  const knowsProcess =
+    (command: string): typeof knows =>
+    async (target) =>
+      (await parts.engine.target(target))?.static ? refused(hasNoProcess(target, command)) : knowsAtHome(target);
   logsRoutes(server, parts, knows, knowsProcess('idunn logs'));
   execRoutes(server, parts, knowsProcess('idunn exec'));
   secretsRoutes(server, parts, knows, knowsAtHome);

@@ -49,7 +49,10 @@ export async function servedLast(store: RecordReader, target: string): Promise<{
 }
 
 /** Like `servedLast`, for a target of either kind. */
-export async function builtLast(store: RecordReader, target: string): Promise<{ plan: AnyPlan; release: Digest } | null> {
+export async function builtLast(
+  store: RecordReader,
+  target: string,
+): Promise<{ plan: AnyPlan; release: Digest } | null> {
   const record = await readRecord(store, 'target', target);
   const [flip] = record === null ? [] : flipsOf(record);
   if (flip === undefined) return servedLast(store, target);

@@ -17,7 +17,10 @@ export async function siteChecks(
   const seen = [names('link', view.linked), ...(view.served === null ? [] : [names('route', view.served)])];
   if (!checked.ok) {
     const { code, reason } = checked.refusal;
-    return [{ check: 'directory', verdict: code === 'site-directory-altered' ? 'differs' : 'unknown', detail: reason }, ...seen];
+    return [
+      { check: 'directory', verdict: code === 'site-directory-altered' ? 'differs' : 'unknown', detail: reason },
+      ...seen,
+    ];
   }
   // The site file is outside every seal, so a change of its source is no difference.
   const changed = checked.value.carry === carried ? '' : '; the site file has changed since, and idunn up carries it';

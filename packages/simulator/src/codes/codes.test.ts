@@ -85,10 +85,10 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'site-flip-unfinished': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-has-no-process': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-link-unexpected': 'these courses have no static release; sites/sites.test.ts reaches it',
-  'site-moved': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'site-moved': 'these courses have no static release; beginning.test.ts reaches it',
   'site-route-disagrees': 'these courses have no static release; sites/sites.test.ts reaches it',
-  'site-unsupported': 'these courses have no static release; sites/sites.test.ts reaches it',
-  'target-kind-changed': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'site-unsupported': 'the simulated machine of a static release has a driver for it',
+  'target-kind-changed': 'these courses have no static release; decide-site.test.ts reaches it',
   'stop-not-durable': 'the answer to those who write stops without the engine',
   'stop-not-written': 'the answer to those who write stops without the engine',
 };

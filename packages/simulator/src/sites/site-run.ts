@@ -83,13 +83,17 @@ export class SiteRun {
   readonly outcomes: string[] = [];
   readonly #scenario: SiteScenario;
   readonly #broken: Broken;
-  readonly #store = fakeStore(RECORD_KINDS, {
-    beforeWrite: () => this.#atWrite(),
-    afterWrite: ({ mutations }) => {
-      this.disk.durable(mutations);
-      return this.#atWrite();
+  readonly #store = fakeStore(
+    RECORD_KINDS,
+    {
+      beforeWrite: () => this.#atWrite(),
+      afterWrite: ({ mutations }) => {
+        this.disk.durable(mutations);
+        return this.#atWrite();
+      },
     },
-  }, { encodesEvery: 13 });
+    { encodesEvery: 13 },
+  );
   #ids = 0;
 
   constructor(scenario: SiteScenario, broken: Broken = {}) {
@@ -118,14 +122,17 @@ export class SiteRun {
     const about = { ref: refOf('good', Number(commit)), to: null, deleteState: false };
     const command = { kind, ...about, target: TARGET, operationId, actor: 'ada', tenant: 'local' } as Command;
     const taken = () => [...this.disk.transactions.values()].find(({ operation }) => operation === operationId);
-    let refused: string | null = null;
-    for (let tries = 0; taken() === undefined && refused === null && tries < 50; tries += 1) {
-      void this.engine?.submit(command).then((answer) => {
-        if (!answer.ok && answer.refusal.code !== 'intake-uncertain') refused = answer.refusal.code;
-      });
-      await this.time.run(() => refused !== null || taken() !== undefined, this.time.nowMs + 100);
+    const refusals: string[] = [];
+    const isAnswered = (): boolean => refusals.length > 0 || taken() !== undefined;
+    const ask = async (): Promise<void> => {
+      const answer = await this.engine?.submit(command);
+      if (answer?.ok === false && answer.refusal.code !== 'intake-uncertain') refusals.push(answer.refusal.code);
+    };
+    for (let tries = 0; !isAnswered() && tries < 50; tries += 1) {
+      void ask();
+      await this.time.run(isAnswered, this.time.nowMs + 100);
     }
-    if (refused !== null) return `refused: ${refused}`;
+    if (refusals.length > 0) return `refused: ${refusals[0]}`;
     await this.time.run(() => taken()?.ended === true, this.time.nowMs + COMMAND_LIMIT_MS);
     const result = taken()?.result ?? null;
     this.disk.must(result !== null, 'ends', `${step} does not end`);
@@ -155,7 +162,8 @@ export class SiteRun {
     const means = { shapes: { [TARGET]: SHAPE }, clients: new Map(), store: this.#store.open(), ids: this };
     const base = fakePorts(this.world, life, means);
     const ports: EnginePorts = { ...base, release: this.#release(base.release, life), site: this.disk.port(life) };
-    const onFault = (fault: unknown): void => this.disk.must(fault instanceof StoreFault || fault instanceof LostAnswer, 'ends', String(fault));
+    const onFault = (fault: unknown): void =>
+      this.disk.must(fault instanceof StoreFault || fault instanceof LostAnswer, 'ends', String(fault));
     const options = { fleet: 'simulated', machine: 'local', observerTarget: null, targets: () => [TARGET], onFault };
     this.life = life;
     this.engine = createEngine(this.#broken.ports?.(ports) ?? ports, options, this.#broken.decide);

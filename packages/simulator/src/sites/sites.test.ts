@@ -65,7 +65,10 @@ test('a link that stays replaced ends the flip with an incident, and a rollback 
     const stuck = await run(['up 1', 'up 2'], { [point]: 'replace the link' });
     if (stuck.outcomes[1] !== 'operator-required: site-flip-unfinished') continue;
     givenUp += 1;
-    assert.deepEqual(stuck.engine?.incidents().map(({ code }) => code), ['site-flip-unfinished']);
+    assert.deepEqual(
+      stuck.engine?.incidents().map(({ code }) => code),
+      ['site-flip-unfinished'],
+    );
     assert.equal((await statusOf(stuck))?.static?.linked.state, 'foreign');
     const back = await run(['up 1', 'up 2', 'clear the link', 'rollback'], { [point]: 'replace the link' });
     assert.deepEqual([back.disk.served, back.engine?.incidents()], [[back.disk.named], []]);
@@ -79,7 +82,10 @@ test('I4: a route that stops answering is seen by the status, and becomes an inc
   done.disk.isRouted = false;
   assert.deepEqual((await statusOf(done))?.static?.served, { state: 'absent', directory: null });
   await done.time.run(() => false, done.time.nowMs + 35_000);
-  assert.deepEqual(done.engine?.incidents().map(({ code }) => code), ['site-route-disagrees']);
+  assert.deepEqual(
+    done.engine?.incidents().map(({ code }) => code),
+    ['site-route-disagrees'],
+  );
 });
 
 test('seeded runs keep every promise', async () => {
@@ -94,7 +100,10 @@ test('seeded runs keep every promise', async () => {
     const at = Object.fromEntries(Array.from({ length: 10 }, () => [roll.between(1, 180), roll.pick(mishaps)]));
     for (const one of (await run(steps, at, seed)).outcomes) outcomes.add(one.split(':')[0] ?? '');
   }
-  assert.equal([...outcomes].sort().join(), 'aborted,admitted,cancelled,done,operator-required,refused,rejected,unchanged');
+  assert.equal(
+    [...outcomes].sort().join(),
+    'aborted,admitted,cancelled,done,operator-required,refused,rejected,unchanged',
+  );
 });
 
 const changing = (change: (next: Decision, tx: TransactionRecord, e: DeployEvidence) => Decision): Broken => ({
@@ -106,7 +115,10 @@ const assuming = (kind: string, answer: (tx: TransactionRecord) => unknown): Bro
     if (next.kind !== 'act' || next.effect.kind !== kind) return next;
     const { effect } = next;
     const key = 'site' in effect ? `${kind} ${effect.site.directory} 0` : `${kind} ${'plan' in effect && effect.plan}`;
-    return decide(tx, { ...e, answers: { ...e.answers, [key]: { effect, outcome: ok(answer(tx)), atMs: 0, attempts: 1 } } });
+    return decide(tx, {
+      ...e,
+      answers: { ...e.answers, [key]: { effect, outcome: ok(answer(tx)), atMs: 0, attempts: 1 } },
+    });
   },
 });
 const nothing = { subject: null, launch: null, gone: true, withdraw: null };
@@ -139,7 +151,9 @@ const TEETH: readonly (readonly [SitePromise, string, Broken, SiteStep?])[] = [
     'kept',
     'prunes all but the newest directory',
     changing((next) =>
-      next.kind === 'act' && next.effect.kind === 'prune-site' ? { ...next, effect: { ...next.effect, keep: [] } } : next,
+      next.kind === 'act' && next.effect.kind === 'prune-site'
+        ? { ...next, effect: { ...next.effect, keep: [] } }
+        : next,
     ),
   ],
   [
@@ -148,8 +162,18 @@ const TEETH: readonly (readonly [SitePromise, string, Broken, SiteStep?])[] = [
     {
       decide: (tx, e) => {
         const flips = (e.target.flips ?? []).toSorted((a, b) => b.flippedAt.wallMs - a.flippedAt.wallMs);
-        const site = e.site && { site: { ...e.site, link: { kind: 'seen', value: { kind: 'release', id: flips[0]?.directory ?? '' } } } as const };
-        return decide(tx, tx.request.kind === 'rollback' && tx.state.phase === 'planned' ? { ...e, ...site, target: { ...e.target, flips } } : e);
+        const site = e.site && {
+          site: {
+            ...e.site,
+            link: { kind: 'seen', value: { kind: 'release', id: flips[0]?.directory ?? '' } },
+          } as const,
+        };
+        return decide(
+          tx,
+          tx.request.kind === 'rollback' && tx.state.phase === 'planned'
+            ? { ...e, ...site, target: { ...e.target, flips } }
+            : e,
+        );
       },
     },
     'set the clock back',

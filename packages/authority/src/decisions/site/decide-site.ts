@@ -10,7 +10,7 @@ import type { DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, decideBy, type Fallible, retryForever, type Steps } from '../steps/steps.ts';
 import { beginSiteRollback, beginSiteUp } from './beginning.ts';
 import { flip } from './flipping.ts';
-import { hasNoProcess } from './flips.ts';
+import { hasNoProcess, OF_PROCESS } from './flips.ts';
 import { sealSite } from './sealing.ts';
 import { plannedSite } from './site-steps.ts';
 
@@ -48,7 +48,7 @@ function begin(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   }
   // A site that is down may be about to become a service, whose state can be restored or taken over.
   if (planned === null && servedSite(e.target) === null) return null;
-  if (!['restart', 'restore', 'takeover', 'scale'].includes(request.kind)) return null;
+  if (!OF_PROCESS.has(request.kind)) return null;
   return conclude(tx.state, 'rejected', resultAbout(null, hasNoProcess(tx.target, `idunn ${request.kind}`)));
 }
 
