@@ -74,7 +74,7 @@ carry = { source = "${config}", destination = "config.json" }
     assert.deepEqual(await served(), ['two', 'south']);
     assert.match(await said(0, 'verify'), /ok: site at /);
     assert.match(await said(0, 'status'), new RegExp(`healthy[^]*answers from ${await linked()}`));
-    assert.match(await said(0, 'history'), /rollback \w{12} with site file \w{12} .* admitted/);
+    assert.match(await said(0, 'history'), /rollback \w{12}, site file \w{12} .* admitted/);
   });
 
   await t.test('a missing site file and a replaced link move nothing, and status tells of the link', async () => {
@@ -94,7 +94,7 @@ carry = { source = "${config}", destination = "config.json" }
   });
 
   await t.test('commands for a process are refused; down keeps the releases, and remove deletes them', async () => {
-    for (const command of ['restart', 'logs']) assert.match(await said(3, command), /site-has-no-process/);
+    for (const command of ['restart', 'logs']) assert.match(await said(3, command), /not-a-service/);
     assert.match(await said(0, 'down'), /its releases are kept/);
     assert.equal(existsSync(link), false);
     await said(0, 'up');

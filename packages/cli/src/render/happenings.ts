@@ -177,7 +177,7 @@ function transactionOf(entries: Entries): Told {
   const naming = entries.map(bodyOf).filter(({ outcome }) => !UNDONE.has(text(outcome)));
   const revision = naming.findLast((body) => text(body['revision']) !== '')?.['revision'];
   const file = end['outcome'] === 'admitted' ? text(objectIn(end['static'])['carried']) : '';
-  const carried = file === '' ? '' : ` with site file ${short(file)}`;
+  const carried = file === '' ? '' : `, site file ${short(file)}`;
   const commit = text(revision).slice(0, 12) || text(objectIn(request)['ref']).slice(0, 40);
   return {
     what: words(

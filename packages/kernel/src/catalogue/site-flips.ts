@@ -19,12 +19,6 @@ export const siteFlipErrors = entries({
     blame: 'user',
     retry: 'final',
   },
-  'site-has-no-process': {
-    reason: 'A static release has no process and no state for this command to act on.',
-    remedy: 'See what is served with idunn status; idunn up and idunn rollback change it.',
-    blame: 'user',
-    retry: 'final',
-  },
   'site-link-unexpected': {
     reason: 'The current link of a static release does not name the release that Idunn flipped to last.',
     remedy: 'Move away whatever is not Idunn’s link from that path, then run idunn up.',

@@ -83,7 +83,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'route-certificate-unusable': 'the simulated proxy serves no TLS',
   'router-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',
   'site-flip-unfinished': 'these courses have no static release; sites/sites.test.ts reaches it',
-  'site-has-no-process': 'these courses have no static release; sites/sites.test.ts reaches it',
+  'not-a-service': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-link-unexpected': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-moved': 'these courses have no static release; beginning.test.ts reaches it',
   'site-route-disagrees': 'these courses have no static release; sites/sites.test.ts reaches it',

@@ -4,8 +4,8 @@ import { type Decision, type DeployEvidence, decide, type TransactionRecord } fr
 import { absent, ok, refusal } from '@idunn/kernel';
 import { dice } from '../seed.ts';
 import type { Broken } from '../simulation.ts';
-import type { SitePromise } from './disk.ts';
-import { DEEDS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './site-run.ts';
+import type { SitePromise } from './testing/disk.ts';
+import { DEEDS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './testing/site-run.ts';
 
 type Mishap = NonNullable<SiteScenario['at']>[number];
 
@@ -78,7 +78,7 @@ test('a link that stays replaced ends the flip with an incident, and a rollback 
 
 test('I4: a route that stops answering is seen by the status, and becomes an incident', async () => {
   const done = await run(['up 1', 'restart']);
-  assert.equal(done.outcomes[1], 'refused: site-has-no-process');
+  assert.equal(done.outcomes[1], 'refused: not-a-service');
   done.disk.isRouted = false;
   assert.deepEqual((await statusOf(done))?.static?.served, { state: 'absent', directory: null });
   await done.time.run(() => false, done.time.nowMs + 35_000);

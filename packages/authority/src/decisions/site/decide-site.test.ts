@@ -27,5 +27,5 @@ test('a service is refused while the site is up, and so is a restart', () => {
   const service = written(transaction({ phase: 'planned' }), served, { plan: { plan: OLD.plan, fetchMs: 0 } });
   assert.equal(service.result?.refusal?.code, 'target-kind-changed');
   const restart = transaction({ phase: 'planned' }, { request: { kind: 'restart' } });
-  assert.equal(written(restart, served).result?.refusal?.code, 'site-has-no-process');
+  assert.equal(written(restart, served).result?.refusal?.code, 'not-a-service');
 });

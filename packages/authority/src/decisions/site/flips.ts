@@ -77,7 +77,7 @@ export function describeLink({ site }: StaticPlan, link: SiteLink | null): strin
 export const OF_PROCESS: ReadonlySet<string> = new Set(['restart', 'restore', 'scale', 'takeover']);
 
 export const hasNoProcess = (target: string, command: string): Refusal =>
-  refusal('site-has-no-process', `${target} is a static release, so ${command} has nothing to act on.`, {
+  refusal('not-a-service', `${target} is a static release, so ${command} has nothing to act on.`, {
     remedy: `idunn status shows what is served; idunn up ${target} and idunn rollback ${target} change it.`,
   });
 

@@ -1,8 +1,8 @@
 import type { SiteLink, SitePort, TransactionRecord } from '@idunn/authority';
 import { absent, type Digest, type Mutation, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { Life } from '../ports/life.ts';
-import { digestOf } from '../world/sources.ts';
-import type { World } from '../world/world.ts';
+import type { Life } from '../../ports/life.ts';
+import { digestOf } from '../../world/sources.ts';
+import type { World } from '../../world/world.ts';
 
 export type SitePromise = 'sealed' | 'intent' | 'freeze' | 'no-abort' | 'kept' | 'true-outcome' | 'way-back' | 'ends';
 

@@ -1,14 +1,14 @@
 import { type Command, createEngine, type EngineApi, type EnginePorts, RECORD_KINDS } from '@idunn/authority';
 import { digestJson, ok, StoreFault } from '@idunn/kernel';
 import { type AnyPlan, type ReleasePort, type StaticPlan } from '@idunn/release';
-import { fakeStore } from '../fake-store.ts';
-import { fakePorts } from '../ports/all.ts';
-import { type Fate, Life, LostAnswer } from '../ports/life.ts';
-import { dice } from '../seed.ts';
-import type { Broken } from '../simulation.ts';
-import { VirtualTime } from '../virtual-time.ts';
-import { digestOf, planFor, refOf, sealedFor } from '../world/sources.ts';
-import { World } from '../world/world.ts';
+import { fakeStore } from '../../fake-store.ts';
+import { fakePorts } from '../../ports/all.ts';
+import { type Fate, Life, LostAnswer } from '../../ports/life.ts';
+import { dice } from '../../seed.ts';
+import type { Broken } from '../../simulation.ts';
+import { VirtualTime } from '../../virtual-time.ts';
+import { digestOf, planFor, refOf, sealedFor } from '../../world/sources.ts';
+import { World } from '../../world/world.ts';
 import { SiteDisk } from './disk.ts';
 
 export const TARGET = 'site';
