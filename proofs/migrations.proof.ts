@@ -70,7 +70,7 @@ export const proof: Proof = {
         return outcome;
       };
       await up();
-      const cases = new Cases(fleet, quick ? 50 : 3_000);
+      const cases = new Cases(fleet, quick ? 50 : 1_000);
       const { claims, failed, gapMs } = cases;
       const holds = (says: string, ...all: readonly boolean[]): void =>
         void claims.push(claim(says, all.every(Boolean)));

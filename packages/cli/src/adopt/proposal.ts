@@ -42,7 +42,7 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
     return unsupported(`In the command of ${name}, ${secret} looks secret; a recipe is public.`, remedy);
   }
   const stores = moved.stores.map(({ id, kind, path }) => ({ id, kind, path }));
-  const guessed = propose(facts, { ...wishes, start, stores, embedded: false });
+  const guessed = propose(facts, { ...wishes, start, stores, embedded: false, asItIs: true });
   if (!guessed.ok) {
     const remedy = `Give the command as typed in ${directory}: idunn adopt ${name} -- node server.js {port}`;
     return { ok: false, refusal: { ...guessed.refusal, remedy } };

@@ -15,7 +15,7 @@ import type { AnyProposal, Guess, Store, Wishes } from '../init/model.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
 import { propose, proposeAny } from '../init/propose.ts';
 import { type BindingResources, bindingText } from '../init/write/binding.ts';
-import { RECIPE, recipeText } from '../init/write/recipe.ts';
+import { DJANGO_MIGRATION, RECIPE, recipeText } from '../init/write/recipe.ts';
 import { type InitReport, renderInit } from '../render/init.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
@@ -56,7 +56,8 @@ async function initialise(
   const site = await setUpFleet(environment, options);
   // Under systemd the daemon has control groups, though this shell may have none.
   const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
-  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups }, wishesOf(words, options));
+  const runsAsRoot = environment.root && site === null;
+  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups, runsAsRoot }, wishesOf(words, options));
   if (!proposed.ok) return proposed;
   const proposal = proposed.value;
   const { domain: domains = [] } = options;
@@ -114,9 +115,11 @@ export async function writeProposal(
   if (!created.ok) return created;
   // Users that are only proposed cannot be looked up.
   const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
+  // Without them, a migration would be refused as root's.
+  const asked = written.value || users.length === 0 ? recipe : recipe.replace(DJANGO_MIGRATION, '');
   const { faults, start, lacksAuthority } = await checkFiles({
     fleet: { directory: fleet.directory, text: fleet.text },
-    recipe: { file: recipeFile, text: recipe },
+    recipe: { file: recipeFile, text: asked },
     binding: { file: bindingFile, text: checked },
   });
   const lacking = missing.map((name) => ({

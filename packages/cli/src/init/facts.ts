@@ -61,6 +61,8 @@ export interface Facts {
   readonly network: readonly (readonly [name: string, value: string])[];
   /** Whether the end of a whole process tree can be proven here. */
   readonly controlGroups: boolean;
+  /** The program will be root, which a migration never is. */
+  readonly runsAsRoot?: boolean;
 }
 
 export const textOf = ({ texts }: Facts, path: string): string | null =>

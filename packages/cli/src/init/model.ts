@@ -113,8 +113,8 @@ export interface Proposal extends ProposedLaunch {
   readonly open: readonly { readonly name: string; readonly where: string }[];
   /** The binding says that the program never starts another process. */
   readonly singleProcess: boolean;
-  /** The binding asks for a backup in each deployment. */
-  readonly backupOnDeploy?: true;
+  /** Who migrates its state for each release: Django's command, or the program when it starts. */
+  readonly migrations?: 'django' | 'own';
 }
 
 /** The same for a static release. */
@@ -132,6 +132,8 @@ export interface Wishes {
   readonly tcp: boolean;
   readonly stores: readonly Store[];
   readonly embedded: boolean;
+  /** A running service moves in, and gets no migration. */
+  readonly asItIs?: boolean;
   /** The words after `--`. */
   readonly start: readonly string[];
 }

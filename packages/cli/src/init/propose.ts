@@ -74,11 +74,11 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
       });
     }
   }
-  const migrates = stores.length === 0 ? null : guessMigrations(facts);
-  if (migrates !== null) guesses.push(migrates);
+  const migrates = stores.length === 0 || wishes.asItIs === true ? null : guessMigrations(facts, launch);
+  if (migrates !== null) guesses.push({ what: migrates.what, because: migrates.because });
   const proposal: Proposal = {
     ...launch,
-    ...(migrates === null ? {} : { backupOnDeploy: true }),
+    ...(migrates === null ? {} : { migrations: migrates.migrations }),
     target,
     processes: further.processes,
     health: health.value,

@@ -206,3 +206,11 @@ test('a framework with migrations gets a backup in each deployment, where it kee
     [true, false, false],
   );
 });
+
+test('Django, which does not migrate by itself, gets its command as a migration', () => {
+  const facts = factsOf({ 'manage.py': '', 'site/settings.py': "ENGINE = 'django.db.backends.sqlite3'\n" });
+  const proposal = proposed(facts);
+  assert.match(recipeText(proposal, ''), /\[\[migration\]\]\npath = "manage.py"/);
+  assert.match(bindingText(proposal, facts, { stateRoot: '/srv/state', port: 8080 }).text, /transition = "migrate"/);
+  assert.equal(proposed({ ...facts, runsAsRoot: true }).migrations, 'own');
+});

@@ -7,13 +7,17 @@ import { decideBy } from '../steps/steps.ts';
 import { planWith, stepOf } from '../testing/migration.ts';
 import { planMigration } from './preparing.ts';
 
-function planned(read: Evidence<LeaseRows>, state = OLD.plan.state): string | undefined {
+function planned(
+  read: Evidence<LeaseRows>,
+  state = OLD.plan.state,
+  plan = planWith([stepOf(1, 2)]),
+): string | undefined {
   const answers = answered([
     { kind: 'read-state', plan: OLD.subject.plan },
     { state, rows: read },
   ]);
   const tx = transaction({ phase: 'planned' });
-  const next = decideBy(planMigration(tx, evidence({ answers }), planWith([stepOf(1, 2)]), NEW.subject.plan));
+  const next = decideBy(planMigration(tx, evidence({ answers }), plan, NEW.subject.plan));
   if (!('kind' in next)) return next.migration?.from;
   return next.kind === 'failure' ? next.why.code : next.kind;
 }
@@ -29,4 +33,15 @@ test('I10: the schema comes from the rows; unread rows wait, and an empty state 
 test('a migration that comes with other stores is refused', () => {
   const state = OLD.plan.state && { ...OLD.plan.state, stores: [] };
   assert.equal(planned(seen(rows(4, 'act-old')), state), 'migration-unsupported');
+});
+
+test('a program for every release runs on an empty state too, and a backup alone does not', () => {
+  const first = (step: ReturnType<typeof stepOf>): string | undefined => {
+    const plan = planWith([step]);
+    return planned(absent, OLD.plan.state, {
+      ...plan,
+      ...(plan.transition && { transition: { ...plan.transition, everyRelease: 0 } }),
+    });
+  };
+  assert.deepEqual([first(stepOf(2, 2)), first(stepOf(2, 2, { run: null }))], ['events-v2', undefined]);
 });

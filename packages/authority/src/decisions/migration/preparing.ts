@@ -20,7 +20,7 @@ export function* planMigration(
   plan: Plan,
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
-  const found = plan.transition === undefined ? null : yield* stateAtHand(tx, e, plan);
+  const found = plan.transition === undefined ? null : ((yield* stateAtHand(tx, e, plan)) ?? emptyState(plan));
   const isNew = lastServed(e.target)?.plan !== digest || e.target.cut !== undefined;
   const chosen = found === null ? null : chooseMigration(plan, found.schema, isNew);
   if (chosen?.ok === false) return yield fail(chosen.refusal);
@@ -34,6 +34,12 @@ export function* planMigration(
     yield fail(refusal('migration-unsupported', reason, { remedy }));
   }
   return { migration };
+}
+
+/** A program for every release also makes the tables of a state that nobody wrote. */
+function emptyState({ state, transition }: Plan): { readonly schema: string; readonly state: StateContract } | null {
+  const run = transition?.migrations[transition.everyRelease ?? -1]?.run ?? null;
+  return state === null || run === null ? null : { schema: state.schema, state };
 }
 
 const layoutOf = ({ root, lease, stores }: StateContract): string =>

@@ -1,15 +1,24 @@
-import { type Facts, firstTracked } from '../facts.ts';
-import type { Guess } from '../model.ts';
+import { type Facts, firstTracked, isTracked } from '../facts.ts';
+import type { Guess, Proposal, ProposedLaunch } from '../model.ts';
 import { manifestOf } from './manifest.ts';
 
 const FILES = ['manage.py', 'alembic.ini', 'db/schema.rb', 'prisma/schema.prisma'];
 const PACKAGES = ['knex', 'prisma', '@prisma/client', 'drizzle-orm', 'sequelize', 'typeorm', 'umzug'];
 
 /** A framework that changes its database with the code, where nobody will think of the state's schema name. */
-export function guessMigrations(facts: Facts): Guess | null {
+export function guessMigrations(
+  facts: Facts,
+  { service, artifacts }: ProposedLaunch,
+): (Guess & Required<Pick<Proposal, 'migrations'>>) | null {
   const { dependencies = {}, devDependencies = {} } = manifestOf(facts) ?? {};
-  const used = PACKAGES.find((name) => name in { ...dependencies, ...devDependencies });
+  const used = PACKAGES.find((name) => name in dependencies || name in devDependencies);
   const file = firstTracked(facts, FILES);
   const because = used === undefined ? file && `${file} is there` : `package.json needs ${used}`;
-  return because === null ? null : { what: 'it has migrations, so each new release gets a backup first', because };
+  if (because === null) return null;
+  // Django never migrates at its start, unless a start script does it.
+  const isWhole = artifacts.some(({ id, path }) => id === service.artifact && path === '.');
+  const canRun = service.interpreter === 'python3' && isWhole && facts.controlGroups && facts.runsAsRoot !== true;
+  return isTracked(facts, 'manage.py') && canRun
+    ? { migrations: 'django', what: 'manage.py migrate runs for each new release, after a backup', because }
+    : { migrations: 'own', what: 'it has migrations, so each new release gets a backup first', because };
 }

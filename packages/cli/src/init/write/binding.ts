@@ -84,7 +84,7 @@ export function bindingText(
     stores.length === 0
       ? null
       : `${comment('It belongs to the target: no deployment makes it anew.')}\n` +
-        `[state]\nroot = ${quoted(place.stateRoot)}${'backupOnDeploy' in proposal ? BACKUP_ON_DEPLOY : ''}`,
+        `[state]\nroot = ${quoted(place.stateRoot)}${migrationsText(proposal)}`,
     variables.length + open.length === 0
       ? null
       : [
@@ -131,9 +131,11 @@ const SITE_WORKLOAD = [
   'driver = "static-release"',
 ].join('\n');
 
-const BACKUP_ON_DEPLOY = `
-# A new release starts only after a backup, which comes back if it fails: docs/migrations.md.
-backup_on_deploy = true`;
+function migrationsText(proposal: AnyProposal): string {
+  if (!('migrations' in proposal)) return '';
+  const line = proposal.migrations === 'own' ? 'backup_on_deploy = true' : 'transition = "migrate"';
+  return `\n# A new release starts only after a backup, which comes back if it fails: docs/migrations.md.\n${line}`;
+}
 
 function workloadText({ singleProcess }: Proposal, { users: [user, alternate] = [] }: BindingResources): string | null {
   const lines = [

@@ -107,9 +107,16 @@ function serviceText(proposal: Proposal): readonly (string | null)[] {
             `path = ${quoted(path)}`,
           ]),
         ].join('\n'),
+    proposal.migrations === 'django' ? DJANGO_MIGRATION : null,
     ...capabilities.map(({ name, schema: of }) => `[[capability]]\nname = ${quoted(name)}\nschema = ${quoted(of)}`),
   ];
 }
+
+export const DJANGO_MIGRATION = `# Runs for every new release: first on a copy, then after a backup while nothing else writes.
+[[migration]]
+path = "manage.py"
+interpreter = "python3"
+args = ["migrate", "--noinput"]`;
 
 const processText = ({ id, program: { path, interpreter, interpreterArgs, module }, args }: ProposedProcess): string =>
   [
