@@ -28,5 +28,7 @@ export function migrationOutcome({ migration, outcome }: OutcomeEvent): string[]
   if (step !== 'migrated' && step !== 'proven') return outcome === 'rolled-back' ? ['The state was not changed.'] : [];
   if (outcome !== 'admitted') return [printable(`The state keeps the schema ${to} and every write; ${before}.`)];
   if (kind === 'fresh-root') return [printable(`The state began empty as ${to}; ${before}.`)];
-  return [printable(`The state is migrated${from === to ? '' : ` from ${from} to ${to}`}; ${before}.`)];
+  // Idunn cannot see whether a release that keeps the schema had anything to migrate.
+  if (from === to) return [printable(`The state before this release is in ${backup}.`)];
+  return [printable(`The state is migrated from ${from} to ${to}; ${before}.`)];
 }
