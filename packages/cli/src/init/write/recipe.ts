@@ -112,7 +112,7 @@ function serviceText(proposal: Proposal): readonly (string | null)[] {
   ];
 }
 
-export const DJANGO_MIGRATION = `# Runs for every new release: first on a copy, then after a backup while nothing else writes.
+export const DJANGO_MIGRATION = `# Runs for every new release: first on a copy, then after a backup.
 [[migration]]
 path = "manage.py"
 interpreter = "python3"
