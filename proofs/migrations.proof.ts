@@ -111,7 +111,9 @@ export const proof: Proof = {
         const stuck = await up();
         const { status } = await ask(fleet.url, '/head');
         holds('past an irreversible cut nothing serves', stuck.outcome === 'operator-required', status === 503);
-        const advice = /idunn (restore \S+ --from \S+)/.exec((await fleet.idunn('incidents')).out)?.[1] ?? 'no advice';
+        const advised = async () =>
+          /idunn (restore \S+ --from \S+)/.exec((await fleet.idunn('incidents')).out)?.[1] ?? '';
+        const advice = await until(advised, (text) => text !== '');
         const restored = await fleet.idunn(...advice.split(' '));
         note(`idunn ${advice}: ${restored.out}${restored.err}`);
         holds('the command that the incident names brings the service back', restored.code === 0, isAtSecond());
