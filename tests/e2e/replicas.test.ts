@@ -9,8 +9,12 @@ import { until } from './lib/until.ts';
 
 /** It dies at once on SIGTERM, so only the drain keeps its open requests alive. */
 const server = (version: string): string => `import { createServer } from 'node:http';
-createServer((_request, response) => setTimeout(() => response.end('${version} ' + process.pid), 10))
-  .listen(Number(process.argv[2]), '127.0.0.1', () => console.log('${version} listens'));
+let isSick = false;
+process.on('SIGUSR2', () => (isSick = !isSick));
+createServer((request, response) => {
+  if (isSick && request.url === '/health') response.statusCode = 503;
+  setTimeout(() => response.end('${version} ' + process.pid), 10);
+}).listen(Number(process.argv[2]), '127.0.0.1', () => console.log('${version} listens'));
 `;
 
 /** A process that has ended has no open files, even before it is reaped. */
@@ -41,7 +45,7 @@ test('replicas behind one route', async (t) => {
     files: { 'server.mjs': server('one') },
     service:
       'path = "server.mjs"\ninterpreter = "node"\nargs = [{ slot = "endpoint-port" }]\nprotocol = "http"\nrouted = true',
-    health: 'kind = "http"\npath = "/"\ninterval_ms = 100',
+    health: 'kind = "http"\npath = "/health"\ninterval_ms = 100',
     interpreter: { name: 'node', path: process.execPath },
     port,
     endpoint: `from_port = ${port + 1}\nto_port = ${port + 6}`,
@@ -113,6 +117,19 @@ test('replicas behind one route', async (t) => {
     await served('two', after);
   });
 
+  await t.test('a degraded replica gets no requests until it is well again', async () => {
+    const all = await pids(3);
+    const [sick = assert.fail(), ...well] = all;
+    process.kill(sick, 'SIGUSR2');
+    await until(
+      () => clients.answers.slice(-30),
+      (last) => !last.includes(`two ${sick}`),
+    );
+    await served('two', well);
+    process.kill(sick, 'SIGUSR2');
+    await served('two', all);
+  });
+
   await t.test('status, logs, history, verify and metrics show them under the target', async () => {
     const [status, logs, history, verified] = await Promise.all(
       ['status', 'logs', 'history', 'verify'].map((command) => fleet.idunn(command, 'web')),
@@ -126,6 +143,7 @@ test('replicas behind one route', async (t) => {
     assert.deepEqual([verified?.code, /replica 3: route/.test(verified?.out ?? '')], [0, true], verified?.out ?? '');
     const metrics = await fleet.client.metrics();
     assert.match(metrics.ok ? metrics.value : '', /idunn_replicas\{target="web",state="serving"\} 3/);
+    assert.doesNotMatch(metrics.ok ? metrics.value : '', /idunn_requests_failed_total\{target="web"/);
   });
 
   await t.test('a changed binding scales in, a restart fails no request, and down ends all', async () => {

@@ -63,3 +63,21 @@ test('a request that every member loses reaches only two', async (t) => {
   assert.equal((await ask(await served(t, loses, loses, loses))).status, 502);
   assert.equal(reached, 2);
 });
+
+test('a shunned member gets requests only while no other takes any', async (t) => {
+  const port = await served(t, (_request, response) => void response.writeHead(503).end(), answers);
+  const route = `route-${routes}`;
+  const state = await router.driver.read(route);
+  const [sick = '', well = ''] = state.kind === 'seen' ? state.value.members.map((one) => one.activation) : [];
+  for (const [shunned, expected] of [
+    [[sick], [200, 200, 200, 200]],
+    [
+      [sick, well],
+      [200, 200, 503, 503],
+    ],
+    [[well], [503, 503, 503, 503]],
+  ] as const) {
+    await router.driver.shun?.(route, shunned);
+    assert.deepEqual(await statuses(port, 'GET'), expected);
+  }
+});

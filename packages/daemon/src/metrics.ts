@@ -130,6 +130,7 @@ export function metricsOf(
       own.observe(event.ownMs / 1_000);
       // A longer one began before the deployment: nobody wrote meanwhile.
       if (event.writeGapMs !== null && event.writeGapMs <= event.durationMs) gap.observe(event.writeGapMs / 1_000);
+      if (event.requests.measured === false) return;
       held.inc({ target: event.target }, event.requests.held);
       failed.inc({ target: event.target }, event.requests.failed);
     },

@@ -5,7 +5,7 @@ import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/relea
 import type { SecretParts } from './api/parts.ts';
 import { credentialUser } from './graph/admitted.ts';
 import type { Ground } from './ground.ts';
-import { admittedDossier } from './verify/dossier.ts';
+import { admittedSecrets } from './replicas.ts';
 
 type Listed = SecretList['secrets'][number];
 
@@ -24,7 +24,7 @@ export function secretParts({ secrets, fleet, store }: Ground): SecretParts {
     return bound === undefined ? [] : boundSecrets(bound.binding);
   };
   const usedBy = async (target: string): Promise<readonly SecretGrant[]> =>
-    withCommandSecrets((await admittedDossier(store, target))?.plan.launch.secrets ?? []);
+    withCommandSecrets(await admittedSecrets(store, target));
 
   async function answerOf(target: string, changes: readonly SecretChange[]): Promise<SecretChanges> {
     const [bound, used] = [boundFor(target), await usedBy(target)];

@@ -257,6 +257,11 @@ export class Router {
       : routes.reduce((sum, route) => sum + route.leaving.drain(incarnation, withinMs), 0);
   }
 
+  shun(name: string, activations: readonly string[]): Outcome<'shunned'> {
+    this.#routes.get(name)?.shun(activations);
+    return ok('shunned');
+  }
+
   switchReport(name: string): SwitchReport | null {
     return this.#routes.get(name)?.counts.report() ?? null;
   }

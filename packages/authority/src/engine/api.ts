@@ -1,17 +1,17 @@
 import type { Outcome, Refusal } from '@idunn/kernel';
-import type { Disagreement, IncarnationKey, PresenceState } from '@idunn/readiness';
-import type { PlannedDependency, RolloutContract } from '@idunn/release';
+import type { IncarnationKey } from '@idunn/readiness';
+import type { PlannedDependency } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase, SitePhase } from '../model/phase.ts';
-import type { RouteCapabilities } from '../ports/route-port.ts';
-import type { EndedRun } from '../records/jobs.ts';
 import type { MigrationView } from '../records/migration.ts';
 import type { Requester } from '../records/requester.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches-api.ts';
 import type { MovesApi, RegionTrouble } from './moves-api.ts';
-import type { FlipView, StaticView } from './site-api.ts';
+import type { FlipView } from './site-api.ts';
+import type { Incident, JobView, TargetView, WaitNote } from './target-api.ts';
 
+export type * from './target-api.ts';
 export type { Requester };
 
 export type Command = Requester & {
@@ -60,17 +60,6 @@ export interface OperationReceipt {
   /** True when the operation id was seen before and nothing new was begun. */
   readonly repeated: boolean;
   readonly stateVersion: number;
-}
-
-export interface WaitNote {
-  /** What is waited on, in words. */
-  readonly what: string;
-  /** ISO 8601. */
-  readonly since: string;
-  /** ISO 8601, or `null` when only the remedy ends it. */
-  readonly until: string | null;
-  /** The command or deed that ends it. */
-  readonly remedy: string;
 }
 
 export interface TransactionView {
@@ -136,155 +125,6 @@ export interface TransactionResult {
   readonly static?: FlipView;
   readonly refusal: Refusal | null;
   readonly migration?: MigrationView;
-}
-
-export interface IncarnationView {
-  readonly incarnation: IncarnationKey;
-  readonly role: 'admitted' | 'candidate' | 'draining';
-  /** Where the target has several. */
-  readonly replica?: number;
-  readonly expected: { readonly release: string; readonly build: string; readonly revision: string };
-  readonly activation: string | null;
-  readonly present: {
-    readonly state: PresenceState;
-    readonly sequence: number;
-    readonly observedAt: string;
-    readonly fresh: boolean;
-  } | null;
-  readonly ready: { readonly receipt: string; readonly observedAt: string } | null;
-  readonly disagreements: readonly Disagreement[];
-}
-
-export interface Incident {
-  readonly code: string;
-  readonly subject: string;
-  readonly since: string;
-  readonly detail: string;
-  readonly remedy: string;
-}
-
-/** A freeze or hold that is engaged; `clearedBy` is the command that ends it. */
-export interface StopView {
-  readonly by: string;
-  readonly reason: string;
-  readonly since: string;
-  readonly clearedBy: string;
-}
-
-/** A further process of the admitted activation. `detail` says how it ended, or why it cannot be seen. */
-export interface CompanionView {
-  readonly name: string;
-  readonly state: 'starting' | 'running' | 'ended' | 'unknown';
-  readonly pid: number | null;
-  readonly restarts: number;
-  readonly detail: string | null;
-}
-
-/** One scheduled job (documented in the client package). Times are ISO 8601. */
-export interface JobView {
-  readonly job: string;
-  readonly schedule: string;
-  readonly timeZone: string;
-  readonly nextAt: string | null;
-  readonly current: (JobAttempt & { readonly state: 'waiting' | 'running'; readonly since: string }) | null;
-  readonly recent: readonly (JobAttempt &
-    Pick<EndedRun, 'durationMs' | 'outcome' | 'detail'> & { readonly startedAt: string })[];
-}
-
-type JobAttempt = Pick<EndedRun, 'run' | 'attempt' | 'actor'>;
-
-/** One replica (documented in the client package). */
-export interface ReplicaView {
-  readonly replica: number;
-  readonly state: 'serving' | 'unproven' | 'missing';
-  readonly admitted: TargetView['admitted'];
-  readonly phase: string | null;
-  readonly continuity: TargetView['continuity'];
-}
-
-/** One target, as `idunn.status/v1` carries it (documented in the client package). */
-export interface TargetView {
-  readonly target: string;
-  readonly desired: 'up' | 'down';
-  readonly admitted: {
-    readonly incarnation: IncarnationKey;
-    readonly release: string;
-    readonly build: string;
-    readonly revision: string;
-    readonly activation: string;
-    readonly processes: readonly { readonly pid: number }[];
-    readonly companions?: readonly CompanionView[];
-    readonly admittedAt: string;
-  } | null;
-  /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */
-  readonly down?: {
-    readonly actor: string;
-    readonly reason?: string;
-    readonly since: string;
-    readonly revision: string | null;
-    /** The region stopped it here, and no operator did. */
-    readonly left?: true;
-  };
-  /** Why its claim lets nothing of it start on this machine now. */
-  readonly away?: Refusal;
-  readonly incarnations: readonly IncarnationView[];
-  /** Left out where there is one, and the binding asks for no more. */
-  readonly replicas?: { readonly wanted: number; readonly bound: number; readonly each: readonly ReplicaView[] };
-  readonly lease: {
-    readonly epoch: number;
-    readonly activation: string | null;
-    readonly state: 'held' | 'revoked' | 'none';
-  } | null;
-  /** Who runs and carries it, and what each can prove; left out where all are the built-in ones. */
-  readonly drivers?: {
-    readonly workload: { readonly name: string; readonly provesAllProcessesGone: boolean };
-    readonly route: ({ readonly name: string } & Omit<RouteCapabilities, 'protectsOpenRequests'>) | null;
-    readonly firewall: boolean;
-  };
-  readonly route: {
-    readonly endpoint: string;
-    /** The path prefixes that the proxy serves it under; left out when there are none. */
-    readonly prefixes?: readonly string[];
-    readonly members: readonly { readonly incarnation: IncarnationKey; readonly backend: string }[];
-    /** Members that get no requests, because their process does not listen; left out when there are none. */
-    readonly absent?: readonly {
-      readonly incarnation: IncarnationKey;
-      readonly backend: string;
-      readonly because: string;
-    }[];
-    /** What TLS is served with; empty without. `expiresAt` is `null` while none could be read. */
-    readonly certificates: readonly {
-      readonly file: string;
-      readonly names: readonly string[];
-      readonly expiresAt: string | null;
-    }[];
-  } | null;
-  readonly static: StaticView | null;
-  /** How what is admitted makes room for the next, with the reason of an outage by design; `null` before. */
-  readonly rollout: RolloutContract | null;
-  /** Who asked for what is desired, `null` before the first time. */
-  readonly asked: {
-    readonly actor: string;
-    readonly ref: string | null;
-    readonly since: string;
-    readonly rollback?: true;
-  } | null;
-  readonly transaction: {
-    readonly id: string;
-    readonly kind: string;
-    readonly actor: string;
-    readonly phase: string;
-    readonly since: string;
-    readonly waitingOn: WaitNote | null;
-    readonly migration?: MigrationView;
-  } | null;
-  readonly queued: readonly { readonly transaction: string; readonly actor: string; readonly since: string }[];
-  readonly continuity: { readonly streak: number; readonly nextAttemptAt: string | null };
-  /** Left out where there are none. */
-  readonly jobs?: readonly JobView[];
-  readonly freezes: readonly StopView[];
-  readonly hold: StopView | null;
-  readonly incidents: readonly Incident[];
 }
 
 /** Something that a person should look at has begun, or has ended by itself. */

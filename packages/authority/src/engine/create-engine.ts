@@ -4,15 +4,7 @@ import { decide as decideStep } from '../decisions/decide.ts';
 import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import { isFurther, targetOf } from '../model/replica-name.ts';
-import {
-  type EngineOptions,
-  type EnginePorts,
-  type FleetPorts,
-  fleetPortsOf,
-  type MachinePorts,
-  machineFor,
-} from '../ports/engine-ports.ts';
-import type { ObserverPort } from '../ports/observer-port.ts';
+import { type EngineOptions, type EnginePorts, type FleetPorts, fleetPortsOf } from '../ports/engine-ports.ts';
 import { scaleOf } from '../records/scale.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 import { TargetActor } from './actor.ts';
@@ -44,6 +36,8 @@ import { RouteWatch } from './route-watch.ts';
 import { isoAt, transactionView } from './show.ts';
 import { SiteWatch } from './site-watch.ts';
 import { StopBook } from './stop-book.ts';
+import { Subscriptions } from './subscriptions.ts';
+import { portsOf } from './taken-ports.ts';
 import { VerdictWatch } from './verdict-watch.ts';
 import { targetView } from './views.ts';
 import { withdraw } from './withdraw.ts';
@@ -71,11 +65,8 @@ export function createEngine(
   const library = new Library(journal);
   const actors = new Map<string, TargetActor>();
   const listeners = new Set<(event: EngineEvent) => void>();
-  const observers = new Set<ObserverPort>();
-  const machines = new Set<MachinePorts>();
   const gate = new BuildGate();
   let stopped = false;
-  let linkDown = false;
 
   const core: EngineCore = {
     ports,
@@ -88,7 +79,7 @@ export function createEngine(
       (fault) => core.fault(fault, 'incidents'),
       options.notifies ?? false,
     ),
-    reader: { ports, options, journal, linkDown: () => linkDown, standing: () => verdicts.standing() },
+    reader: { ports, options, journal, linkDown: () => subscriptions.linkDown, standing: () => verdicts.standing() },
     get stopped() {
       return stopped;
     },
@@ -127,7 +118,8 @@ export function createEngine(
         () => ![...actors.values()].some(builds),
         async () => {
           const keep = await releasesToKeep(core);
-          for (const { release } of machines) await release.collect(keep, (...one) => recordCollected(core, ...one));
+          for (const { release } of subscriptions.machines)
+            await release.collect(keep, (...one) => recordCollected(core, ...one));
         },
         (fault) => core.fault(fault, target),
       );
@@ -152,6 +144,7 @@ export function createEngine(
       moves.changed(actor.target);
     }
   });
+  const subscriptions = new Subscriptions(core, { actors, replicas, routes, verdicts });
 
   /** The actor of a removed target stays idle, ready for the next deployment under its name. */
   const isRecorded = (target: string): boolean => (actors.get(target)?.record ?? null) !== null;
@@ -161,63 +154,9 @@ export function createEngine(
     if (known !== undefined) return known;
     const actor = new TargetActor(replicas.coreOf(target), target);
     actors.set(target, actor);
-    listenTo(ports.observerFor(targetOf(target)));
-    listenToMachine(machineFor(ports, target));
+    subscriptions.follow(targetOf(target));
     return actor;
   }
-
-  function listenTo(observer: ObserverPort): void {
-    if (observers.has(observer)) return;
-    observers.add(observer);
-    observer.subscribe((event) => {
-      if (stopped) return;
-      if (event.kind === 'link') {
-        if (options.observerTarget === null || observer !== ports.observerFor(options.observerTarget)) {
-          linkDown = event.state === 'down';
-          verdicts.link(event.state);
-        }
-        for (const actor of actors.values()) {
-          if (event.state === 'up') actor.linked();
-          else actor.wake();
-        }
-      } else {
-        const target = targetIn(event.correlation.incarnation);
-        for (const actor of replicas.actorsOf(target)) actor.wake();
-        verdicts.heard(target);
-        for (const actor of replicas.actorsOf(target).slice(1)) verdicts.heard(actor.target);
-      }
-    });
-  }
-
-  function listenToMachine(machine: MachinePorts): void {
-    if (machines.has(machine)) return;
-    machines.add(machine);
-    machine.workload.subscribe((event) => {
-      if (stopped) return;
-      for (const actor of replicas.actorsOf(event.target)) actor.dropReadings();
-    });
-    machine.channel.subscribe((event) => {
-      if (stopped) return;
-      for (const actor of replicas.actorsOf(event.target)) {
-        if (event.kind === 'first-write') actor.wrote(event.activation, { epoch: event.epoch, atMs: event.atMs });
-        if (event.kind === 'closed') actor.closed(event.activation);
-        actor.wake();
-      }
-    });
-  }
-
-  listenToMachine(ports.on(options.machine));
-  ports.home?.subscribe((target) => actors.get(target)?.dropReadings());
-  ports.route.subscribe?.((event) => {
-    if (stopped) return;
-    const { kind } = event;
-    if (kind === 'certificates' || kind === 'faults' || (kind === 'link' && event.state === 'up')) routes.look();
-    for (const actor of actors.values()) {
-      if (event.kind === 'link' && event.state === 'up') actor.linked();
-      else if (event.kind === 'link') actor.dropReadings();
-      else if (event.kind === 'drained') actor.drained(event.incarnation);
-    }
-  });
 
   async function viewOf(target: string): Promise<TargetView> {
     const one = (name: string): Promise<TargetView> =>
@@ -350,28 +289,6 @@ export function createEngine(
 
 const soleCause = (code: IncidentCode, detail: string | null): Causes =>
   new Map(detail === null ? [] : [[code, detail]]);
-
-const targetIn = (incarnation: string): string => incarnation.slice(0, incarnation.lastIndexOf('@'));
-
-/** Ports of what lives, is about to, or may be named by a route still: no two launches of a fleet share one. */
-const portsOf = ({ record, runs }: TargetActor): readonly number[] => {
-  const living = [record?.value.admitted, record?.value.stranded];
-  return [...new Set([...living, ...[...runs.values()].map(({ tx }) => tx.state)].flatMap(portsIn))];
-};
-
-/** What was found in a part of a record; parts are replaced, never changed. */
-const foundIn = new WeakMap<object, readonly number[]>();
-
-function portsIn(part: unknown): readonly number[] {
-  if (typeof part !== 'object' || part === null) return [];
-  const known = foundIn.get(part);
-  if (known !== undefined) return known;
-  const found = Object.entries(part).flatMap(([name, item]: [string, unknown]) =>
-    name === 'port' && typeof item === 'number' ? [item] : portsIn(item),
-  );
-  foundIn.set(part, found);
-  return found;
-}
 
 const builds = (actor: TargetActor): boolean =>
   [...actor.runs.values()].some(({ tx }) => ['materialized', 'sealed', 'sealing'].includes(tx.state.phase));

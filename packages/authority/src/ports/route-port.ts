@@ -133,5 +133,7 @@ export interface RoutePort {
    * that end streams are told. Safe to repeat: of several ends that were asked for the earliest holds.
    */
   drain?(route: string, incarnation: IncarnationKey, withinMs: number): Promise<Evidence<number>>;
+  /** These members get requests only while no other takes any. It replaces the last list, and need not be durable. */
+  shun?(route: string, activations: readonly string[]): Promise<Outcome<'shunned'>>;
   subscribe?(listener: (event: RouteEvent) => void): void;
 }

@@ -1,7 +1,7 @@
 import { isFurther } from '@idunn/authority';
 import { nodeOf } from '@idunn/release';
 import { listRecords, type RecordReader, readServicePlan } from '../records.ts';
-import { admittedDossier } from '../verify/dossier.ts';
+import { admittedSecrets } from '../replicas.ts';
 
 export type PlannedNode = ReturnType<typeof nodeOf>;
 
@@ -32,7 +32,7 @@ export async function nodeAt(store: RecordReader, digest: string): Promise<Plann
 export async function credentialUser(store: RecordReader, provider: string, name: string): Promise<string | null> {
   for (const { target, dependencies } of (await admittedNodes(store)).values()) {
     if (!dependencies.some((one) => one.provider === provider)) continue;
-    const { secrets = [] } = (await admittedDossier(store, target))?.plan.launch ?? {};
+    const secrets = await admittedSecrets(store, target);
     if (secrets.some((one) => 'storedFor' in one && one.storedFor === provider && one.storedAs === name)) return target;
   }
   return null;

@@ -1,4 +1,4 @@
-import type { EngineApi, Requester } from '@idunn/authority';
+import { type EngineApi, type Requester, targetOf } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import type { Drivers } from '../drivers.ts';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
@@ -16,7 +16,7 @@ export async function checkAllDown({ store }: Ground, remove: boolean): Promise<
       (remove || (admitted ?? stranded ?? restart) !== null || queue.length + draining.length > 0),
   );
   if (left.length === 0) return ok('down');
-  const names = left.map(({ target }) => target).join(', ');
+  const names = [...new Set(left.map(({ target }) => targetOf(target)))].join(', ');
   return refused(refusal('fleet-not-down', `Not yet ${remove ? 'removed' : 'down'}: ${names}.`));
 }
 

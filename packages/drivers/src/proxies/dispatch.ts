@@ -110,6 +110,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     open: (route, incarnation) => portOf(route).open(route, incarnation),
     drain: (route, incarnation, withinMs) =>
       portOf(route).drain?.(route, incarnation, withinMs) ?? portOf(route).open(route, incarnation),
+    shun: async (route, activations) => portOf(route).shun?.(route, activations) ?? ok('shunned'),
     switchReport: (route) => portOf(route).switchReport(route),
     remove,
     subscribe: (listener) => void listeners.add(listener),

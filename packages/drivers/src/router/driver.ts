@@ -234,6 +234,9 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     async drain(route, incarnation, withinMs) {
       return evidence(await link.call('drain', { route, incarnation, withinMs }, ANSWER_MS));
     },
+    async shun(route, activations) {
+      return outcomeOf(await link.call('shun', { route, activations: [...activations] }, ANSWER_MS), ROUTER);
+    },
     async remove(route) {
       return outcomeOf(await link.call('remove', { route }, DURABLE_ANSWER_MS), ROUTER);
     },

@@ -6,6 +6,8 @@ import type { Plan } from '../model/plan.ts';
 
 /** Replicas of one target. */
 export const REPLICA_LIMIT = 32;
+/** The observer takes 16 connections of one user, and a candidate needs one of them. */
+const REPLICAS_OF_ONE_USER = 15;
 
 /** A plan of one replica has no such field, so that it keeps its digest. */
 export function withReplicas({ binding: { replicas }, document }: BindingDocument, plan: Plan): Outcome<Plan> {
@@ -24,6 +26,9 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   if (region !== undefined) return 'a service of a region has one replica';
   if (launch.manager !== undefined) return 'only the built-in process driver runs several replicas';
   if (route?.proxy !== undefined) return 'only the built-in router spreads requests over replicas';
+  if (launch.identity !== undefined && plan.health.kind === 'idunn' && count > REPLICAS_OF_ONE_USER) {
+    return `a program that embeds Idunn has at most ${REPLICAS_OF_ONE_USER} replicas under workload.user`;
+  }
   if (launch.endpoint === null) return null;
   const { fromPort, toPort } = launch.endpoint;
   const ports = toPort - fromPort + 1;

@@ -33,6 +33,7 @@ const handlers: Handlers = {
   remove: ({ router }, ask) => router.remove(ask.route),
   open: ({ router }, ask) => ok(router.open(ask.route, ask.incarnation)),
   drain: ({ router }, ask) => ok(router.drain(ask.route, ask.incarnation, ask.withinMs)),
+  shun: ({ router }, ask) => router.shun(ask.route, ask.activations),
   'switch-report': ({ router }, ask) => ok(router.switchReport(ask.route)),
   'expect-observation': ({ router }, ask) => router.expectObservation(ask.route, ask.nonce),
   'take-observation': ({ router }, ask) => ok(router.takeObservation(ask.nonce)),

@@ -36,6 +36,7 @@ export const asks = {
   remove: z.strictObject({ route }),
   open: z.strictObject({ route, incarnation }),
   drain: z.strictObject({ route, incarnation, withinMs: z.int().min(0).max(LIMITS.drainMs) }),
+  shun: z.strictObject({ route, activations: z.array(route).max(LIMITS.membersPerRoute) }),
   'switch-report': z.strictObject({ route }),
   'expect-observation': z.strictObject({ route, nonce }),
   'take-observation': z.strictObject({ nonce }),
@@ -79,6 +80,7 @@ export interface Answers {
   readonly remove: 'removed';
   readonly open: number | null;
   readonly drain: number | null;
+  readonly shun: 'shunned';
   readonly 'switch-report': SwitchReport | null;
   readonly 'expect-observation': 'registered';
   readonly 'take-observation': MemberResponse | null;

@@ -14,3 +14,10 @@ export function leastBusy(members: readonly Member[], turn: number, avoided: Ups
   }
   return best;
 }
+
+/** The members that take requests and are not shunned; all of them where there is no such member. */
+export function preferred(members: readonly Member[], shunned: readonly string[]): readonly Member[] {
+  if (shunned.length === 0) return members;
+  const well = members.filter(({ absence, identity }) => absence === null && !shunned.includes(identity.activation));
+  return well.length === 0 ? members : well;
+}

@@ -1,16 +1,16 @@
 import { type AnswerHead, isEventStream } from '../http/answer-head.ts';
 import { NO_BYTES } from '../http/input.ts';
-import { IDEMPOTENT } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { type FaultBarrier, guardedBy } from './guard.ts';
 import { KeptBody } from './kept-body.ts';
 import { callEnd, isByLimit, isFailure, type RefusalCode, refusalIn, refuse } from './own-answer.ts';
+import { recourse } from './recourse.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Backend, BackendEvents, BackendFailure, ClientEvents, ClientSide, Detached } from './sides.ts';
 import { Tunnel } from './tunnel.ts';
 import type { Open, Upstream } from './upstream.ts';
-import { Waiter } from './waiter.ts';
+import { headBytes, unreadBytes, Waiter } from './waiter.ts';
 
 /**
  * One request and its answer, streamed both ways. It is tied to no member before it is sent, and to one while it is.
@@ -128,8 +128,6 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   backendFailed(failure: BackendFailure, because: string): void {
     const member = this.#member;
-    const isAbsent = member !== null && member.absence !== null;
-    const wasPassedOn = member?.identity === null;
     this.#backend = null;
     this.#leaveMember();
     // A rejection whose body is lost is still a rejection: the request waits on.
@@ -137,30 +135,24 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     // A service that was told that its client has closed its side may take it for gone.
     const hasLeft = this.#client.halfClosed && (failure === 'lost' || failure === 'stale');
     if (hasLeft) return this.#abort();
-    // Another router may have carried out whatever reached it, so only what never left is sent elsewhere.
-    if (wasPassedOn && failure !== 'unreachable') return this.#refuse('request-home-lost');
-    if (wasPassedOn && !(isAbsent && this.#body.replayable)) return this.#refuse('request-home-unreachable');
-    // The service may have closed an idle connection just as the request was put on it (RFC 9112, 9.3.1).
-    const isSafe = failure === 'unprocessed' || (failure === 'stale' && IDEMPOTENT.has(this.#head.method));
-    if (isAbsent && (isSafe || failure === 'unreachable') && this.#body.replayable) return this.#dispatch();
-    if (isSafe && !this.#triedFresh && this.#body.replayable) {
+    const mayMove = this.#avoided === null && this.#answer === null && member !== null && this.#route.hasOther(member);
+    const next = recourse(failure, member, {
+      head: this.#head,
+      body: this.#body,
+      triedFresh: this.#triedFresh,
+      mayMove,
+    });
+    if (next === 'fresh') {
       this.#triedFresh = true;
       return this.#forward(true);
     }
-    if (member !== null && this.#mayGoElsewhere(failure) && this.#route.hasOther(member)) {
-      this.#avoided = member;
-      return this.#dispatch();
-    }
+    if (next === 'elsewhere') this.#avoided = member;
+    if (next === 'elsewhere' || next === 'again') return this.#dispatch();
+    if (next !== 'none') return this.#refuse(next);
     const code = failure === 'unreachable' ? 'backend-unreachable' : 'backend-answer-lost';
     this.#route.log.write(code, { route: this.#route.name, error: because });
     const mayWait = failure === 'unreachable' && !this.#sentAgain && this.#body.replayable && this.#route.switchPending;
     if (!mayWait || this.#awaitSwitch(() => this.#refuse(code)) === 'full') this.#refuse(code);
-  }
-
-  /** Only once, so that a request which kills its member does not kill them all. */
-  #mayGoElsewhere(failure: BackendFailure): boolean {
-    if (this.#avoided !== null || this.#answer !== null || !this.#body.replayable) return false;
-    return failure === 'unreachable' || (failure !== 'malformed' && IDEMPOTENT.has(this.#head.method));
   }
 
   /** An event stream ends whole, so that its client comes again at once; any other answer may end by itself. */
@@ -215,21 +207,12 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
       return this.#forward(this.#head.upgrade !== null);
     }
     if (this.#client.halfClosed) return this.#abort();
-    const { framing } = this.#head;
-    const unread = Math.min(
-      framing === 'chunked' ? Number.POSITIVE_INFINITY : (framing ?? 0),
-      LIMITS.bufferedBodyBytes,
-    );
     this.#client.pause();
     this.#ownWaiter.queue(
-      this.#headBytes + unread,
+      headBytes(this.#head) + unreadBytes(this.#head),
       () => this.#dispatch(),
       (code) => this.#refuse(code),
     );
-  }
-
-  get #headBytes(): number {
-    return this.#head.target.length + this.#head.lines.length;
   }
 
   get #ownWaiter(): Waiter {
@@ -291,7 +274,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (this.#client.halfClosed) return 'full';
     const withinMs = this.#route.switchPending ? this.#route.holdMs : LIMITS.rejectedWaitMs;
     const go = (): void => this.#sendAgain();
-    const entered = this.#ownWaiter.enter({ awaits: 'switch', bytes: this.#headBytes, withinMs, go, expired });
+    const entered = this.#ownWaiter.enter({ awaits: 'switch', bytes: headBytes(this.#head), withinMs, go, expired });
     if (entered === 'waiting') this.#client.pause();
     return entered;
   }

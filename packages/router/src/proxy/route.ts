@@ -13,7 +13,7 @@ import {
   type StagedMember,
 } from '../model/snapshot.ts';
 import { BackendAddress } from './backend-address.ts';
-import { leastBusy } from './balance.ts';
+import { leastBusy, preferred } from './balance.ts';
 import { Budget } from './budget.ts';
 import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
@@ -67,6 +67,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #stagedAddresses: readonly BackendAddress[] = [];
   trusts: TrustsPeer = () => false;
   #members: readonly Member[] = [];
+  #shunned: readonly string[] = [];
   #turn = 0;
   /** A connection has become free, and is kept for who has waited longest. */
   #reserved = false;
@@ -203,7 +204,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   get saturated(): boolean {
     if (this.limits.connections === undefined || this.#members.length === 0) return false;
-    return this.#reserved || !this.#members.some((member) => this.#hasRoom(member));
+    return this.#reserved || !preferred(this.#members, this.#shunned).some((member) => this.#hasRoom(member));
   }
 
   #hasRoom({ open, absence }: Member): boolean {
@@ -306,12 +307,19 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   pick(passes: number, avoided: Upstream | null = null): Upstream | RefusalCode {
     if (this.#home !== 'here') return onwardTo(this.#home, passes);
-    if (this.#members.length > 1) this.#turn = (this.#turn + 1) % this.#members.length;
-    return leastBusy(this.#members, this.#turn, avoided) ?? 'route-without-member';
+    const members = preferred(this.#members, this.#shunned);
+    if (members.length > 1) this.#turn = (this.#turn + 1) % members.length;
+    return leastBusy(members, this.#turn, avoided) ?? 'route-without-member';
   }
 
   hasOther(member: Upstream): boolean {
-    return this.#members.length > 1 && this.#members.some((one) => one !== member && one.absence === null);
+    if (this.#members.length < 2) return false;
+    return preferred(this.#members, this.#shunned).some((one) => one !== member && one.absence === null);
+  }
+
+  shun(activations: readonly string[]): void {
+    this.#shunned = activations;
+    this.freed();
   }
 
   has(member: Upstream): boolean {

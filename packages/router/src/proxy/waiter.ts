@@ -1,3 +1,5 @@
+import type { RequestHead } from '../http/request-head.ts';
+import { LIMITS } from '../limits.ts';
 import type { FaultBarrier } from './guard.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Waiting } from './waiting-line.ts';
@@ -74,3 +76,9 @@ const REFUSALS = {
 } as const;
 
 type QueueRefusal = (typeof REFUSALS)[keyof typeof REFUSALS]['expired' | 'full'];
+
+export const headBytes = ({ target, lines }: RequestHead): number => target.length + lines.length;
+
+/** What may be buffered of a body that nobody reads yet. */
+export const unreadBytes = ({ framing }: RequestHead): number =>
+  Math.min(framing === 'chunked' ? Number.POSITIVE_INFINITY : (framing ?? 0), LIMITS.bufferedBodyBytes);

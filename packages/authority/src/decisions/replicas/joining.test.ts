@@ -30,3 +30,10 @@ test('a plan that replicas cannot run is refused while there are several, and pa
   }
   assert.match(why(1, { replicas: 33 }) ?? '', /at most 32/);
 });
+
+test('programs that embed Idunn must fit into their user’s share of the observer', () => {
+  const identity = { users: [{ name: 'web', uid: 900 }], group: { name: 'web', gid: 900 } } as const;
+  const launch = { ...PLAN.launch, identity };
+  assert.deepEqual([why(15, { launch }), why(16, {})], [undefined, undefined]);
+  assert.match(why(16, { launch }) ?? '', /at most 15/);
+});

@@ -1,0 +1,50 @@
+import type { TargetActor } from '../actor.ts';
+import type { EngineCore } from '../core.ts';
+
+/**
+ * Tells the router which replicas are degraded or silent. One that fails fast has the fewest open requests, and would
+ * otherwise get the most. The router keeps this in memory only, and the route's members stay as they are.
+ */
+export class Shunning {
+  readonly #core: EngineCore;
+  readonly #actorsOf: (target: string) => readonly TargetActor[];
+  readonly #known = new Map<string, { readonly activations: readonly string[]; isTold: boolean }>();
+
+  constructor(core: EngineCore, actorsOf: (target: string) => readonly TargetActor[]) {
+    this.#core = core;
+    this.#actorsOf = actorsOf;
+  }
+
+  look(target: string): void {
+    const { ports, library } = this.#core;
+    const actors = this.#actorsOf(target);
+    if (actors.length < 2) return void this.#known.delete(target);
+    const admitted = actors.flatMap(({ record }) => record?.value.admitted ?? []);
+    const route = admitted[0] === undefined ? undefined : library.planAtHand(admitted[0].plan)?.route?.name;
+    if (route === undefined) return;
+    const before = this.#known.get(target);
+    const activations = admitted.flatMap(({ incarnation, document: { activation } }) => {
+      const word = ports.observerFor(target).read(incarnation);
+      const present = word.kind === 'seen' && word.value.activation === activation ? word.value.present : null;
+      // Without a word about this launch, the last one stands (I10).
+      if (present === null) return before?.activations.includes(activation) === true ? [activation] : [];
+      return present.fresh && present.state === 'active' ? [] : [activation];
+    });
+    if (before?.isTold === true && before.activations.join() === activations.join()) return;
+    const known = { activations, isTold: true };
+    this.#known.set(target, known);
+    // What the router did not take goes again with the observer's next word.
+    ports.route.shun?.(route, activations).then(
+      (told) => (known.isTold = told.ok),
+      (fault: unknown) => this.#core.fault(fault, target),
+    );
+  }
+
+  /** The router may be another one now. */
+  tellAgain(): void {
+    for (const [target, known] of this.#known) {
+      known.isTold = false;
+      this.look(target);
+    }
+  }
+}

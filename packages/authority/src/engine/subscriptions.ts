@@ -1,0 +1,97 @@
+import { type MachinePorts, machineFor } from '../ports/engine-ports.ts';
+import type { ObserverEvent, ObserverPort } from '../ports/observer-port.ts';
+import type { RouteEvent } from '../ports/route-port.ts';
+import type { TargetActor } from './actor.ts';
+import type { EngineCore } from './core.ts';
+import type { ReplicaBook } from './replicas/replica-book.ts';
+import { Shunning } from './replicas/shunning.ts';
+import type { RouteWatch } from './route-watch.ts';
+import type { VerdictWatch } from './verdict-watch.ts';
+
+interface Audience {
+  readonly actors: ReadonlyMap<string, TargetActor>;
+  readonly replicas: ReplicaBook;
+  readonly routes: RouteWatch;
+  readonly verdicts: VerdictWatch;
+}
+
+/** Takes the events of drivers and observers to the actors that they concern. */
+export class Subscriptions {
+  readonly machines = new Set<MachinePorts>();
+  /** Of the observer that judges the fleet's services. */
+  linkDown = false;
+  readonly #observers = new Set<ObserverPort>();
+  readonly #core: EngineCore;
+  readonly #to: Audience;
+  readonly #shunning: Shunning;
+
+  constructor(core: EngineCore, to: Audience) {
+    this.#core = core;
+    this.#to = to;
+    this.#shunning = new Shunning(core, (target) => to.replicas.actorsOf(target));
+    const { ports, reader } = core;
+    this.#followMachine(ports.on(reader.options.machine));
+    ports.home?.subscribe((target) => to.actors.get(target)?.dropReadings());
+    ports.route.subscribe?.((event) => this.#ofRoute(event));
+  }
+
+  follow(target: string): void {
+    const observer = this.#core.ports.observerFor(target);
+    if (!this.#observers.has(observer)) {
+      this.#observers.add(observer);
+      observer.subscribe((event) => this.#ofObserver(observer, event));
+    }
+    this.#followMachine(machineFor(this.#core.ports, target));
+  }
+
+  #followMachine(machine: MachinePorts): void {
+    if (this.machines.has(machine)) return;
+    this.machines.add(machine);
+    machine.workload.subscribe((event) => {
+      if (this.#core.stopped) return;
+      for (const actor of this.#to.replicas.actorsOf(event.target)) actor.dropReadings();
+    });
+    machine.channel.subscribe((event) => {
+      if (this.#core.stopped) return;
+      for (const actor of this.#to.replicas.actorsOf(event.target)) {
+        if (event.kind === 'first-write') actor.wrote(event.activation, { epoch: event.epoch, atMs: event.atMs });
+        if (event.kind === 'closed') actor.closed(event.activation);
+        actor.wake();
+      }
+    });
+  }
+
+  #ofObserver(observer: ObserverPort, event: ObserverEvent): void {
+    if (this.#core.stopped) return;
+    const { actors, replicas, verdicts } = this.#to;
+    if (event.kind === 'correlation') {
+      const { incarnation } = event.correlation;
+      const target = incarnation.slice(0, incarnation.lastIndexOf('@'));
+      for (const actor of replicas.actorsOf(target)) actor.wake();
+      verdicts.heard(target);
+      for (const actor of replicas.actorsOf(target).slice(1)) verdicts.heard(actor.target);
+      return this.#shunning.look(target);
+    }
+    const { observerTarget } = this.#core.reader.options;
+    if (observerTarget === null || observer !== this.#core.ports.observerFor(observerTarget)) {
+      this.linkDown = event.state === 'down';
+      verdicts.link(event.state);
+    }
+    for (const actor of actors.values()) {
+      if (event.state === 'up') actor.linked();
+      else actor.wake();
+    }
+  }
+
+  #ofRoute(event: RouteEvent): void {
+    if (this.#core.stopped) return;
+    const isLinked = event.kind === 'link' && event.state === 'up';
+    if (isLinked || event.kind === 'certificates' || event.kind === 'faults') this.#to.routes.look();
+    if (isLinked) this.#shunning.tellAgain();
+    for (const actor of this.#to.actors.values()) {
+      if (isLinked) actor.linked();
+      else if (event.kind === 'link') actor.dropReadings();
+      else if (event.kind === 'drained') actor.drained(event.incarnation);
+    }
+  }
+}
