@@ -55,4 +55,20 @@ test('commands over several targets, now and later', async (t) => {
     const down = await fleet.idunn('down', 'profile:shop');
     assert.match(down.out, /web is down.*store is down.*down profile:shop ended after .*: 2 done\.\n$/s, down.err);
   });
+
+  await t.test('a batch does not undo a removal that came while it waited', async () => {
+    await shop.release(4, ['store']);
+    await fleet.idunn('freeze', 'engage', 'store', '--reason', 'wait');
+    const words = ['up', 'profile:shop', '--operation-id', 'waits', '--json'];
+    await fleet.idunn(...words, '--detach');
+    assert.equal((await fleet.idunn('remove', 'web', '--confirm', 'web')).code, 0);
+    await fleet.idunn('freeze', 'clear', 'store');
+    assert.equal(told(await fleet.idunn(...words)), '3: store admitted, web skipped');
+  });
+
+  await t.test('fleet down cancels a schedule', async () => {
+    await fleet.idunn('up', 'web', '--at', '12:00');
+    const down = await fleet.idunn('fleet', 'down');
+    assert.match(`${down.code} ${down.err}`, /^0 Cancelled batch:\w+: up web\./);
+  });
 });

@@ -5,7 +5,7 @@ import { batchAnswer, outcomeLine } from '@idunn/client/schemas';
 import { batchReporter } from './render/batch-reporter.ts';
 import { widthOf } from './render/table.ts';
 import { run } from './run.ts';
-import { refuseWith, stage, stream } from './testing/stage.ts';
+import { RECEIPT, refuseWith, stage, stream } from './testing/stage.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const ID = 'batch:0123456789abcdef';
@@ -86,6 +86,7 @@ test('a profile is one request, with an outcome for each target and the worst ex
     targets,
     parallel: 2,
   });
+  assert.match(out[0] ?? '', /^{"event":"batch","at":"2026[^"]+","target":null,"transaction":null,/);
   assert.deepEqual(outcomesIn(out), ['db aborted', 'web skipped']);
   assert.equal(await run(environment(['up', 'profile:al'])), 3);
   assert.match(err.join(''), /Did you mean profile:all\?/);
@@ -112,6 +113,37 @@ test('a key for one target is told which providers it lacks', async (t) => {
   assert.match(err.join(''), /because of providers-needed/);
 });
 
+test('a daemon without batches gets one command after the other, and no schedule', async (t) => {
+  const { environment, asked, err } = await stage(t, {
+    ...FAILING,
+    'POST /v1/batches': refuseWith({ ...why('request-invalid'), reason: 'there is no POST /v1/batches' }),
+    'POST /v1/commands': RECEIPT,
+  });
+  assert.equal(await run(environment(['up', 'profile:all', '--at', '02:00'])), 3);
+  assert.match(err.join(''), /Run idunn upgrade/);
+  assert.equal(await run(environment(['up', 'profile:all', '--json'])), 5);
+  assert.deepEqual(
+    asked.filter(({ what }) => what === 'POST /v1/commands').map(({ body }) => body),
+    FLEET.targets.map((target) => ({ kind: 'up', operationId: `op-1:${target}`, target, ref: null })),
+  );
+});
+
+test('a TZ that Node cannot read is not taken for UTC', async (t) => {
+  const { environment, asked } = await stage(t, { 'GET /v1/fleet': FLEET });
+  await run(environment(['up', 'db', '--at', '02:00'], { variable: (name) => ({ TZ: 'CET-1CEST' })[name] }));
+  assert.match(JSON.stringify(asked[1]?.body), /"timeZone":"CET-1CEST"/);
+});
+
+test('a follower that has lost the events takes the outcome from the batch', async (t) => {
+  const { environment, out } = await stage(t, {
+    ...FAILING,
+    'POST /v1/batches': batch('running', one('db', { state: 'running', transaction: 'tx-1' }), one('web')),
+    'GET /v1/events?transaction=tx-1': refuseWith(why('transaction-unknown')),
+  });
+  assert.equal(await run(environment(['up', 'profile:all', '--json'])), 5);
+  assert.deepEqual(outcomesIn(out), ['db aborted', 'web skipped']);
+});
+
 test('options that do not go together are usage errors', async (t) => {
   const { environment, asked } = await stage(t, {});
   const wrong = [
@@ -129,18 +161,31 @@ test('the live view fits its window, and keeps what runs in it', async (t) => {
   const { environment } = await stage(t, {});
   const written: string[] = [];
   let frame = (): void => undefined;
+  const out = { write: (text: string) => void written.push(text), terminal: true, columns: 40, rows: 8 };
   const live = environment([], {
-    out: { write: (text) => void written.push(text), terminal: true, columns: 40, rows: 8 },
+    out,
     every: (_, fire) => {
       frame = fire;
       return () => undefined;
     },
   });
   const waiting = Array.from({ length: 30 }, (_, at) => one(`a-target-with-a-long-name-${at}`));
-  batchReporter('live', live, batch('running', ...waiting, one('busy', { state: 'running', transaction: 'tx-1' })));
+  const busy = one('busy', { state: 'running', transaction: 'tx-1' });
+  const reporter = batchReporter('live', live, batch('running', ...waiting, busy));
   frame();
   const lines = written.at(-1)?.trimEnd().split('\n') ?? [];
   assert.equal(lines.length, 6);
   assert.ok(lines.every((line) => widthOf(line) < 40));
   assert.match(lines.slice(-2).join('\n'), /busy.*\n.*and 26 waiting/);
+  out.columns = 20;
+  frame();
+  assert.equal(written.at(-2), '\r\u001b[11A \u001b[J\r', 'five of the six lines have been wrapped');
+
+  const where = { at: AT, target: 'busy', transaction: 'tx-1' };
+  const wait = { what: 'the freeze', since: AT, until: null, remedy: 'Clear it.' };
+  reporter.told('busy', { kind: 'event', event: { ...where, event: 'progress', step: 'install', text: 'done' } });
+  reporter.told('busy', { kind: 'event', event: { ...where, event: 'wait', wait } });
+  out.columns = 120;
+  frame();
+  assert.match(written.at(-1) ?? '', /busy.*waiting on the freeze/);
 });

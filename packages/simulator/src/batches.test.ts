@@ -84,12 +84,19 @@ const scheduled = (world: Partial<Scenario> = {}, more: Course = {}): Course => 
 const frozen = (fromMs: number, untilMs: number) => ({
   freezes: [{ target: 'db', fromMs, untilMs, unreadable: false }],
 });
-const byHand = (atMs: number) => ({ deploys: [{ target: 'db', atMs, behaviour: 'good', revision: 3 } as const] });
+const byHand = (atMs: number, target = 'db') => ({
+  deploys: [{ target, atMs, behaviour: 'good', revision: 3 } as const],
+});
 
 const COURSES = {
   'four targets': [{ targets: ALL }, 'admitted admitted admitted admitted'],
   'a provider fails': [{ targets: ['db', 'api', 'mail'], failing: 'db' }, 'aborted skipped admitted'],
   'a cancel under a freeze': [{ cancelAtMs: 900, world: frozen(0, 2_000) }, 'cancelled cancelled'],
+  'a deployment while its turn has not come': [
+    { targets: ['db', 'api', 'mail'], world: { ...frozen(0, 2_000), ...byHand(900, 'api') } },
+    'admitted skipped admitted',
+  ],
+  'a deployment before it': [{ world: byHand(100, 'api') }, 'admitted admitted'],
   'a schedule': [scheduled(), 'admitted admitted'],
   'a schedule that is cancelled': [scheduled({}, { cancelAtMs: 900 }), 'cancelled cancelled'],
   'a reboot before the time': [scheduled({ reboots: [{ atMs: 1_500 }] }), 'admitted admitted'],
@@ -207,6 +214,15 @@ const TEETH: readonly (readonly [string, keyof typeof COURSES, Decide])[] = [
       decideBatch(batch, {
         ...e,
         entries: new Map([...e.entries].map(([name, seen]) => [name, { ...seen, record: null }])),
+      }),
+  ],
+  [
+    'api undid a newer deployment',
+    'a deployment while its turn has not come',
+    (batch, e) =>
+      decideBatch(batch, {
+        ...e,
+        entries: new Map([...e.entries].map(([name, { record, transaction }]) => [name, { record, transaction }])),
       }),
   ],
   ['up profile:all did not end', 'four targets', instead('submit')],

@@ -190,9 +190,24 @@ export class BatchBook implements BatchesApi {
       const receipt = begun ? await journal.read('operation', operationOf(batch, target)) : null;
       const transaction = receipt === null ? null : await journal.read('transaction', receipt.value.transaction);
       const seen = { record: record?.value ?? null, transaction: transaction?.value ?? null };
-      return [target, { ...seen, generation: record?.generation ?? 0 }] as const;
+      const isNext = begun && receipt === null && batch.schedule === undefined;
+      const lastWord = isNext ? await this.#lastWord(target) : null;
+      return [target, { ...seen, ...(lastWord && { lastWord }), generation: record?.generation ?? 0 }] as const;
     };
     return new Map(await Promise.all(batch.entries.filter((entry) => isWatched(batch, entry)).map(read)));
+  }
+
+  async #lastWord(target: string): Promise<EntryEvidence['lastWord']> {
+    const { journal } = this.#core;
+    // A removal leaves only the receipts.
+    const id =
+      (await journal.read('desired', target))?.value.operation ??
+      (await journal.read('receipts', target))?.value.kept.at(-1);
+    const last = id === undefined ? undefined : (await journal.read('operation', id))?.value;
+    if (last?.operation.endsWith(`:${target}`) !== true) return last;
+    // The command of a batch was given when the batch was.
+    const batch = await journal.read('batch', batchIdOf(last.operation.slice(0, -target.length - 1)));
+    return { ...last, at: batch?.value.at ?? last.at };
   }
 
   #withdrawal(batch: BatchRecord, transaction: string): Withdrawal {

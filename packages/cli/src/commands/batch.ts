@@ -11,12 +11,13 @@ import { type CommonOptions, type Context, openContext, refuse, show } from '../
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { renderBatch, renderBatchPlan, renderScheduled } from '../render/batch.ts';
-import { printJson, printLines } from '../render/print.ts';
+import { printBatchLine } from '../render/batch-reporter.ts';
+import { printLines } from '../render/print.ts';
 import { nearest } from '../render/words.ts';
 import type { FollowOptions } from './follow.ts';
 import { followBatch, worstExit } from './follow-batch.ts';
 import { type PushOptions, push } from './push.ts';
-import { askUntilAnswered, reject } from './submit.ts';
+import { askUntilAnswered, leftOut, reject, run } from './submit.ts';
 
 export interface BatchOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
@@ -43,8 +44,7 @@ export async function batchCommand(
   const context = opened.value;
   const names = await targetsOf(context.client, subjects);
   if (!names.ok) return refuse(environment, context.json, names.refusal);
-  // A commit for later must not become the one that a plain `up` takes now.
-  const asked = await withRefs(context, names.value, { ...options, preview: options.at !== undefined });
+  const asked = await withRefs(context, names.value, options);
   const unpushed = asked.flatMap(({ target, ref }) => (ref.ok ? [] : reject(context, target, ref.refusal)));
   const targets = asked.flatMap(({ target, ref }) => (ref.ok ? { target, ref: ref.value } : []));
   if (targets.length === 0 || (unpushed.length > 0 && options.at !== undefined)) return worstExit(unpushed);
@@ -70,26 +70,55 @@ export async function runBatch(
     ...(reason !== undefined && { reason }),
     ...(parallel !== undefined && { parallel }),
     ...(options.cache === false && { noCache: true }),
-    ...(time !== undefined && { at: { time, timeZone: options.timeZone ?? ownTimeZone() } }),
+    ...(time !== undefined && { at: { time, timeZone: options.timeZone ?? ownTimeZone(environment) } }),
   };
   const taken = await askUntilAnswered(context, operationId, () => client.submitBatch(request));
+  if (!taken.ok && lacksBatches(taken.refusal) && time === undefined) return oneByOne(context, request, options);
   if (!taken.ok) {
     const why = taken.refusal.code === 'access-denied' ? (alone ?? taken.refusal) : ofOlderDaemon(taken.refusal);
     return reject(context, targets.length === 1 ? (targets[0]?.target ?? null) : null, why);
   }
+  const newest = targets.flatMap(({ target, ref }) => (kind === 'up' && ref === null ? target : []));
+  environment.err.write(await leftOut(context, newest));
   if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options);
-  if (json) printJson(environment, { event: 'batch', ...taken.value });
+  if (json) printBatchLine(environment, taken.value);
   else printLines(environment.out, renderScheduled(taken.value, environment.nowMs(), server?.idunn ?? 'idunn', style));
   return EXIT.done;
 }
 
+/** A fleet runs its own version until `idunn upgrade`, and must be deployed and ended meanwhile. */
+async function oneByOne(context: Context, batch: BatchRequest, options: FollowOptions): Promise<number> {
+  const { kind, noCache } = batch;
+  const exits: number[] = [];
+  for (const { target, ref } of batch.targets) {
+    const what =
+      kind === 'up'
+        ? { kind, ref, ...(noCache && { noCache }) }
+        : kind === 'remove'
+          ? { kind, deleteState: false }
+          : { kind };
+    exits.push(await run(context, { ...what, operationId: `${batch.operationId}:${target}`, target }, options));
+  }
+  return worstExit(exits);
+}
+
+const lacksBatches = ({ reason }: RefusalAnswer): boolean => reason.startsWith('there is no POST /v1/batches');
+
 const ofOlderDaemon = (why: RefusalAnswer): RefusalAnswer =>
-  why.reason.startsWith('there is no POST /v1/batches')
+  lacksBatches(why)
     ? { ...why, reason: 'the daemon is of a version without batches', remedy: 'Run idunn upgrade on its machine.' }
     : why;
 
-/** A TZ that names no zone leaves it undefined, whatever the type says. */
-const ownTimeZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone || 'UTC';
+/** Node takes a TZ that it cannot read, such as CET-1CEST, for UTC. The daemon refuses it instead. */
+function ownTimeZone(environment: Environment): string {
+  const named = environment
+    .variable('TZ')
+    ?.replace(/^:/, '')
+    .replace(/^UTC0$|^$/, 'UTC');
+  return named?.startsWith('/') === false
+    ? named
+    : Intl.DateTimeFormat().resolvedOptions().timeZone || (named ?? 'UTC');
+}
 
 /** `idunn plan profile:NAME` and `idunn plan A B`: the order, and the commit of each. */
 export async function planBatch(

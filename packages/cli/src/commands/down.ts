@@ -1,7 +1,7 @@
 import { openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { OperationOptions } from './restart.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 /** `idunn down TARGET`: drains and stops it. It stays down until the next `idunn up`. */
 export async function down(environment: Environment, target: string, options: OperationOptions): Promise<number> {

@@ -75,6 +75,7 @@ async function fleetDown(context: Context, status: Status, options: EndFleetOpti
   }
   const code = await endTargets(
     context,
+    status,
     'down',
     running.map(({ target }) => target),
     options,
@@ -108,7 +109,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   const details = [`Targets: ${targets.join(', ') || 'none'}`, ...renderLeftovers('It leaves:', kept)];
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
-  const code = await endTargets(context, 'remove', targets, options);
+  const code = await endTargets(context, status, 'remove', targets, options);
   if (code !== EXIT.done) return code;
   const ended = await stopPrograms(context, true, options);
   if (typeof ended === 'number') return ended;
@@ -128,13 +129,19 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   return EXIT.done;
 }
 
-function endTargets(
+async function endTargets(
   context: Context,
+  { batches = [] }: Status,
   kind: 'down' | 'remove',
   names: readonly string[],
   options: EndFleetOptions,
 ): Promise<number> {
-  if (names.length === 0) return Promise.resolve(EXIT.done);
+  // They would start targets again, now or under the next daemon.
+  for (const { id, title } of batches.filter(({ targets }) => targets.some((one) => one.kind === 'up'))) {
+    const cancelled = await context.client.cancelBatch(id, `fleet ${kind}`);
+    if (cancelled.ok) printLines(context.environment.err, [`Cancelled ${id}: ${title}.`]);
+  }
+  if (names.length === 0) return EXIT.done;
   const targets = names.map((target) => ({ target, ref: null }));
   return runBatch(context, { kind, title: `fleet ${kind}`, targets }, options);
 }

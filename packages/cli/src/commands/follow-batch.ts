@@ -77,19 +77,21 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
 /** Follows the transaction of each target that has one. A target's outcome is told before its dependents begin. */
 function follower({ client }: Context, reporter: BatchReporter, signal: AbortSignal) {
   const following = new Map<string, Promise<void>>();
-  const follow = async ({ target, state }: BatchTarget, transaction: string): Promise<void> => {
+  const ended = new Set<string>();
+  const follow = async (target: string, transaction: string): Promise<void> => {
     for await (const followed of client.events({ transaction, signal })) {
       if (followed.kind !== 'lost' && reporter.told(target, followed)) return;
-      // The transactions of a removed target are gone; the batch still has the outcome.
-      if (followed.kind === 'lost' && state === 'ended' && followed.refusal.code === 'transaction-unknown') return;
+      // The daemon is gone, or the target was removed with its transactions. The batch has told the outcome.
+      if (followed.kind === 'lost' && ended.has(target)) return;
     }
   };
   return async (batch: BatchAnswer): Promise<void> => {
     reporter.show(batch);
     for (const one of batch.targets) {
       if (one.transaction !== null && !following.has(one.target))
-        following.set(one.target, follow(one, one.transaction));
+        following.set(one.target, follow(one.target, one.transaction));
       if (one.state !== 'ended') continue;
+      ended.add(one.target);
       await following.get(one.target);
       reporter.ended(one);
     }

@@ -8,7 +8,7 @@ import { table } from '../render/table.ts';
 import { instantMs } from '../when.ts';
 import { defaultKeyFile, plain } from './authorize.ts';
 import type { OperationOptions } from './restart.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 /** `idunn key list`: the public halves of the fleet's keys. */
 export async function listKeys(environment: Environment, options: CommonOptions): Promise<number> {

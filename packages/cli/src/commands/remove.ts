@@ -9,7 +9,7 @@ import { takeBackup } from './backup.ts';
 import { whyNoPlace } from './backup-place.ts';
 import { confirmName } from './confirm.ts';
 import type { OperationOptions } from './restart.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 export interface RemoveOptions extends OperationOptions {
   readonly confirm?: string;

@@ -1,7 +1,7 @@
 import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { FollowOptions } from './follow.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 export interface OperationOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;

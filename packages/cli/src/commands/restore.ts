@@ -8,7 +8,7 @@ import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { pastInstantMs } from '../when.ts';
 import type { OperationOptions } from './restart.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 export type RestoreOptions = OperationOptions & ({ readonly from: string } | { readonly at: string });
 

@@ -2,7 +2,7 @@ import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { renderReleases } from '../render/releases.ts';
 import type { OperationOptions } from './restart.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 export interface RollbackOptions extends OperationOptions {
   readonly to?: string;

@@ -1,7 +1,7 @@
 import { openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { OperationOptions } from './restart.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 /** `idunn scale TARGET N`: runs what is admitted as N replicas. */
 export async function scale(

@@ -13,7 +13,7 @@ import { nextSteps, renderChanges, renderDeployKey, renderSecrets } from '../ren
 import { plural } from '../render/words.ts';
 import { plain } from './authorize.ts';
 import type { OperationOptions } from './restart.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 const ENV_FILE_LIMIT_BYTES = 1_048_576;
 const GENERATED_BYTES = 32;

@@ -1,9 +1,67 @@
-import type { Answer, OutcomeLine, RefusalAnswer } from '@idunn/client';
+import {
+  type Answer,
+  boundSource,
+  type CommandRequest,
+  type OperationReceiptAnswer,
+  type OutcomeLine,
+  type RefusalAnswer,
+} from '@idunn/client';
 import { pause } from '@idunn/kernel';
 import { type Context, refuse, withSuggestion } from '../context.ts';
-import { exitOfRefusal } from '../exit.ts';
-import { printJson } from '../render/print.ts';
+import { uncommitted } from '../edge/uncommitted.ts';
+import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
+import { printable, printJson } from '../render/print.ts';
+import { someFiles } from '../render/words.ts';
+import { awaitCertificates } from './certificate.ts';
+import { type FollowOptions, followTransaction } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
+
+/** Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24). */
+export async function run(
+  context: Context,
+  request: CommandRequest,
+  options: FollowOptions,
+  withProviders?: (why: RefusalAnswer) => Promise<number>,
+): Promise<number> {
+  const { environment, client } = context;
+  const left = request.kind === 'up' && request.ref === null ? leftOut(context, [request.target]) : '';
+  const asked = options.reason === undefined ? request : { ...request, reason: options.reason };
+  const receipt = await askUntilAnswered(context, request.operationId, () => client.command(asked));
+  if (!receipt.ok && receipt.refusal.code === 'providers-needed' && withProviders !== undefined) {
+    return withProviders(receipt.refusal);
+  }
+  if (!receipt.ok) return reject(context, 'target' in request ? request.target : null, receipt.refusal);
+  const { transaction, target, asSealed } = receipt.value;
+  if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
+  environment.err.write(behind(receipt.value) + (await left));
+  const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  const exit = exitOfOutcome(await followTransaction(context, { request, target, transaction }, options));
+  return request.kind === 'up' && exit === EXIT.done ? awaitCertificates(context, target, untilMs) : exit;
+}
+
+/** The command ahead may wait on a freeze for days, and this one's own events say nothing of that (F2). */
+function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
+  if (repeated || ahead.length === 0) return '';
+  const lines = ahead.map(({ transaction, actor, phase }) => `Queued behind ${transaction} of ${actor}, in ${phase}.`);
+  const next = `idunn status ${target} shows what it waits on, and idunn cancel TRANSACTION withdraws it.`;
+  return `${[...lines, next].map(printable).join('\n')}\n`;
+}
+
+/** Only commits are built: a change that is not committed is easily missed. Git never runs as root. */
+export async function leftOut(
+  { located, environment, server, json }: Context,
+  targets: readonly string[],
+): Promise<string> {
+  if (json || environment.root || server !== undefined) return '';
+  const sources = await Promise.all(targets.map((target) => boundSource(located.directory, target)));
+  const files: string[] = [];
+  for (const source of new Map(sources.map((one) => [JSON.stringify(one), one])).values()) {
+    if (source !== null) files.push(...(await uncommitted(source)));
+  }
+  return files.length === 0
+    ? ''
+    : `Not committed, so no part of this build: ${printable(someFiles([...new Set(files)]))}.\n`;
+}
 
 export function reject({ environment, json }: Context, target: string | null, why: RefusalAnswer): number {
   const refusal = withSuggestion(why);

@@ -2,7 +2,7 @@ import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import type { FollowOptions } from './follow.ts';
-import { run } from './up.ts';
+import { run } from './submit.ts';
 
 export interface TakeoverOptions extends CommonOptions, FollowOptions {
   /** Who is set aside: an owner as `fleet/target`, or an activation. */

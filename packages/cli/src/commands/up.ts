@@ -1,16 +1,11 @@
-import { boundSource, type CommandRequest, type OperationReceiptAnswer, type RefusalAnswer } from '@idunn/client';
+import type { CommandRequest } from '@idunn/client';
 import type { ArtifactWord } from '../artifact-option.ts';
-import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
+import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { uncommitted } from '../edge/uncommitted.ts';
-import { EXIT, exitOfOutcome } from '../exit.ts';
-import { printable } from '../render/print.ts';
-import { someFiles } from '../render/words.ts';
 import { broughtArtifacts } from './artifacts.ts';
-import { awaitCertificates } from './certificate.ts';
-import { type FollowOptions, followTransaction } from './follow.ts';
+import type { FollowOptions } from './follow.ts';
 import { push } from './push.ts';
-import { askUntilAnswered, reject } from './submit.ts';
+import { reject, run } from './submit.ts';
 
 export interface UpOptions extends CommonOptions, FollowOptions {
   readonly ref?: string;
@@ -47,49 +42,4 @@ export async function up(environment: Environment, target: string, options: UpOp
       alone,
     );
   });
-}
-
-/** Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24). */
-export async function run(
-  context: Context,
-  request: CommandRequest,
-  options: FollowOptions,
-  withProviders?: (why: RefusalAnswer) => Promise<number>,
-): Promise<number> {
-  const { environment, json, client } = context;
-  const left = json || request.kind !== 'up' || request.ref !== null ? [] : uncommittedOf(context, request.target);
-  const asked = options.reason === undefined ? request : { ...request, reason: options.reason };
-  const receipt = await askUntilAnswered(context, request.operationId, () => client.command(asked));
-  if (!receipt.ok && receipt.refusal.code === 'providers-needed' && withProviders !== undefined) {
-    environment.err.write(leftOut(await left));
-    return withProviders(receipt.refusal);
-  }
-  if (!receipt.ok) return reject(context, 'target' in request ? request.target : null, receipt.refusal);
-  const { transaction, target, asSealed } = receipt.value;
-  if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
-  environment.err.write(behind(receipt.value) + leftOut(await left));
-  const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
-  const exit = exitOfOutcome(await followTransaction(context, { request, target, transaction }, options));
-  return request.kind === 'up' && exit === EXIT.done ? awaitCertificates(context, target, untilMs) : exit;
-}
-
-/** The command ahead may wait on a freeze for days, and this one's own events say nothing of that (F2). */
-function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
-  if (repeated || ahead.length === 0) return '';
-  const lines = ahead.map(({ transaction, actor, phase }) => `Queued behind ${transaction} of ${actor}, in ${phase}.`);
-  const next = `idunn status ${target} shows what it waits on, and idunn cancel TRANSACTION withdraws it.`;
-  return `${[...lines, next].map(printable).join('\n')}\n`;
-}
-
-/** Git never runs as root. */
-async function uncommittedOf({ located, environment, server }: Context, target: string): Promise<readonly string[]> {
-  if (environment.root || server !== undefined) return [];
-  const source = await boundSource(located.directory, target);
-  return source === null ? [] : uncommitted(source);
-}
-
-/** Only commits are built: what a person has just changed and not committed is easily missed. */
-function leftOut(files: readonly string[]): string {
-  if (files.length === 0) return '';
-  return `Not committed, so no part of this build: ${printable(someFiles(files))}.\n`;
 }

@@ -8,7 +8,7 @@ import { printJson, printLines } from './print.ts';
 import { renderRefusal } from './refusal.ts';
 import { type Reporter, type ReportKind, reporterFor } from './reporter.ts';
 import { type Style, styleOf } from './style.ts';
-import { fit, pad, table } from './table.ts';
+import { fit, pad, table, widthOf } from './table.ts';
 
 /** Shows one batch while it runs. */
 export interface BatchReporter {
@@ -23,6 +23,10 @@ export interface BatchReporter {
 
 const FRAME_MS = 100;
 const DEFAULT_ROWS = 24;
+
+/** It has the four fields that every line of `up --json` has. */
+export const printBatchLine = (environment: Environment, batch: BatchAnswer): void =>
+  printJson(environment, { event: 'batch', at: batch.acceptedAt, target: null, transaction: null, ...batch });
 
 /** Each transaction has the reporter of a single command: as it is for JSON, and else behind its target's name. */
 export function batchReporter(kind: ReportKind, environment: Environment, first: BatchAnswer): BatchReporter {
@@ -56,17 +60,18 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     const cells = shown.map((one) =>
       targetRow(one, batch, { nowMs, frame, progress: reporters.get(one.target)?.progress }, style),
     );
-    const lines = [...table(cells), ...others(batch.targets, shown, style), ...away];
+    const whole = [...table(cells), ...others(batch.targets, shown, style), ...away];
+    const lines = whole.map((line) => fit(line.trimEnd(), out.columns - 1));
     if (lines.join() === drawn.join()) return;
-    if (drawn.length > 0) out.write(`\u001b[${drawn.length}A\u001b[J`);
-    printLines(
-      out,
-      lines.map((line) => fit(line.trimEnd(), out.columns - 1)),
-    );
+    // A window that was narrowed has wrapped the lines.
+    const height = drawn.reduce((sum, line) => sum + Math.ceil(widthOf(line) / out.columns), 0);
+    // Ctrl-C has moved the cursor to the right. Erasing from the first column of the top row would scroll in tmux.
+    if (height > 0) out.write(`\r\u001b[${height}A \u001b[J\r`);
+    printLines(out, lines);
     drawn = lines;
   };
 
-  if (kind === 'json') printJson(environment, { event: 'batch', ...first });
+  if (kind === 'json') printBatchLine(environment, first);
   else {
     const order = renderOrder(kind === 'plain' ? first.targets : [], first.reused, style);
     printLines(out, [batchHead(first, environment.nowMs(), style), ...order]);
@@ -89,9 +94,10 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     ended({ target, transaction, outcome, refusal }) {
       if (said.has(target) || outcome === null) return;
       said.add(target);
+      const left = transaction === null ? ' was left as it is' : '';
       const line = unmeasured({ target, transaction, outcome, refusal }, environment.nowMs());
       if (kind === 'json') printJson(environment, line);
-      else printLines(outOf(target), [`${outcome}: ${target} was left as it is.`, ...why(refusal, style)]);
+      else printLines(outOf(target), [`${outcome}: ${target}${left}.`, ...why(refusal, style)]);
     },
     lost(refusal) {
       if (kind === 'plain' && lost === null) printLines(out, renderWait({ wait: null, lost: refusal }, style));

@@ -109,7 +109,7 @@ export function targetRow(
   const { phases = [], wait = null, step = null } = progress ?? {};
   const lasting = wait !== null && nowMs - Date.parse(wait.since) >= 1_000 ? `waiting on ${wait.what}` : '';
   const took = duration(Math.max(0, nowMs - (phases[0]?.atMs ?? nowMs))).padEnd(7);
-  const detail = step === null ? style.note(lasting) : style.dim(`${step.step}: ${step.text}`);
+  const detail = lasting === '' && step !== null ? style.dim(`${step.step}: ${step.text}`) : style.note(lasting);
   const spinner = style.bold(signs.spinner[frame % signs.spinner.length] ?? '');
   // As wide as the longest phase, so that the columns stand still.
   return row(spinner, (phases.at(-1)?.phase ?? 'queued').padEnd(19), `${took} ${detail.replaceAll(/\s/g, ' ')}`);

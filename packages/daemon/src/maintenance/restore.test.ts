@@ -16,7 +16,7 @@ import { restoreFleet } from './restore.ts';
 const golden = (kind: string) =>
   JSON.parse(readFileSync(new URL(`../../../authority/golden/${kind}-v1.json`, import.meta.url), 'utf8')).value;
 
-test('a backup from before a service joined the region does not bring it back without a claim', async () => {
+test('a backup from before a service joined the region does not bring it back unclaimed, nor a batch', async () => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'idunn-restore-'));
   const directory = join(home.path, 'fleet');
   const account = { root: false, home: home.path, environment: { XDG_RUNTIME_DIR: join(home.path, 'run') } };
@@ -31,6 +31,8 @@ test('a backup from before a service joined the region does not bring it back wi
   const store = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
   const { incarnation, plan, release } = golden('target').admitted;
   const keys = [keyOf('target', 'app'), keyOf('incarnation', incarnation), keyOf('plan', plan)];
+  const batch = keyOf('batch', golden('batch').id);
+  keys.push(batch);
   await store.commit({ mutations: keys.map((key) => ({ key, expect: 'any', next: golden(key.kind) })) });
   await store.close();
   put(join(releaseDirectory(directories.releases, release), 'release.json'), '{}');
@@ -46,4 +48,8 @@ test('a backup from before a service joined the region does not bring it back wi
   assert.ok(existsSync(key));
   put(binding, local);
   assert.equal(must(await restoreFleet(site, order)).resumes, true);
+  const back = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
+  const batches = await back.list(batch.space, batch.kind, { limit: 1 });
+  await back.close();
+  assert.deepEqual(batches, []);
 });

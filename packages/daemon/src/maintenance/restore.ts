@@ -75,6 +75,11 @@ export async function restoreFleet(
     if (!isHome) await forgetDeployments(store);
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
+    // A batch may have run since, or have been cancelled.
+    await forget(
+      store,
+      RECORD_KINDS.filter(({ kind }) => kind === 'batch'),
+    );
     await enter(site, store, backup.value, reason);
     return ok(isHome);
   });

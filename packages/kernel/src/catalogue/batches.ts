@@ -13,6 +13,12 @@ export const batchesErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'batch-superseded': {
+    reason: 'Another command for the target came while the batch waited, and the batch does not undo it.',
+    remedy: 'If the batch was right, run its command again for this target.',
+    blame: 'user',
+    retry: 'final',
+  },
   'batch-unknown': {
     reason: 'No such batch is kept.',
     remedy: 'Run idunn status for the open batches, or idunn history for earlier ones.',
@@ -34,12 +40,6 @@ export const batchesErrors = entries({
   'schedule-missed': {
     reason: 'A scheduled deployment did not happen, and will not happen later.',
     remedy: 'Deploy the target with idunn up, or close this with idunn cancel BATCH.',
-    blame: 'user',
-    retry: 'final',
-  },
-  'schedule-superseded': {
-    reason: 'What the target serves was changed after the deployment was scheduled.',
-    remedy: 'Run idunn up with --ref if the scheduled commit should serve all the same.',
     blame: 'user',
     retry: 'final',
   },

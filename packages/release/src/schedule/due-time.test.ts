@@ -16,6 +16,8 @@ test('a time of day is the next one in its zone, and an offset overrules the zon
   assert.equal(meaning('2027-07-01T12:00:05'), '2027-07-01T10:00:05.000Z');
   assert.equal(meaning('2026-12-31T23:30-05:00'), '2027-01-01T04:30:00.000Z');
   assert.equal(meaning('2026-12-31T23:30:00.250Z'), '2026-12-31T23:30:00.250Z');
+  assert.equal(meaning('2026-12-31 23:30:00 UTC'), '2026-12-31T23:30:00.000Z', 'as Idunn prints it');
+  assert.equal(meaning('2026-12-31 23:30:00.123456789 +0100'), '2026-12-31T22:30:00.123Z');
   assert.equal(meaning('2026-12-31T23:30+0530'), '2026-12-31T18:00:00.000Z');
 });
 
@@ -31,17 +33,9 @@ test('a time that the clocks skip or repeat is refused', () => {
 test('what is past, far off or no time is refused', () => {
   assert.match(meaning('2026-12-26 08:59'), /is past: it is 2026-12-26 09:00:00 in Europe\/Oslo/);
   assert.match(meaning('2062-12-26 08:59'), /more than 366 days ahead/);
-  for (const text of [
-    '',
-    'tomorrow',
-    '24:00',
-    '12:60',
-    '2027-02-30 10:00',
-    '2027-01-01',
-    '02:00Z',
-    '2027-01-01T10:00+99:00',
-  ]) {
+  for (const text of ['', 'tomorrow', '24:00', '12:60', '2027-02-30 10:00', '2027-01-01', '2027-01-01T10:00+99:00']) {
     assert.match(meaning(text), /is not a time/, text);
   }
+  assert.match(meaning('02:00 UTC'), /no date.*--time-zone/);
   assert.match(meaning('02:00', 'Mars/Olympus'), /is no time zone/);
 });

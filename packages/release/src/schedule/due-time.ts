@@ -2,7 +2,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { Cron } from 'croner';
 import { isTimeZone } from './schedule.ts';
 
-const TIME = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?):(\d\d)(?::(\d\d)(\.\d{1,3})?)?(Z|[+-]\d\d:?\d\d)?$/;
+const TIME = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?):(\d\d)(?::(\d\d)(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)?$/;
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 /** A later time is more likely a slip of the pen. */
@@ -17,8 +17,10 @@ const invalid = (reason: string, remedy?: string): Outcome<never> =>
 
 /** The instant that a person's words mean. A time of day alone is the next one. Nothing is guessed. */
 export function resolveTime(text: string, timeZone: string, nowMs: number): Outcome<number> {
-  if (!isTimeZone(timeZone)) return invalid(`${timeZone} is no time zone.`, 'Name one such as Europe/Oslo or UTC.');
-  const [, date, hour = '', minute, second = '00', fraction = '', offset] = TIME.exec(text.trim()) ?? [];
+  if (!isTimeZone(timeZone))
+    return invalid(`${timeZone} is no time zone.`, 'Give --time-zone, such as Europe/Oslo or UTC.');
+  const [, date, hour = '', minute, second = '00', fraction = '', offset] =
+    TIME.exec(text.trim().replace(/UTC$/, 'Z')) ?? [];
   const time = `${hour.padStart(2, '0')}:${minute}:${second}`;
   const [today = '', timeNow = ''] = localTime(nowMs, timeZone).split(' ');
   const tomorrow = new Date(Date.parse(today) + DAY_MS).toISOString().slice(0, 10);
@@ -26,7 +28,10 @@ export function resolveTime(text: string, timeZone: string, nowMs: number): Outc
   const iso = local.replace(' ', 'T');
   // Date.parse would take 30 February for a day in March.
   const isReal = localTime(Date.parse(`${iso}Z`), 'UTC') === local;
-  if (!isReal || (date === undefined && offset !== undefined)) return invalid(`"${text}" is not a time.`);
+  if (!isReal) return invalid(`"${text}" is not a time.`);
+  if (date === undefined && offset !== undefined) {
+    return invalid(`"${text}" has an offset and no date.`, 'Add the date, or name the zone with --time-zone.');
+  }
   const found = offset === undefined ? instantOf(local, timeZone) : ok(Date.parse(`${iso}${fraction}${offset}`));
   if (!found.ok) return found;
   if (Number.isNaN(found.value)) return invalid(`"${text}" is not a time.`);

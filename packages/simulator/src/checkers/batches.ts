@@ -36,7 +36,7 @@ export function batches(world: World): readonly Violation[] {
       'went over the limit': others.filter(({ result }) => result === null).length >= parallel,
       'went before its time': others.length === 0 && tx.intakeAt.wallMs < (schedule?.dueMs ?? 0),
       'was submitted after a cancel': latest.get(batch.id)?.cancelled !== undefined,
-      'undid a newer deployment': schedule !== undefined && [...transactions.values()].some(isNewer),
+      'undid a newer deployment': [...transactions.values()].some(isNewer),
     };
   }
 

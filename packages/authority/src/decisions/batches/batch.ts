@@ -1,5 +1,6 @@
 import { type Moment, refusal } from '@idunn/kernel';
 import type { BatchEntry, BatchRecord, EntryEnd } from '../../records/batch.ts';
+import type { OperationRecord } from '../../records/operation.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { whyNotWithdrawn } from '../operator/withdrawing.ts';
@@ -9,6 +10,8 @@ import { isLate, isSuperseded, SCHEDULE, servedCommits, wakeInMs, whyLate } from
 export interface EntryEvidence {
   readonly record: TargetRecord | null;
   readonly transaction: TransactionRecord | null;
+  /** Until it has a transaction: the last command that said what the target should serve, and when that was given. */
+  readonly lastWord?: Pick<OperationRecord, 'actor' | 'request' | 'at'>;
 }
 
 export interface BatchEvidence {
@@ -75,7 +78,7 @@ function advance(batch: BatchRecord, e: BatchEvidence): BatchRecord {
 function endOf(
   batch: BatchRecord,
   entry: BatchEntry,
-  { record, transaction }: EntryEvidence,
+  { record, transaction, lastWord }: EntryEvidence,
   ends: ReadonlyMap<string, EntryEnd | undefined>,
   now: Moment,
 ): EntryEnd | null {
@@ -103,9 +106,21 @@ function endOf(
     const outcome = ends.get(failed)?.outcome ?? '';
     return never('skipped', refusal('batch-skipped', `${entry.target} comes after ${failed}, which ended ${outcome}.`));
   }
-  if (entry.begun === undefined || !isSuperseded(entry, record)) return null;
+  if (entry.begun === undefined) return null;
+  if (lastWord !== undefined && isOverruled(batch, entry, lastWord)) {
+    const reason = `${lastWord.actor} asked for ${lastWord.request.kind} of ${entry.target} while ${batch.id} waited.`;
+    return never('skipped', refusal('batch-superseded', reason));
+  }
+  if (!isSuperseded(entry, record)) return null;
   const reason = `${entry.target} was deployed, rolled back or taken down after ${batch.id} was scheduled.`;
-  return never('skipped', refusal('schedule-superseded', reason));
+  return never('skipped', refusal('batch-superseded', reason));
+}
+
+/** A target's queue keeps commands in their order. An entry that was not in it yet must not undo a later one. */
+function isOverruled({ at }: BatchRecord, { request }: BatchEntry, last: NonNullable<EntryEvidence['lastWord']>) {
+  const isLater = last.at.bootId === at.bootId ? last.at.monotonicMs > at.monotonicMs : last.at.wallMs > at.wallMs;
+  const wish = (one: typeof last.request): string => (one.kind === 'up' ? `up ${one.ref}` : one.kind);
+  return isLater && request.kind !== 'restart' && wish(request) !== wish(last.request);
 }
 
 /** Nobody watches a scheduled batch, so whatever it does not deploy is an incident. */
