@@ -6,13 +6,32 @@ const NAMES = {
   surely: [
     'assets/index-BxK3a_9-.js',
     'assets/index-BxK3a_9-.js.map.gz',
+    '_nuxt/BxK3a_9z.js',
     '_astro/index.abcdefgh.css',
     '_next/static/chunks/main.js',
     'static/js/main.3f2a1b9c.chunk.js',
     `css/main.min.${'0a'.repeat(32)}.css`,
   ],
-  perhaps: ['assets/logo-original.png', 'assets/Inter-SemiBold.woff2', 'assets/a-1024x768.png', 'assets/icon-192.png'],
-  no: ['index.html', 'post-3f2a1b9c.html', 'IMG-20240101.jpg', 'my-contract.pdf', 'assets/app.js', 'sw.js'],
+  perhaps: [
+    'assets/logo-v2-final.png',
+    'assets/a-IMG_1234.jpg',
+    'assets/x-myScript.js',
+    'api/user-3f2a1b9c.json',
+    'assets/logo-original.png',
+    'assets/Inter-SemiBold.woff2',
+    'assets/a-1024x768.png',
+    'assets/my-icon-192.png',
+  ],
+  no: [
+    'index.html',
+    'post-3f2a1b9c.html',
+    'IMG-20240101.jpg',
+    'my-contract.pdf',
+    'assets/app.js',
+    'assets/about-us.jpg',
+    'assets/parseURL.js',
+    'sw.js',
+  ],
 };
 
 for (const [expected, names] of Object.entries(NAMES)) {
