@@ -65,6 +65,7 @@ for (const [name, { skip, open }] of Object.entries(CARRIERS)) {
     assert.equal((await deploy({ 'index.html': 'two' })).served, 'tx-2');
     assert.deepEqual(await port.read(route.name), before, 'a flip changes no route');
     assert.equal((await get('/app/')).body, 'two');
+    assert.equal((await get('/app?a=b')).headers.location, './app/?a=b');
 
     const { pid } = value(await daemon().server.look());
     process.kill(pid, 'SIGKILL');

@@ -2,8 +2,8 @@
 export interface FileServerProtocol {
   readonly asks: {
     readonly hello: object;
-    /** Serves a link on the target's port, which stays while the server runs. */
-    readonly serve: { readonly target: string; readonly link: string };
+    /** Serves a link on the target's port, which stays while the server runs. `prefixes` are stripped. */
+    readonly serve: { readonly target: string; readonly link: string; readonly prefixes?: readonly string[] };
     /** Whether the server's user can read a release and pass to its link. */
     readonly reach: { readonly directory: string; readonly link: string };
     readonly forget: { readonly target: string };

@@ -158,7 +158,9 @@ export class SiteRoutes {
 
   async #publish({ target, link, route, drainMs }: RoutedSite): Promise<Outcome<RouteMember>> {
     const { server, port } = this.#options;
-    const serving = await server.ask('serve', { target, link });
+    // The file server strips the prefix, because behind a proxy that does, /app and /app/ look alike.
+    const { stripPrefix, ...unstripped } = route;
+    const serving = await server.ask('serve', { target, link, prefixes: (stripPrefix && route.prefixes) ?? [] });
     if (!serving.ok) return serving;
     const { activation } = serving.value;
     const backend = { host: '127.0.0.1', port: serving.value.port };
@@ -168,7 +170,7 @@ export class SiteRoutes {
     const read = await port.read(route.name);
     const before = read.kind === 'seen' ? read.value.members : [];
     if (before.some((one) => one.incarnation === incarnation)) return ok(member);
-    const staged = await port.stage(target, route, [member]);
+    const staged = await port.stage(target, unstripped, [member]);
     const published = staged.ok ? await port.publish(staged.value) : staged;
     if (!published.ok) return published;
     for (const one of before) await port.drain?.(route.name, one.incarnation, drainMs);

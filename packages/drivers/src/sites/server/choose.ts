@@ -16,20 +16,27 @@ export type Choice =
   | { readonly kind: 'malformed' };
 
 /** What answers a request's target, all from one release. */
-export function choose(release: Release, url: string, headers: IncomingHttpHeaders, nowMs: number): Choice {
+export function choose(
+  release: Release,
+  prefixes: readonly string[],
+  url: string,
+  headers: IncomingHttpHeaders,
+  nowMs: number,
+): Choice {
   const [, raw, query = ''] = /^(\/[^?#]*)(\?[^#]*)?/.exec(url) ?? [];
-  const names = raw === undefined ? null : namesOf(raw);
+  const prefix = prefixes.find((one) => `${raw}/`.startsWith(`${one}/`)) ?? '';
+  const names = raw === undefined ? null : namesOf(raw.slice(prefix.length));
   if (raw === undefined || names === null) return { kind: 'malformed' };
+  // Relative, so it holds behind any proxy, and can name no other host.
+  const withSlash: Choice = { kind: 'redirect', location: `.${raw.slice(raw.lastIndexOf('/'))}/${query}` };
+  if (raw === prefix) return withSlash;
   const notFound = (): Choice => ({ kind: 'missing', status: 404, found: within(release.tree, '404.html') });
   if (names.some((name, at) => name.startsWith('.') && (at > 0 || name !== '.well-known'))) return notFound();
   const path = names.join('/');
   const index = (): ChosenFile | null => within(release.tree, [...names, 'index.html'].join('/'));
   const found = raw.endsWith('/') ? index() : fileAt(release, path, nowMs);
   if (found !== null) return { kind: 'file', found };
-  if (!raw.endsWith('/') && index() !== null) {
-    // Relative, so it holds under a prefix that the route strips, and can name no other host.
-    return { kind: 'redirect', location: `./${encodeURIComponent(names.at(-1) ?? '')}/${query}` };
-  }
+  if (!raw.endsWith('/') && index() !== null) return withSlash;
   const { fallback } = release;
   const page = fallback !== null && isNavigation(names, headers) ? within(release.tree, fallback) : null;
   return page === null ? notFound() : { kind: 'missing', status: 200, found: page };

@@ -37,10 +37,10 @@ type Handlers = {
 
 const handlers: Handlers = {
   hello: async () => ok({ pid: process.pid, build, activation }),
-  async serve({ target, link }) {
+  async serve({ target, link, prefixes = [] }) {
     const site = sites.get(target) ?? new SiteListener(link, { activation, clock, log });
     sites.set(target, site);
-    site.pointAt(link);
+    site.pointAt(link, prefixes);
     site.port.catch(() => sites.delete(target));
     return ok({ port: await site.port, activation });
   },

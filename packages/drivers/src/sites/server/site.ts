@@ -24,6 +24,8 @@ export class SiteListener {
   readonly #server;
   #link: string;
   #release: () => Release;
+  /** The longest first. */
+  #prefixes: readonly string[] = [];
   #open = 0;
   #wasAsked = false;
 
@@ -39,7 +41,8 @@ export class SiteListener {
     this.port = once(this.#server, 'listening').then(() => (this.#server.address() as AddressInfo).port);
   }
 
-  pointAt(link: string): void {
+  pointAt(link: string, prefixes: readonly string[]): void {
+    this.#prefixes = prefixes.toSorted((a, b) => b.length - a.length);
     if (link !== this.#link) [this.#link, this.#release] = [link, follow(link)];
   }
 
@@ -69,7 +72,7 @@ export class SiteListener {
       // The link is read once, so all of a response is of one release.
       const release = this.#release();
       if (isObservation) say(response, OBSERVATION.status, {}, release.id);
-      else answer(request, response, choose(release, url, headers, clock.wallMs()));
+      else answer(request, response, choose(release, this.#prefixes, url, headers, clock.wallMs()));
     } catch (error) {
       log(`${this.#link}: ${messageOf(error)}`);
       say(response, 503, { 'Retry-After': 1 }, isObservation ? messageOf(error) : undefined);
