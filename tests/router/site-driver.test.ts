@@ -115,7 +115,7 @@ test('what Idunn did not make is never replaced, withdrawn or pruned', async (t)
   ]) {
     make();
     assert.equal(codeOf(await driver.flip(release)), 'site-link-foreign');
-    value(await driver.withdraw(plan));
+    value(await driver.withdraw(plan.target, plan));
     const link = await driver.link(plan);
     assert.equal(link.kind === 'seen' && link.value.kind, 'foreign');
     rmSync(currentLink, { recursive: true });
@@ -137,7 +137,7 @@ test('pruning keeps the linked release, and those whose assets are still found (
   assert.deepEqual(await left(['tx-3']), ['tx-1', 'tx-3', 'tx-4']);
   time.aheadMs = plan.site.keepAssetsMs;
   assert.deepEqual(await left([]), ['tx-4']);
-  value(await daemon().driver.withdraw(plan));
+  value(await daemon().driver.withdraw(plan.target, plan));
   assert.equal(existsSync(plan.site.currentLink), false);
   assert.deepEqual(await left([]), []);
 });

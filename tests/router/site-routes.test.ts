@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { RoutePort } from '@idunn/authority';
-import { absent, seen } from '@idunn/kernel';
+import { absent, digestJson, seen } from '@idunn/kernel';
 import { contractOf, freePort } from '@idunn/router/testing';
 import { NO_HAPROXY } from '../e2e/lib/haproxy.ts';
 import { NO_NGINX, startNginx } from '../e2e/lib/nginx.ts';
@@ -74,7 +74,7 @@ for (const [name, { skip, open }] of Object.entries(CARRIERS)) {
     assert.deepEqual(await daemon().driver.served(plan), seen('tx-2'));
     assert.equal((await get('/app/app.0a1b2c3d.js')).body, 'old');
 
-    value(await daemon().driver.withdraw(plan));
+    value(await daemon().driver.withdraw(plan.target, plan));
     assert.deepEqual(await port.read(route.name), absent);
     assert.equal(daemon().routes.routeOf(plan.target), null);
   });
@@ -93,6 +93,17 @@ test('a taken address is refused before the flip, and a check leaves no route', 
   assert.equal(checked.ok || checked.refusal.code, 'route-listener-unavailable');
   value(await daemon().driver.check(release, NEVER));
   value(await port.stage('other', { ...route, name: 'other' }, []));
+});
+
+test('a site does not take its route back from a service', async (t) => {
+  const route = await contractOf();
+  const { plan, deploy, daemon, port } = await siteRig(t, route);
+  await deploy({ a: 'a' });
+  const backend = { host: '127.0.0.1', port: await freePort() };
+  const service = { incarnation: `shop@${digestJson('service')}`, activation: 'act-1', backend } as const;
+  value(await port.publish(value(await port.stage(plan.target, route, [service]))));
+  const served = await daemon().driver.serve(plan);
+  assert.equal(served.ok || served.refusal.code, 'site-route-taken');
 });
 
 test('under root the server is nobody, and names the directory that stops it', { skip: NOT_ROOT }, async (t) => {

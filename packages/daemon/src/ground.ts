@@ -41,6 +41,7 @@ export const ALL_KINDS = [...RECORD_KINDS, ...DAEMON_KINDS] as const;
 
 /** The record store's file in the state directory. */
 export const RECORDS = 'records.sqlite';
+export const ROUTED_SITES = 'sites.json';
 
 /** The machine's own edges, brought by the program. */
 export interface DaemonHost {

@@ -3,7 +3,7 @@ import type { RoutePort, SitePort } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { createSiteDriver, FileServer, fileServerBuild, moveToScope, SiteRoutes } from '@idunn/drivers';
 import type { DigestMemo } from '@idunn/release';
-import type { Ground } from './ground.ts';
+import { type Ground, ROUTED_SITES } from './ground.ts';
 
 /** What static targets stand on. */
 export interface Sites {
@@ -29,7 +29,7 @@ export function composeSites(
   { server, port, digests }: { readonly server: FileServer; readonly port: RoutePort; readonly digests: DigestMemo },
 ): Sites {
   const routes = new SiteRoutes({
-    bookFile: join(directories.state, 'sites.json'),
+    bookFile: join(directories.state, ROUTED_SITES),
     server,
     port,
     timers: machine.timers,

@@ -26,9 +26,10 @@ export async function performSite(context: Performing, effect: SiteEffect): Prom
     if (effect.kind === 'flip-site') return port.flip(site);
     return effect.kind === 'install-site' ? port.install(site, signal) : port.check(site, signal);
   }
+  if (effect.kind === 'withdraw-site')
+    return port.withdraw(target, effect.plan && (await staticPlan(library, effect.plan)));
   const plan = await staticPlan(library, effect.plan);
-  if (effect.kind === 'prune-site') return port.prune(plan, effect.keep);
-  return effect.kind === 'serve-site' ? port.serve(plan) : port.withdraw(plan);
+  return effect.kind === 'serve-site' ? port.serve(plan) : port.prune(plan, effect.keep);
 }
 
 /** For a removal: the directories of every flip on record, also of a target that became a service since. */

@@ -3,7 +3,7 @@ import type { StaticPlan } from '@idunn/release';
 import { plannedSite } from '../decisions/site/site-steps.ts';
 import { type DeployEvidence, NOT_READ } from '../decisions/steps/evidence.ts';
 import { machineFor } from '../ports/engine-ports.ts';
-import { flipsOf, type TargetRecord } from '../records/target.ts';
+import { flipsOf, servedSite, type TargetRecord } from '../records/target.ts';
 import type { EngineCore } from './core.ts';
 import { staticPlan } from './perform-site.ts';
 import type { TransactionRun } from './transaction-run.ts';
@@ -14,6 +14,13 @@ export function readSite(
   { tx: { state }, effects }: TransactionRun,
   target: TargetRecord,
 ): Promise<Pick<DeployEvidence, 'site' | 'freeze'>> | null {
+  if (
+    state.phase === 'stopping' &&
+    servedSite(target) === null &&
+    machineFor(core.ports, target.target).site?.isRouted(target.target)
+  ) {
+    return Promise.resolve({ site: { plans: {}, link: NOT_READ, isUnrecorded: true }, freeze: NOT_READ });
+  }
   const digest = state.phase === 'sealing' ? state.plan : state.phase === 'flipping' ? state.site.plan : null;
   const planned = state.phase === 'planned' ? plannedSite(effects.answers)?.plan : undefined;
   const kept = state.phase === 'planned' ? flipsOf(target).map(({ plan }) => plan) : [];

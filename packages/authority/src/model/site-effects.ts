@@ -9,7 +9,8 @@ export interface SiteEffectShapes {
   'check-site': { asks: { site: SiteDirectory; round: number }; answers: { carry: Digest | null } };
   'flip-site': { asks: { site: SiteDirectory }; answers: { carried: Digest | null } };
   'serve-site': { asks: { plan: Digest }; answers: { served: string | null } };
-  'withdraw-site': { asks: { plan: Digest }; answers: 'withdrawn' };
+  /** Without a plan: of a site that is in no record. */
+  'withdraw-site': { asks: { plan: Digest | null }; answers: 'withdrawn' };
   'prune-site': { asks: { plan: Digest; keep: readonly string[] }; answers: 'pruned' };
 }
 
@@ -17,4 +18,6 @@ export interface SiteEffectShapes {
 export interface SiteEvidence {
   readonly plans: Readonly<Record<Digest, StaticPlan>>;
   readonly link: Evidence<SiteLink>;
+  /** Its route is served, and no flip is on record. */
+  readonly isUnrecorded?: true;
 }

@@ -35,8 +35,10 @@ export interface SitePort {
   serve(plan: StaticPlan): Promise<Outcome<{ readonly served: string | null }>>;
   /** The id of the release that answers one request through the plan's route. It changes nothing. */
   served(plan: StaticPlan): Promise<Evidence<string>>;
-  /** Ends the serving, and removes the route and the link. The directories stay, and so does a foreign link. */
-  withdraw(plan: StaticPlan): Promise<Outcome<'withdrawn'>>;
+  /** Whether a route answers from a link of the target. Records that were restored from a backup may not know it. */
+  isRouted(target: string): boolean;
+  /** Removes the route, and the link that a plan names. The directories stay, and so does a foreign link. */
+  withdraw(target: string, plan: StaticPlan | null): Promise<Outcome<'withdrawn'>>;
   /** Deletes the other directories, but never the linked one, nor one whose assets are still to be found (F4). */
   prune(plan: StaticPlan, keep: readonly string[]): Promise<Outcome<'pruned'>>;
 }

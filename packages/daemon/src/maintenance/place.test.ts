@@ -43,6 +43,16 @@ test('I6: killed after any move, no records lie beside other keys, and the next 
   }
 });
 
+test('the backup’s list of sites is taken only by a fleet that resumes and has none', async (t) => {
+  const after = async (resumes: boolean, ...here: readonly string[]) => {
+    const state = filled(t, 'here', ...here);
+    await exchange(filled(t, 'backup', ...FILES, 'sites.json'), state, { resumes, nowMs: 1 });
+    return textsIn(state, ['sites.json'])[0];
+  };
+  assert.deepEqual([await after(true), await after(true, 'sites.json')], ['backup', 'here']);
+  assert.deepEqual([await after(false), await after(false, 'sites.json')], [null, null]);
+});
+
 test('configuration that is here stays, and is named if it differs', async (t) => {
   const files = ['fleet.toml', 'bindings/a.toml', 'bindings/b.toml'];
   const here = filled(t, 'here', 'bindings/a.toml');

@@ -3,7 +3,7 @@ import { cp, mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { RECORDS } from '../ground.ts';
+import { RECORDS, ROUTED_SITES } from '../ground.ts';
 import { isOwnState, OF_PROCESSES } from './content.ts';
 import { namesIn } from './site.ts';
 
@@ -44,7 +44,9 @@ export async function exchange(
   move: typeof rename = rename,
 ): Promise<string | null> {
   const [incoming, outgoing] = [join(state, RESTORING, 'new'), join(state, RESTORING, 'old')];
-  const names = (await namesIn(from)).filter(isOwnState);
+  // A list of sites that is here is newer, and on another machine the backup's names links that do not exist.
+  const takesSites = resumes && !existsSync(join(state, ROUTED_SITES));
+  const names = (await namesIn(from)).filter((name) => isOwnState(name) && (name !== ROUTED_SITES || takesSites));
   await removeTree(incoming);
   for (const directory of [incoming, outgoing]) await mkdir(directory, { recursive: true });
   for (const name of names)
@@ -52,7 +54,9 @@ export async function exchange(
   await syncTree(join(state, RESTORING));
 
   const goes = (name: string): boolean =>
-    names.includes(name) || GOES_WITH_RECORDS.test(name) || (!resumes && OF_PROCESSES.test(name));
+    names.includes(name) ||
+    GOES_WITH_RECORDS.test(name) ||
+    (!resumes && (OF_PROCESSES.test(name) || name === ROUTED_SITES));
   for (const name of recordsLast((await namesIn(state)).filter(goes)).toReversed()) {
     // What an interrupted restore has put aside stays there.
     await move(join(state, name), join(outgoing, existsSync(join(outgoing, name)) ? `${name}.${nowMs}` : name));

@@ -21,7 +21,7 @@ import type { SiteRoutes } from './routes.ts';
 export interface SiteDriverOptions {
   /** The fleet's directory of sealed releases. */
   readonly releases: string;
-  readonly routes: Pick<SiteRoutes, 'check' | 'serve' | 'served' | 'withdraw'>;
+  readonly routes: Pick<SiteRoutes, 'routeOf' | 'check' | 'serve' | 'served' | 'withdraw'>;
   readonly digests: DigestMemo;
   readonly clock: Clock;
 }
@@ -103,9 +103,10 @@ export function createSiteDriver({ releases, routes, digests, clock }: SiteDrive
       }),
     serve: (plan) => routes.serve(plan),
     served: (plan) => routes.served(plan),
-    async withdraw(plan) {
-      const withdrawn = await routes.withdraw(plan.target);
-      if (!withdrawn.ok) return withdrawn;
+    isRouted: (target) => routes.routeOf(target) !== null,
+    async withdraw(target, plan) {
+      const withdrawn = await routes.withdraw(target);
+      if (!withdrawn.ok || plan === null) return withdrawn;
       return inTurn(plan, async () => {
         if (readLink(plan)?.kind !== 'release') return withdrawn;
         await unlink(plan.site.currentLink);

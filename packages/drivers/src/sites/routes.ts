@@ -75,9 +75,7 @@ export class SiteRoutes {
       if (known !== null && digestJson(known) === digestJson(route)) return ok('fit');
       const read = await port.read(route.name);
       if (read.kind === 'unknown') return refused(refusal('route-unreadable', read.because));
-      if (read.kind === 'seen' && !read.value.members.every(({ activation }) => isFileServer(activation))) {
-        return refused(refusal('site-route-taken', `A service is the member of route ${route.name}.`));
-      }
+      if (read.kind === 'seen' && hasService(read.value.members)) return taken(route);
       const staged = await port.stage(target, route, []);
       // A first deployment that ends before its flip leaves no claim on the address.
       const removed = staged.ok && read.kind === 'absent' ? await port.remove(route.name) : staged;
@@ -170,6 +168,8 @@ export class SiteRoutes {
     const read = await port.read(route.name);
     const before = read.kind === 'seen' ? read.value.members : [];
     if (before.some((one) => one.incarnation === incarnation)) return ok(member);
+    // Records that were restored from a backup may have brought a service back.
+    if (hasService(before)) return taken(route);
     const staged = await port.stage(target, unstripped, [member]);
     const published = staged.ok ? await port.publish(staged.value) : staged;
     if (!published.ok) return published;
@@ -177,6 +177,11 @@ export class SiteRoutes {
     return ok(member);
   }
 }
+
+const hasService = (members: readonly RouteMember[]): boolean => members.some((one) => !isFileServer(one.activation));
+
+const taken = ({ name }: RouteContract): Outcome<never> =>
+  refused(refusal('site-route-taken', `A service is the member of route ${name}.`));
 
 function releaseIn(observed: Evidence<RouteObservation>): Evidence<string> {
   if (observed.kind !== 'seen') return observed;

@@ -88,6 +88,14 @@ test('I4: a route that stops answering is seen by the status, and becomes an inc
   );
 });
 
+test('down and remove end a route that restored records do not know', async () => {
+  for (const step of ['down', 'remove'] as const) {
+    const restored = new SiteRun({ seed: 1, steps: [step] });
+    restored.disk.isRouted = true;
+    assert.deepEqual([(await restored.run()).outcomes, restored.disk.isRouted], [['done'], false]);
+  }
+});
+
 test('seeded runs keep every promise', async () => {
   const deeds = Object.keys(DEEDS) as (keyof typeof DEEDS)[];
   const commands: readonly SiteStep[] = ['up 1', 'up 2', 'up 3', 'up 4', 'rollback', 'rollback', 'down', 'remove'];

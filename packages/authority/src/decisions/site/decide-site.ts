@@ -7,12 +7,14 @@ import { isThawed } from '../operator/freeze.ts';
 import { orReject } from '../recovery/failing.ts';
 import { conclude, type Decision, enter, persist, resultAbout } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { bestEffort, decideBy, type Fallible, retryForever, type Steps } from '../steps/steps.ts';
+import { bestEffort, decideBy, type Fallible, repeat, retryForever, type Steps } from '../steps/steps.ts';
 import { beginSiteRollback, beginSiteUp } from './beginning.ts';
 import { flip } from './flipping.ts';
 import { hasNoProcess, OF_PROCESS } from './flips.ts';
 import { sealSite } from './sealing.ts';
 import { plannedSite } from './site-steps.ts';
+
+const WITHDRAWAL = { what: 'the removal of the route and the link', untilMs: null };
 
 /**
  * The state machine of a static release: `sealing`, `flipping`, `complete`. A transaction comes here once its plan or
@@ -33,7 +35,9 @@ export function decideSite(tx: TransactionRecord, e: DeployEvidence): Decision |
     case 'aborting':
       return state.site === undefined ? null : decideBy(clearAborted(e, state, state.site));
     case 'stopping':
-      return flipsOf(e.target).length === 0 || isMove(tx.request) ? null : decideBy(takeDown(tx, e, state));
+      if (isMove(tx.request)) return null;
+      if (e.site?.isUnrecorded) return repeat(e, { kind: 'withdraw-site', plan: null }, WITHDRAWAL);
+      return flipsOf(e.target).length === 0 ? null : decideBy(takeDown(tx, e, state));
     default:
       return null;
   }
@@ -79,10 +83,7 @@ function* clearAborted(
 function* takeDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps<Decision> {
   const [newest] = flipsOf(e.target);
   const isUp = e.target.down === undefined;
-  if (isUp && newest !== undefined) {
-    const what = 'the removal of the route and the link';
-    yield* retryForever(e, { kind: 'withdraw-site', plan: newest.plan }, { what, untilMs: null });
-  }
+  if (isUp && newest !== undefined) yield* retryForever(e, { kind: 'withdraw-site', plan: newest.plan }, WITHDRAWAL);
   const changes = isUp ? { target: { down: { last: null, ...requesterIn(tx), at: e.now } } } : {};
   if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
   const about = { ...resultAbout(null, null), revision: newest?.revision ?? null };

@@ -124,10 +124,11 @@ export class SiteDisk {
           return served === null ? refused(refusal('site-not-served', 'No release answers.')) : ok({ served });
         }),
       served: () => life.read(answer).then((id) => (id === null ? absent : seen(id))),
-      withdraw: () =>
+      isRouted: () => this.isRouted,
+      withdraw: (_target, plan) =>
         life.effect('withdraw', () => {
           this.isRouted = false;
-          if (this.named !== null) this.link = null;
+          if (plan !== null && this.named !== null) this.link = null;
           return ok('withdrawn');
         }),
       prune: (_plan, keep) =>
