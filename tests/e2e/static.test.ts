@@ -74,6 +74,7 @@ carry = { source = "${config}", destination = "config.json" }
     assert.deepEqual(await served(), ['two', 'south']);
     assert.match(await said(0, 'verify'), /ok: site at /);
     assert.match(await said(0, 'status'), new RegExp(`healthy[^]*answers from ${await linked()}`));
+    assert.match(await said(0, 'graph'), /desired up, Expected \w+, Ready/);
     assert.match(await said(0, 'history'), /rollback \w{12}, site file \w{12} .* admitted/);
   });
 

@@ -27,8 +27,8 @@ export async function checkPlaces({ site }: StaticPlan): Promise<Outcome<'truste
   const places = [site.releaseRoot, dirname(site.currentLink)];
   const untrusted = process.geteuid?.() === 0 ? await new PathTrust().checkAll(places) : null;
   if (untrusted === null) return ok('trusted');
-  const { path, because, mend } = untrusted;
-  return refused(refusal('site-path-untrusted', `Root does not write in ${path}: ${because}; ${mend}.`));
+  // Not its mend: the link's directory may be /tmp, or somebody's home.
+  return refused(refusal('site-path-untrusted', `Root does not write in ${untrusted.path}: ${untrusted.because}.`));
 }
 
 /** A web server is another user, whatever the daemon's umask is. */

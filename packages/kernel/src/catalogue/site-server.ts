@@ -29,13 +29,13 @@ export const siteServerErrors = entries({
   },
   'site-path-untrusted': {
     reason: 'Another user can change the directories in which a root daemon would write a site.',
-    remedy: 'Make root the only one who can write on the way to release_root and current_link.',
+    remedy: 'Put release_root and current_link in a directory such as /srv/NAME, where only root can write.',
     blame: 'user',
     retry: 'final',
   },
   'site-path-closed': {
     reason: 'The file server’s user cannot reach a site’s files.',
-    remedy: 'Open the directory with chmod o+x, or set release_root and current_link to a place such as /srv.',
+    remedy: 'Put release_root and current_link in a directory such as /srv/NAME, or open that one with chmod o+x.',
     blame: 'user',
     retry: 'final',
   },

@@ -58,6 +58,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'job-unknown': 'the answer to a run of a job; jobs.test.ts reaches it',
   'join-closed': 'these courses have no jobs, and nothing else joins a program',
   'join-unsupported': 'the simulated driver runs companions and jobs; capabilities.test.ts takes that away',
+  'file-server-unreachable': 'no link of the simulated world is lost by itself; links.test.ts loses one',
   'manager-unreachable': 'the simulated machine has no process manager; managed.test.ts gives it one',
   'backup-no-space': 'these courses migrate nothing; migrations.test.ts reaches it',
   'migration-failed': 'these courses migrate nothing; migrations.test.ts reaches it',
