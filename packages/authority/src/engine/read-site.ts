@@ -13,13 +13,10 @@ export function readSite(
   core: EngineCore,
   { tx: { state }, effects }: TransactionRun,
   target: TargetRecord,
-): Promise<Pick<DeployEvidence, 'site' | 'freeze'>> | null {
-  if (
-    state.phase === 'stopping' &&
-    servedSite(target) === null &&
-    machineFor(core.ports, target.target).site?.isRouted(target.target)
-  ) {
-    return Promise.resolve({ site: { plans: {}, link: NOT_READ, isUnrecorded: true }, freeze: NOT_READ });
+): Promise<Partial<Pick<DeployEvidence, 'site' | 'freeze'>>> | null {
+  if (state.phase === 'stopping' && servedSite(target) === null) {
+    const routed = machineFor(core.ports, target.target).site?.isRouted(target.target);
+    return routed?.then((is) => (is ? { site: { plans: {}, link: NOT_READ, isUnrecorded: true } } : {})) ?? null;
   }
   const digest = state.phase === 'sealing' ? state.plan : state.phase === 'flipping' ? state.site.plan : null;
   const planned = state.phase === 'planned' ? plannedSite(effects.answers)?.plan : undefined;

@@ -36,7 +36,7 @@ export interface SitePort {
   /** The id of the release that answers one request through the plan's route. It changes nothing. */
   served(plan: StaticPlan): Promise<Evidence<string>>;
   /** Whether a route answers from a link of the target. Records that were restored from a backup may not know it. */
-  isRouted(target: string): boolean;
+  isRouted(target: string): Promise<boolean>;
   /** Removes the route, and the link that a plan names. The directories stay, and so does a foreign link. */
   withdraw(target: string, plan: StaticPlan | null): Promise<Outcome<'withdrawn'>>;
   /** Deletes the other directories, but never the linked one, nor one whose assets are still to be found (F4). */

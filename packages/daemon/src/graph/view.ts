@@ -1,4 +1,4 @@
-import type { EngineApi, TargetView } from '@idunn/authority';
+import type { EngineApi, StaticView } from '@idunn/authority';
 import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { bindProvider } from '@idunn/readiness';
@@ -8,7 +8,7 @@ import { readRecord } from '../records.ts';
 import { admittedNodes, nodeAt, type PlannedNode } from './admitted.ts';
 import { declarations, resolveWith } from './graph.ts';
 
-const isServed = ({ directory, linked, served }: NonNullable<TargetView['static']>): boolean =>
+const isServed = ({ directory, linked, served }: StaticView): boolean =>
   linked.directory === directory && (served ?? linked).directory === directory;
 
 type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
@@ -86,13 +86,13 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
         const dependencies = await Promise.all(node.dependencies.map(statusOf));
         for (const { provider } of dependencies) if (provider !== null) reached.add(provider);
         const serving = view?.incarnations.find(({ role }) => role === 'admitted');
-        const site = view?.static;
+        const site = view?.static ?? null;
         const { capabilities, after, before, conflicts } = node;
         targets.push({
           target,
           desired: view?.desired ?? 'down',
           expected: serving?.expected.revision ?? site?.revision ?? null,
-          ready: site === undefined ? serving?.present?.fresh === true && serving.ready !== null : isServed(site),
+          ready: site === null ? serving?.present?.fresh === true && serving.ready !== null : isServed(site),
           phase: view?.transaction?.phase ?? null,
           from: next === null ? (known === undefined ? 'source' : 'admitted') : 'transaction',
           capabilities,

@@ -103,7 +103,7 @@ export function createSiteDriver({ releases, routes, digests, clock }: SiteDrive
       }),
     serve: (plan) => routes.serve(plan),
     served: (plan) => routes.served(plan),
-    isRouted: (target) => routes.routeOf(target) !== null,
+    isRouted: async (target) => routes.routeOf(target) !== null,
     async withdraw(target, plan) {
       const withdrawn = await routes.withdraw(target);
       if (!withdrawn.ok || plan === null) return withdrawn;

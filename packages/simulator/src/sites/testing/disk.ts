@@ -124,7 +124,7 @@ export class SiteDisk {
           return served === null ? refused(refusal('site-not-served', 'No release answers.')) : ok({ served });
         }),
       served: () => life.read(answer).then((id) => (id === null ? absent : seen(id))),
-      isRouted: () => this.isRouted,
+      isRouted: () => life.read(() => this.isRouted),
       withdraw: (_target, plan) =>
         life.effect('withdraw', () => {
           this.isRouted = false;
