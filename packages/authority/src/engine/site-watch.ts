@@ -12,6 +12,8 @@ import type { StaticView } from './site-api.ts';
 
 /** No event tells that a link was replaced. What is amiss is read more often, so that its incident ends soon. */
 const LOOK_MS = { well: 30_000, amiss: 3_000 };
+/** After a boot, an upgrade or the file server's death, the driver brings the route back by itself. */
+const ROUTE_GRACE_MS = 15_000;
 const NO_DRIVER = unknown('this machine has no driver for static releases');
 
 const observed = (read: Evidence<string>): StaticView['served'] =>
@@ -60,6 +62,8 @@ export async function observeSite(
 export class SiteWatch {
   readonly #core: EngineCore;
   readonly #timers = new Map<string, () => void>();
+  /** Since when a target's route disagrees, monotonic milliseconds. */
+  readonly #disagrees = new Map<string, number>();
 
   constructor(core: EngineCore) {
     this.#core = core;
@@ -84,8 +88,19 @@ export class SiteWatch {
     if (this.#core.stopped) return;
     // A reading across a commit compares the link with a record that is out of date.
     if (actor.record?.generation !== record?.generation) return this.#lookIn(actor, LOOK_MS.amiss);
-    this.#core.incidents.report(actor.target, site?.causes ?? new Map(), 'site');
+    this.#report(actor.target, site?.causes ?? new Map());
     this.#lookIn(actor, site === null ? null : site.causes.size === 0 ? LOOK_MS.well : LOOK_MS.amiss);
+  }
+
+  #report(target: string, causes: Causes): void {
+    const { incidents, ports } = this.#core;
+    const [code, nowMs] = ['site-route-disagrees', ports.clock.monotonicMs()] as const;
+    const sinceMs = this.#disagrees.get(target) ?? nowMs;
+    if (causes.has(code)) this.#disagrees.set(target, sinceMs);
+    else this.#disagrees.delete(target);
+    if (causes.has(code) && nowMs < sinceMs + ROUTE_GRACE_MS)
+      incidents.report(target, new Map(), 'site', new Set([code]));
+    else incidents.report(target, causes, 'site');
   }
 
   #lookIn(actor: TargetActor, delayMs: number | null): void {

@@ -81,11 +81,19 @@ test('I4: a route that stops answering is seen by the status, and becomes an inc
   assert.equal(done.outcomes[1], 'refused: not-a-service');
   done.disk.isRouted = false;
   assert.deepEqual((await statusOf(done))?.static?.served, { state: 'absent', directory: null });
-  await done.time.run(() => false, done.time.nowMs + 35_000);
+  await done.time.run(() => false, done.time.nowMs + 50_000);
   assert.deepEqual(
     done.engine?.incidents().map(({ code }) => code),
     ['site-route-disagrees'],
   );
+});
+
+test('a route that comes back soon after a reboot opens no incident', async () => {
+  const done = await run(['up 1']);
+  done.disk.isRouted = false;
+  DEEDS.reboot(done);
+  await done.time.run(() => false, done.time.nowMs + 10_000);
+  assert.deepEqual(done.engine?.incidents(), []);
 });
 
 test('down and remove end a route that restored records do not know', async () => {
