@@ -5,12 +5,15 @@ import { needsGroups } from './lib/groups.ts';
 import { Migrating } from './lib/migrations.ts';
 import { journal, json } from './lib/world.ts';
 
-test('a migration that fails is undone by its backup, and the mended one is kept', { skip: needsGroups }, async (t) => {
+test('a migration that fails is undone by its backup, and the mended one only on request', {
+  skip: needsGroups,
+}, async (t) => {
   const fleet = await makeFleet(t);
   const world = new Migrating(fleet);
   await world.permit();
   await fleet.daemon();
-  assert.equal((await fleet.up('ghostlight')).outcome.outcome, 'admitted');
+  const first = (await fleet.up('ghostlight')).outcome;
+  assert.equal(first.outcome, 'admitted');
   for (const id of ['a', 'b']) await json(fleet.url, '/events', { id, text: id });
   const before = await journal(fleet.url);
 
@@ -29,4 +32,12 @@ test('a migration that fails is undone by its backup, and the mended one is kept
   const listed = await fleet.client.backups('ghostlight');
   const [newest] = listed.ok ? listed.value.backups : [];
   assert.deepEqual([newest?.file, newest?.kind], [outcome.migration?.backup, 'migration']);
+
+  const restore = () => fleet.idunn('restore', 'ghostlight', '--from', newest?.file ?? '');
+  const refused = await restore();
+  assert.match(refused.out + refused.err, /backup-not-accepted.*idunn down/s);
+  await fleet.idunn('down', 'ghostlight');
+  assert.equal((await restore()).code, 0);
+  assert.equal((await fleet.up('ghostlight', '--ref', first.revision ?? '')).outcome.outcome, 'admitted');
+  assert.deepEqual([await journal(fleet.url), world.shape()], [before, 'ghostlight/1']);
 });

@@ -56,7 +56,12 @@ const COURSES: readonly (readonly [string, Scenario, string])[] = [
     andThen(HALTS, { target: 'app', atMs: 3_000, behaviour: 'good', revision: 1 }),
     'rejected nobody began',
   ],
-  ['a mended build after failing closed', andThen(HALTS, mended), `admitted ${NEW_SCHEMA} began began`],
+  ['the same migration after failing closed', andThen(HALTS, mended), 'rejected nobody began'],
+  [
+    'a migration of the half-migrated state',
+    andThen(migrating({ fails: 'run', irreversible: true, mends: true }), mended),
+    `admitted ${NEW_SCHEMA} began began`,
+  ],
   [
     'a mended service after its own migration failed closed',
     andThen(migrating({ atStart: true, irreversible: true }, 'exits-after-grant', GATED), mended),
@@ -73,6 +78,18 @@ const COURSES: readonly (readonly [string, Scenario, string])[] = [
 for (const [name, scenario, expected] of COURSES) {
   test(`${name}: ${expected}`, async () => assert.equal(end(await run(scenario)), expected));
 }
+
+test('records from before a migration start no old build on what it left', async () => {
+  for (const scenario of [HALTS, migrating({})]) {
+    const restored = { takenAtMs: 150, atMs: 3_000 };
+    const orders = [{ atMs: 2_000, kind: 'down', target: 'app' }] as const;
+    const { violations, world } = await run({ ...scenario, orders, restored });
+    assert.deepEqual(
+      [violations.filter(({ of }) => of === 'schema'), world.named('app')?.activation ?? null],
+      [[], null],
+    );
+  }
+});
 
 test('I6: a death at any point changes nothing about the end of a migration', async () => {
   for (const [scenario, outcome] of [

@@ -34,7 +34,7 @@ export async function migration(
 }
 
 /** The plan of a migration has the stores of the backup before it, but need not accept its schema. */
-export const accepting = (plan: Plan, schema: string | undefined): Plan =>
-  plan.state === null || schema === undefined
+export const accepting = (plan: Plan, schemas: readonly string[] | undefined): Plan =>
+  plan.state === null || schemas === undefined
     ? plan
-    : { ...plan, state: { ...plan.state, accepts: [...plan.state.accepts, schema] } };
+    : { ...plan, state: { ...plan.state, accepts: [...plan.state.accepts, ...schemas] } };

@@ -14,6 +14,8 @@ export const cutSchema = z.strictObject({
   plan: digestSchema.nullable(),
   /** The change is complete; otherwise the state may be half migrated. */
   whole: z.boolean(),
+  /** Programs between two schemas have begun and not ended. They never run on their own result. */
+  once: z.literal(true).exactOptional(),
   /** Idunn has given up: what is where, and what leads on. */
   why: refusalSchema.exactOptional(),
 });

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { type BackupFile, type BackupManifest, fileNameOf } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
+import type { Plan } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
-import { BackupKeeper } from './keeper.ts';
+import { BackupKeeper, IDUNN } from './keeper.ts';
 
 test('F13: retention deletes only scheduled backups of this fleet that have the name it gave them', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'idunn-k-'));
@@ -31,4 +32,20 @@ test('F13: retention deletes only scheduled backups of this fleet that have the 
   t.mock.method(keeper, 'list', async () => ok({ backups: [...kept, backup(2), backup(1)], unreadable: [] }));
   await keeper.prune('app', { directory, isOwn: false, schedule: null, keep: 2 }, newest.file);
   assert.deepEqual(readdirSync(directory).toSorted(), kept.map(({ file }) => basename(file)).toSorted());
+});
+
+test('a cut that opens while a backup finds its directory stops that backup', async (t) => {
+  const work = mkdtempSync(join(tmpdir(), 'idunn-k-'));
+  t.after(() => rmSync(work, { recursive: true }));
+  const directory = join(work, 'backups');
+  const cut = { whole: false, backup: '/b/1' };
+  const ground = {
+    store: { get: async () => ({ value: existsSync(directory) ? { cut } : {} }) },
+    machine: { clock: { wallMs: () => 0 } },
+  };
+  const keeper = new BackupKeeper(ground as unknown as Ground, {} as Drivers);
+  t.mock.method(keeper, 'servedPlan', async () => ({ source: {}, state: {} }) as Plan);
+  const settings = { directory, isOwn: true, schedule: null, keep: 2 };
+  const taken = await keeper.take({ target: 'app', kind: 'scheduled', by: IDUNN }, t.signal, settings);
+  assert.match(taken.ok ? '' : taken.refusal.reason, /half migrated/);
 });

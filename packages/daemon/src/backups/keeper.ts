@@ -53,17 +53,18 @@ export class BackupKeeper {
     const { clock, ids } = this.#ground.machine;
     const plan = await this.#planOf(target, signal);
     if (!plan.ok) return plan;
-    // It would pass for a good backup of the old schema, and in time displace those that are.
-    const cut = (await readRecord(this.#ground.store, 'target', target))?.cut;
-    if (cut?.whole === false) {
-      const reason = `The state of ${target} may be half migrated; ${cut.backup} holds it as it was before.`;
-      return refused(refusal('backup-failed', reason, { remedy: `idunn status ${target} shows the migration.` }));
-    }
     const { fleet, source, state, launch } = plan.value;
     const takenAt = new Date(clock.wallMs()).toISOString();
     const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, revision: source.commit };
     const isFile = to !== undefined && !to.endsWith('/') && (await stat(to).catch(() => null))?.isDirectory() !== true;
     const file = isFile ? to : join(to ?? (await backupDirectory(settings)), fileNameOf(about));
+    // It would pass for a good backup of the old schema, and in time displace those that are.
+    // Nothing is awaited between this reading and the backup's turn, so a migration that begins later waits for it.
+    const cut = (await readRecord(this.#ground.store, 'target', target))?.cut;
+    if (cut?.whole === false) {
+      const reason = `The state of ${target} may be half migrated; ${cut.backup} holds it as it was before.`;
+      return refused(refusal('backup-failed', reason, { remedy: `idunn status ${target} shows the migration.` }));
+    }
     const taken = await this.#drivers.backup.take({ id: ids.fresh('backup'), state, launch, file, about }, signal);
     if (!taken.ok) return taken;
     const { bytes, manifest } = taken.value;

@@ -11,7 +11,8 @@ export function whyUnfit(backup: BackupManifest, state: StateContract): Refusal 
   const remedy = `Deploy a build that opens it first. The backup was taken under commit ${backup.revision}.`;
   if (!state.accepts.includes(backup.stateSchema)) {
     const reason = `The backup has the schema ${backup.stateSchema}; the build accepts ${state.accepts.join(', ')}.`;
-    return refusal('backup-not-accepted', reason, { remedy });
+    const migrated = ' If a migration lies between, run idunn down, restore, and then idunn up.';
+    return refusal('backup-not-accepted', reason, { remedy: remedy + migrated });
   }
   const odd = backup.stores.find(
     (its) => !state.stores.some(({ kind, path }) => kind === its.kind && path === its.path),

@@ -1,6 +1,6 @@
 import { decide, decideContinuity, type EnginePorts, type MigrationPort } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
-import { CALM, type Scenario } from '../scenario.ts';
+import { CALM, GATED, type Scenario } from '../scenario.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import type { SimulatedMigration } from '../world/migrations.ts';
 import type { TargetShape } from '../world/sources.ts';
@@ -52,7 +52,7 @@ export const TEETH_OF_MIGRATIONS: readonly Tooth[] = [
   {
     name: 'restarts the old build on a half-migrated state',
     breaks: 'schema',
-    scenario: migrating({ fails: 'run', irreversible: true }),
+    scenario: migrating({ atStart: true, irreversible: true }, 'exits-after-grant', GATED),
     decideContinuity: (e) => {
       const { cut: _, ...target } = e.target;
       return decideContinuity({ ...e, target });

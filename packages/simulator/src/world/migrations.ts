@@ -11,6 +11,8 @@ export interface SimulatedMigration {
   /** The service migrates by itself, once it has its grant. */
   readonly atStart?: true;
   readonly freshRoot?: true;
+  /** The migration is also written for the state that a failed run has left. */
+  readonly mends?: true;
   /** Builds of the old schema accept the new one. */
   readonly tolerated?: true;
 }
@@ -33,7 +35,7 @@ export function withMigration(plan: Plan, how: SimulatedMigration | undefined): 
   }
   const run = how.atStart ? null : { program: launch.program, args: [] };
   const step: PlannedMigration = {
-    from: [OLD_SCHEMA],
+    from: [OLD_SCHEMA, ...(how.mends ? [`${OLD_SCHEMA}-half-migrated`] : [])],
     to: NEW_SCHEMA,
     run,
     reversible: !how.irreversible,

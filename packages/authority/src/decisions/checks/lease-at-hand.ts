@@ -6,6 +6,7 @@ import type { LeasePosition } from '../../records/handover.ts';
 import { bareReplica, type Replica } from '../../records/replica.ts';
 import { DRAINING_LIMIT } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { whyForeign } from '../migration/cut.ts';
 import { leastEpoch } from '../region/home.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { judgeClaim } from './claim.ts';
@@ -59,6 +60,8 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
     const remedy = setAsideBy(tx.target, row.activation);
     return { kind: 'held-up', what: stranger, incident: 'lease-row-unexpected', remedy };
   }
+  const foreign = whyForeign(tx, e, plan);
+  if (foreign !== null) return refusedOrHeld(tx, foreign, 'lease-row-unexpected');
   // A claim that this engine wrote for the intent at hand is the epoch to come, however often it is read meanwhile.
   const claimed =
     e.answers[`write-claim ${claim.highestEpoch}`]?.outcome.ok === true ? claim.highestEpoch - 1 : claim.highestEpoch;
@@ -68,7 +71,9 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
 
 /** Idunn refuses a deployment. A restart has no caller to refuse, so it waits until the cause ends (I9). */
 const refusedOrHeld = (tx: TransactionRecord, why: Refusal, incident: IncidentCode): LeaseAtHand =>
-  tx.request.kind === 'continuity' ? { kind: 'held-up', what: why.reason, incident } : { kind: 'refused', why };
+  tx.request.kind === 'continuity'
+    ? { kind: 'held-up', what: why.reason, incident, ...(why.code === 'migration-missing' && { remedy: why.remedy }) }
+    : { kind: 'refused', why };
 
 /** Why nothing was granted, where the row names somebody whom our records do not know; `null` where it does not. */
 export function heldBySomebody(

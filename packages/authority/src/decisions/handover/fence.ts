@@ -41,7 +41,8 @@ export function* stopIncumbentWrites(h: HandoverContext): Fallible {
 export function* moveLease(h: HandoverContext): Steps<Decision> {
   const { move, successor } = h.handover;
   if (move === null || h.plan.state === null) throw new Error('only a target with state is fenced');
-  const effect = { ...swapOf(successor.subject, h.plan, move), stateSchema: schemaAtGrant(h.e, h.plan.state) };
+  const stateSchema = schemaAtGrant(h.e, h.plan, h.plan.state);
+  const effect = { ...swapOf(successor.subject, h.plan, move), stateSchema };
   const moving = waitingFor(h, 'the lease row to move');
   const answer = yield* retryForever(h.e, effect, moving);
   if (answer.kind !== 'busy') return repeat(h.e, effect, moving);

@@ -1,10 +1,15 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { Plan, PlannedMigration, StateContract, TransitionContract } from '@idunn/release';
+import type { Plan, PlannedMigration, TransitionContract } from '@idunn/release';
 import type { Migration } from '../../records/migration.ts';
+
+const PARTIAL = '-half-migrated';
+/** What the row says of a state that a program has left half done. No build accepts it unless its recipe names it. */
+export const partial = (schema: string): string => (isPartial(schema) ? schema : `${schema}${PARTIAL}`);
+export const isPartial = (schema: string): boolean => schema.endsWith(PARTIAL);
 
 /**
  * What a build must do to a state of the schema `from`; `null`: nothing. A plan without `transition` compares no
- * schemas. `isNew`: the build is not the one that served last.
+ * schemas. `isNew`: the build is not the one on duty.
  */
 export function chooseMigration(plan: Plan, from: string, isNew: boolean): Outcome<Migration | null> {
   const { state, transition } = plan;
@@ -21,7 +26,7 @@ export function chooseMigration(plan: Plan, from: string, isNew: boolean): Outco
   if (why !== null) return refused(why);
   // A binding that only asks for backups has not asked for schemas to be compared.
   const compares = transition.kind !== 'none' || transition.migrations.some((one) => !one.from.includes(one.to));
-  if (chain.length === 0 && !isAccepted && compares) return refused(noPath(plan.target, state, from));
+  if (chain.length === 0 && !isAccepted && (compares || isPartial(from))) return refused(noPath(plan, from));
   const { everyRelease } = transition;
   const all = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
   return all.length === 0 ? ok(null) : chosen('migrate', all);
@@ -57,19 +62,21 @@ function whyNotRun(plan: Plan, transition: TransitionContract, from: string, cha
   return refusal('migration-unsupported', reason, { remedy: `Deploy a build that writes ${early.to} first.` });
 }
 
-const noPath = (target: string, { schema, accepts }: StateContract, from: string): Refusal =>
-  refusal(
-    'migration-missing',
-    `The state of ${target} has the schema ${from}; the build opens ${accepts.join(', ')}.`,
-    {
-      remedy:
-        `Add a [[migration]] with from = ["${from}"] and to = "${schema}" to the recipe, or add "${from}" to ` +
-        'state.accepts. To begin with an empty state, set transition = "fresh-root" in the binding.',
-    },
-  );
+export function noPath({ target, state }: Plan, from: string): Refusal {
+  const reason = `The state of ${target} has the schema ${from}; the build opens ${state?.accepts.join(', ')}.`;
+  const add = `[[migration]] with from = ["${from}"] and to = "${state?.schema}" to the recipe`;
+  const remedy = isPartial(from)
+    ? `Restore the backup of kind migration that idunn backup ${target} --list shows, or add a ${add}.`
+    : `Deploy a build that opens it, add a ${add}, or add "${from}" to state.accepts. To begin with an empty ` +
+      'state, set transition = "fresh-root" in the binding.';
+  return refusal('migration-missing', reason, { remedy });
+}
 
 export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'>): readonly PlannedMigration[] =>
   migrations.flatMap((place) => plan.transition?.migrations[place] ?? []);
+
+/** A program between two schemas is written to run once. What runs for every release, or in the service, is not. */
+export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !== null && !from.includes(to);
 
 /** The service does a part of the migration itself, after its grant. */
 export const migratesAtStart = (plan: Plan, migration: Migration): boolean =>

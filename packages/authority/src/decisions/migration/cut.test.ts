@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seen } from '@idunn/kernel';
-import { evidence, OLD, rows, TARGET } from '../../testing/samples.ts';
-import { accepting, CUT, MIGRATION, planWith } from '../testing/migration.ts';
-import { fitsCut, schemaAtGrant, whyUnfit } from './cut.ts';
+import { evidence, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
+import { accepting, CUT, MIGRATION, planWith, stepOf } from '../testing/migration.ts';
+import { fitsCut, schemaAtGrant, whyForeign, whyUnfit } from './cut.ts';
 
 test('only a whole state is opened, and only by a build that accepts it', () => {
   const whole = { ...CUT, whole: true };
@@ -23,7 +23,31 @@ test('an older build leaves a migrated schema in the row, but not on a restored 
   const target = { ...TARGET, migrated: { left: ['events-v1'], to: 'events-v2' } };
   const at = (stateSchema: string): string => {
     const journal = { ...(rows(5, null)['journal'] ?? assert.fail()), stateSchema };
-    return schemaAtGrant(evidence({ target, rows: seen({ journal }) }), state);
+    return schemaAtGrant(evidence({ target, rows: seen({ journal }) }), OLD.plan, state);
   };
   assert.deepEqual([at('events-v2'), at('events-v1')], ['events-v2', 'events-v1']);
+});
+
+const saying = (stateSchema: string) =>
+  seen({ journal: { ...(rows(5, null)['journal'] ?? assert.fail()), stateSchema } });
+
+test('a start on a restored state leaves its migration to the next deployment', () => {
+  const plan = accepting(planWith([stepOf(1, 2)]), 'events-v1');
+  assert.equal(schemaAtGrant(evidence({ rows: saying('events-v1') }), plan, plan.state ?? assert.fail()), 'events-v1');
+});
+
+test('a program between two schemas is not run on its own result, even if the row could not be marked', () => {
+  const target = { ...TARGET, cut: { ...CUT, once: true } } as const;
+  assert.match(whyUnfit(target, planWith([stepOf(1, 2)]), MIGRATION)?.remedy ?? '', /"events-v1-half-migrated"/);
+  assert.equal(whyUnfit(target, planWith([stepOf(1, 2)]), { ...MIGRATION, from: 'events-v1-half-migrated' }), null);
+});
+
+test('a build without a transition is kept from a state that is known to be migrated, wholly or half', () => {
+  const migrated = { ...TARGET, migrated: { left: ['events-v1'], to: 'events-v2' } };
+  const why = (target: typeof TARGET, schema: string) =>
+    whyForeign(transaction({ phase: 'queued' }), evidence({ target, rows: saying(schema) }), OLD.plan)?.code;
+  assert.deepEqual(
+    [why(migrated, 'events-v2'), why(TARGET, 'events-v1-half-migrated'), why(TARGET, 'events-v2')],
+    ['migration-missing', 'migration-missing', undefined],
+  );
 });

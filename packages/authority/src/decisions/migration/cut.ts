@@ -2,19 +2,36 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import type { CommonEvidence } from '../steps/evidence.ts';
+import { isPartial, noPath, partial, runsOnce, stepsOf } from './choose.ts';
 
 /** While a cut is open, a build starts only on a whole state whose schema it accepts. */
 export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
   cut === undefined || (cut.whole && state?.accepts.includes(cut.to) === true);
 
-/** Why a command may not start this build. A half-migrated state takes only a build that migrates it again. */
+/** Why a command may not start this build. A half-migrated state takes only a migration that is safe on it. */
 export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: Migration | null): Refusal | null {
   if (cut === undefined || fitsCut(cut, plan)) return null;
   const leadsOn = migration !== null && (cut.from === cut.to || migration.to !== cut.from);
-  if (leadsOn) return null;
+  const repeats = cut.once && migration?.from === cut.from && stepsOf(plan, migration).some(runsOnce);
+  if (leadsOn && !repeats) return null;
   const reason = `Commit ${plan.source.commit.slice(0, 12)} is not started. ${whereabouts(cut, plan.state)}`;
   return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
+}
+
+/**
+ * Why the rows forbid a start without a migration. They know what the records may not: those can be older, or removed.
+ * A new build that nothing is known of may change the schema by itself.
+ */
+export function whyForeign(tx: TransactionRecord, { target, rows }: CommonEvidence, plan: Plan): Refusal | null {
+  const { state } = plan;
+  if (state === null || tx.migration !== undefined || rows.kind !== 'seen') return null;
+  const found = Object.values(rows.value).find(({ stateSchema }) => !state.accepts.includes(stateSchema))?.stateSchema;
+  if (found === undefined) return null;
+  const isApart = target.migrated?.left.some((left) => left === state.schema || left === found) === true;
+  const isAgain = tx.request.kind === 'continuity' || tx.request.kind === 'restart';
+  return isApart || isAgain || isPartial(found) ? noPath(plan, found) : null;
 }
 
 /** The cause of a failure, with what is where and the commands that lead on. */
@@ -37,17 +54,26 @@ function whereabouts({ whole, from, to, backup }: OpenCut, state: StateContract 
 const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
-const waysOn = (target: string, { backup }: OpenCut): string =>
-  `To go back, run: idunn restore ${target} --from ${shellWord(backup)} ; to go on with the state as it is ` +
-  `now, commit a mended build and run: idunn up ${target} ; idunn logs ${target} shows the output.`;
+function waysOn(target: string, { backup, once, from }: OpenCut): string {
+  const build = once ? `a [[migration]] with from = ["${partial(from)}"]` : 'a mended build';
+  return (
+    `To go back, run: idunn restore ${target} --from ${shellWord(backup)} ; to go on with the state as it is ` +
+    `now, commit ${build} and run: idunn up ${target} ; idunn logs ${target} shows the output.`
+  );
+}
 
 /**
- * The schema that a grant writes into the row. An older build that accepts a migrated state does not undo the
- * migration, so the row keeps its schema. Otherwise the next deployment would migrate the state a second time.
+ * The schema that a grant writes into the row. A start neither undoes a migration nor replaces its program, so the row
+ * then keeps its schema. Otherwise the next deployment would run the program a second time, or never.
  */
-export function schemaAtGrant({ target: { migrated }, rows }: CommonEvidence, state: StateContract): string {
-  if (migrated === undefined || rows.kind !== 'seen') return state.schema;
-  const isOlder = migrated.left.includes(state.schema) && state.accepts.includes(migrated.to);
-  const isMigrated = Object.values(rows.value).every(({ stateSchema }) => stateSchema === migrated.to);
-  return isOlder && isMigrated ? migrated.to : state.schema;
+export function schemaAtGrant(
+  { target: { migrated }, rows }: CommonEvidence,
+  plan: Plan,
+  state: StateContract,
+): string {
+  const found = rows.kind === 'seen' ? Object.values(rows.value)[0]?.stateSchema : undefined;
+  if (found === undefined || !state.accepts.includes(found)) return state.schema;
+  const isOlder = migrated?.to === found && migrated.left.includes(state.schema);
+  const isDue = plan.transition?.migrations.some((one) => runsOnce(one) && one.from.includes(found)) === true;
+  return isOlder || isDue ? found : state.schema;
 }

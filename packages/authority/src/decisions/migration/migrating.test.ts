@@ -9,7 +9,7 @@ test('I6: the backup and the cut are durable before the run', () => {
   const { asked, decision } = follow(tx, vacated(null), { 'back-up': { file: '/b/1', digest: 'digest' } });
   assert.deepEqual(asked, ['hold-route', 'back-up']);
   assert.ok(decision.kind === 'persist');
-  assert.deepEqual([decision.migration?.step, decision.cut], ['backed-up', CUT]);
+  assert.deepEqual([decision.migration?.step, decision.cut], ['backed-up', { ...CUT, once: true }]);
 });
 
 test('an interrupted run counts as failed, and so does one past its time', () => {

@@ -9,7 +9,7 @@ import { expiredBy } from '../operator/withdrawing.ts';
 import { isPast } from '../steps/deadline.ts';
 import { type Decision, type Persist, persist } from '../steps/decision.ts';
 import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
-import { limitMs, migratesAtStart, schemaAfterRun, stepsOf } from './choose.ts';
+import { limitMs, migratesAtStart, runsOnce, schemaAfterRun, stepsOf } from './choose.ts';
 import { named } from './preparing.ts';
 import { awaitRows, finishMove, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
@@ -76,7 +76,8 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const earlier = e.target.cut;
   const first = { transaction: tx.id, from, backup, plan: lastServed(e.target)?.plan ?? null };
   // The way back from a half-migrated state stays the backup that was taken before its first migration.
-  const cut: OpenCut = { ...first, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
+  const once = stepsOf(plan, migration).some(runsOnce) ? ({ once: true } as const) : {};
+  const cut: OpenCut = { ...first, ...once, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
   const next = { ...migration, step: 'backed-up', backup, digest, ...(earlier && { earlier }) } as const;
   return persist(h.state, { migration: next, cut, clock: 'restart' });
 }
@@ -86,17 +87,22 @@ function* recordSchema(h: HandoverContext, migration: Migration): Steps<Persist>
   const { plan } = h;
   yield* vacate(h, schemaAfterRun(plan, migration));
   const next = { ...migration, step: 'migrated' } as const;
-  const changes = migratesAtStart(plan, migration) ? {} : completion(h, migration);
+  const changes = migratesAtStart(plan, migration) ? afterRun(h, false) : completion(h, migration);
   return persist(h.state, { ...changes, migration: next, clock: 'restart' });
 }
 
+function afterRun({ e: { target } }: HandoverContext, whole: boolean): Pick<Persist, 'cut'> {
+  if (target.cut === undefined) return {};
+  const { once: _, ...cut } = target.cut;
+  return { cut: { ...cut, whole } };
+}
+
 /** The state is wholly of the new schema. */
-function completion({ e: { target }, plan }: HandoverContext, migration: Migration): Partial<Persist> {
-  const { to } = migration;
-  const passed = [...(target.migrated?.left ?? []), ...stepsOf(plan, migration).flatMap(({ from }) => from)];
+function completion(h: HandoverContext, migration: Migration): Partial<Persist> {
+  const { from, to } = migration;
+  const passed = [...(h.e.target.migrated?.left ?? []), from, ...stepsOf(h.plan, migration).flatMap((one) => one.from)];
   const left = [...new Set(passed)].filter((schema) => schema !== to).slice(-64);
-  const cut = target.cut === undefined ? {} : { cut: { ...target.cut, whole: true } };
-  return { ...cut, target: { migrated: { left, to } } };
+  return { ...afterRun(h, true), target: { migrated: { left, to } } };
 }
 
 /** Durable before the route is published: from then on a restore could drop writes that clients saw acknowledged. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { LeaseRows } from '../../ports/lease-port.ts';
-import { answered, evidence, NEW, OLD, rows, transaction } from '../../testing/samples.ts';
+import { answered, evidence, NEW, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { decideBy } from '../steps/steps.ts';
 import { planWith, stepOf } from '../testing/migration.ts';
 import { planMigration } from './preparing.ts';
@@ -44,4 +44,18 @@ test('a program for every release runs on an empty state too, and a backup alone
     });
   };
   assert.deepEqual([first(stepOf(2, 2)), first(stepOf(2, 2, { run: null }))], ['events-v2', undefined]);
+});
+
+test('the same build runs its program for every release again after a down, and not while it serves', () => {
+  const { state } = OLD.plan;
+  const plan = { ...planWith([stepOf(1, 1)], { everyRelease: 0 }), state };
+  const answers = answered([
+    { kind: 'read-state', plan: OLD.subject.plan },
+    { state, rows: seen(rows(4, null)) },
+  ]);
+  const runs = (target: typeof TARGET) =>
+    'migration' in
+    decideBy(planMigration(transaction({ phase: 'planned' }), evidence({ answers, target }), plan, OLD.subject.plan));
+  const down = { last: OLD.subject, actor: 'ada', tenant: 'local', at: NOW };
+  assert.deepEqual([runs(TARGET), runs({ ...TARGET, admitted: null, down })], [false, true]);
 });

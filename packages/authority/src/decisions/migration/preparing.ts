@@ -2,7 +2,7 @@ import { type Digest, refusal } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
 import type { Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
-import { lastServed } from '../../records/target.ts';
+import { lastServed, onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareStop } from '../candidate/stopping.ts';
@@ -11,7 +11,7 @@ import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, repeat } from '../steps/steps.ts';
 import { chooseMigration, limitMs } from './choose.ts';
-import { whyUnfit } from './cut.ts';
+import { whyForeign, whyUnfit } from './cut.ts';
 
 /** `planned`: what the deployment does to the state. A refusal here costs neither a build nor a gap (I7). */
 export function* planMigration(
@@ -21,11 +21,16 @@ export function* planMigration(
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
   const found = plan.transition === undefined ? null : ((yield* stateAtHand(tx, e, plan)) ?? emptyState(plan));
-  const isNew = lastServed(e.target)?.plan !== digest || e.target.cut !== undefined;
+  // The state of a target that is down may have been restored or emptied since its build served.
+  const isNew = onDuty(e.target)?.plan !== digest || e.target.cut !== undefined;
   const chosen = found === null ? null : chooseMigration(plan, found.schema, isNew);
-  if (chosen?.ok === false) return yield fail(chosen.refusal);
+  if (chosen?.ok === false) {
+    // An open cut says more about a state that nothing leads on from.
+    const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(e.target, plan, null) : null;
+    return yield fail(unfit ?? chosen.refusal);
+  }
   const migration = chosen?.value ?? null;
-  yield* failOn(whyUnfit(e.target, plan, migration));
+  yield* failOn(whyUnfit(e.target, plan, migration) ?? (migration === null ? whyForeign(tx, e, plan) : null));
   if (migration === null || found === null || plan.state === null) return {};
   // One backup must fit the build before and the build after.
   if (layoutOf(found.state) !== layoutOf(plan.state)) {

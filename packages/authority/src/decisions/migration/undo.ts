@@ -1,5 +1,6 @@
 import type { Refusal } from '@idunn/kernel';
 import type { Migration, OpenCut } from '../../records/migration.ts';
+import { agreedPosition } from '../checks/rows.ts';
 import type { HandoverContext } from '../handover/progress.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { beginReturn } from '../recovery/abandon.ts';
@@ -9,7 +10,7 @@ import { conclude, type Decision, persist, resultAbout, wait } from '../steps/de
 import type { MigrationAsks } from '../steps/effects.ts';
 import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
-import { schemaAfterRun } from './choose.ts';
+import { partial, schemaAfterRun } from './choose.ts';
 import { fitsCut, givenUp, told } from './cut.ts';
 import { finishMove, vacate } from './rows.ts';
 
@@ -32,6 +33,7 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
     if (h.progress.at === 'moving' && !isPast(e, h.untilMs)) yield* finishMove(h, migration.from);
     return yield* resume(h, migration, why);
   }
+  yield* markPartial(h, migration);
   if (!migration.reversible) return yield* halt(h, migration, why, 'The migration is irreversible, so nothing serves.');
   if (migration.served) return yield* halt(h, migration, why, 'The candidate may have worked, so nothing is restored.');
   const restoreEpoch = Math.max(e.target.highestEpoch, handover.move?.to.epoch ?? 0) + 1;
@@ -54,6 +56,17 @@ function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolea
   return answered.outcome.value !== null;
 }
 
+/** The state itself says that it is half migrated, and so does any copy of it. A full disk delays this only briefly. */
+function* markPartial(h: HandoverContext, { step, from }: Migration): Steps {
+  const { tx, e, plan } = h;
+  if (step !== 'backed-up' || e.target.cut?.once !== true || h.progress.at === 'unreadable') return;
+  const mark = partial(from);
+  const isTried = Object.values(e.answers).some(({ effect }) => effect.kind === 'swap' && effect.stateSchema === mark);
+  const untilMs = tx.clock.startedAt.monotonicMs + plan.deadlines.handoverMs;
+  if (agreedPosition(e.rows) === null && h.progress.at !== 'moving') return;
+  if (!isTried || !isPast(e, untilMs)) yield* vacate({ ...h, untilMs: isTried ? untilMs : h.untilMs }, mark);
+}
+
 /** The backup comes back like any other: every process gone, and rows that name nobody under the next epoch. */
 function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch: number): Steps<Decision> {
   const { tx, e, handover } = h;
@@ -65,7 +78,7 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     kind: 'replace-state',
     plan: handover.successor.subject.plan,
     request,
-    undoes: stateSchema,
+    undoes: [stateSchema],
   } as const;
   if (answerTo(e, effect) === undefined) yield* holdRoute(h);
   if (isRunning(e, effect)) yield wait(`the restore of ${file}`, 'it ends by itself');

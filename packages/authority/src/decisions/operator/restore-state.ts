@@ -24,7 +24,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
   const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
-  const effect = { kind: 'verify-backup', restore: tx.id, plan: digest, file, ...undoing(e) } as const;
+  const effect = { kind: 'verify-backup', restore: tx.id, plan: digest, file, ...undoing(e, plan) } as const;
   const backup = yield* attempt(e, effect, verifying);
   const taking = yield* takeToStop(tx, e);
   const restore = intentOf(e, plan, backup, claimedEpoch);
@@ -36,8 +36,15 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   };
 }
 
-/** Where no build of this fleet served before a failed migration, the plan at hand is the one that migrates. */
-const undoing = ({ target: { cut } }: DeployEvidence) => (cut?.plan === null ? { undoes: cut.from } : {});
+/**
+ * Schemas from before a migration, which the plan need not accept. No build starts on them: the target is down, or its
+ * failed candidate goes. The next deployment finds the schema in the rows.
+ */
+function undoing({ target }: DeployEvidence, { transition }: Plan): { readonly undoes?: readonly string[] } {
+  const earlier = [...(target.migrated?.left ?? []), ...(transition?.migrations.flatMap(({ from }) => from) ?? [])];
+  const undoes = [...(target.cut?.plan === null ? [target.cut.from] : []), ...(onDuty(target) === null ? earlier : [])];
+  return undoes.length === 0 ? {} : { undoes };
+}
 
 /** Only a state that this target may own is replaced (I1). Returns the highest epoch that its claim knows. */
 function* checkClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<number> {
@@ -89,7 +96,7 @@ export function* replaceState(
   if (plan === undefined || restore === undefined) throw new Error('a restore stops nothing without its intent');
   const asked = { id: tx.id, file, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
   const request = { ...asked, ...restore };
-  const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request, ...undoing(e) };
+  const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request, ...undoing(e, planOf(e, plan)) };
   if (isRunning(e, effect)) yield wait('the copy of the old state, and its replacement', 'it ends by itself');
   const answered = yield* ask(e, effect);
   const { outcome } = answered;

@@ -117,10 +117,13 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   demote: { asks: { incarnation: IncarnationKey; activation: string }; answers: 'acknowledged' };
   'withdraw-expected': { asks: { incarnation: IncarnationKey }; answers: 'acknowledged' };
-  /** `restore` is the id of the transaction. `undoes`: the schema that the plan's migration started from. */
-  'verify-backup': { asks: { restore: string; plan: Digest; file: string; undoes?: string }; answers: VerifiedBackup };
+  /** `restore` is the id of the transaction. `undoes`: schemas from before migrations, accepted too. */
+  'verify-backup': {
+    asks: { restore: string; plan: Digest; file: string; undoes?: readonly string[] };
+    answers: VerifiedBackup;
+  };
   'replace-state': {
-    asks: { plan: Digest; request: Omit<ReplaceRequest, 'plan'>; undoes?: string };
+    asks: { plan: Digest; request: Omit<ReplaceRequest, 'plan'>; undoes?: readonly string[] };
     answers: Replaced;
   };
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
