@@ -59,12 +59,21 @@ test('a program finds a real Redis, run by the fleet or named by its binding', a
     done(await fleet.idunn('up', 'cache'));
     assert.deepEqual([await visit(ports.counter), await pidOf('counter')], [':2', pid]);
     const removed = await fleet.idunn('remove', 'cache', '--confirm', 'cache');
-    assert.match(removed.out + removed.err, /cache is needed by counter/);
+    assert.match(removed.out + removed.err, /cache is needed by counter for a credential/);
+  });
+
+  await t.test('a new credential names the dependents that keep the old one', async () => {
+    const set = async (value: string) => done(await piped(fleet, value, 'secret', 'set', 'cache', 'password'));
+    assert.doesNotMatch(await set(password), /counter/);
+    assert.match(await set(freshValue()), /Dependents keep the old value.*idunn restart counter\./);
   });
 
   await t.test('down says who needs it, and the status names what is not Ready', async () => {
     assert.match(done(await fleet.idunn('down', 'cache')), /needed by counter/);
     assert.match(done(await fleet.idunn('status')), /needs +redis\/7, bootstrap → cache at \S+ +✖ cache is down/);
+    const { out, err } = await fleet.idunn('up', 'counter');
+    assert.match(out + err, /counter → needs redis\/7 → cache: It was taken down.*idunn up cache counter/s);
+    assert.equal(await pidOf('cache'), undefined);
   });
 
   await t.test('I4: a provider outside the fleet is waited for until its probe passes', async () => {

@@ -3,7 +3,7 @@ import type { SecretChange } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
 import type { SecretParts } from './api/parts.ts';
-import { credentialUser } from './graph/admitted.ts';
+import { credentialUsers } from './graph/admitted.ts';
 import type { Ground } from './ground.ts';
 import { admittedSecrets } from './replicas.ts';
 
@@ -28,14 +28,16 @@ export function secretParts({ secrets, fleet, store }: Ground): SecretParts {
 
   async function answerOf(target: string, changes: readonly SecretChange[]): Promise<SecretChanges> {
     const [bound, used] = [boundFor(target), await usedBy(target)];
-    return {
-      schema: 'idunn.secret-changes/v1',
-      target,
-      changes: changes.map((one) => ({ ...one, bound: isStored(bound, one.name), inUse: isStored(used, one.name) })),
-    };
+    const told = changes.map(async (one) => {
+      const dependents = await credentialUsers(store, target, one.name);
+      const uses = { bound: isStored(bound, one.name), inUse: isStored(used, one.name) };
+      return { ...one, ...uses, ...(dependents.length > 0 && { dependents }) };
+    });
+    return { schema: 'idunn.secret-changes/v1', target, changes: await Promise.all(told) };
   }
 
   return {
+    dependents: (target) => credentialUsers(store, target),
     async list(only) {
       const stored = (await secrets.list(only)).map(({ target, name, version, changedAtMs, changedBy }): Listed => {
         const bound = isStored(boundFor(target), name);
@@ -75,8 +77,8 @@ export function secretParts({ secrets, fleet, store }: Ground): SecretParts {
       if (isStored(await usedBy(target), name)) {
         return refused(refusal('secret-in-use', `${target} could not be restarted without ${name}.`));
       }
-      const dependent = await credentialUser(store, target, name);
-      if (dependent !== null) {
+      const [dependent] = await credentialUsers(store, target, name);
+      if (dependent !== undefined) {
         return refused(refusal('secret-in-use', `${dependent} could not be restarted without ${name} of ${target}.`));
       }
       const removed = await secrets.remove(target, name, by);

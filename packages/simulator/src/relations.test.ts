@@ -40,6 +40,18 @@ test('I7: an incumbent that cannot overlap is not stopped while a required provi
   assert.equal(ended[2], 'dependency-not-ready');
 });
 
+test('a provider is Ready while one of its replicas is', async () => {
+  const scenario = depending('bootstrap', { db: 10, app: 2_000 });
+  const db = { stores: 0, routed: true, provides: true, replicas: 2 } as const;
+  const holds = [{ target: 'db', fromMs: 1_500, untilMs: 200_000, unreadable: false }];
+  const kills = [{ target: 'db', atMs: 1_600 }];
+  const { results } = await run({ ...scenario, shapes: { ...scenario.shapes, db }, holds, kills });
+  assert.deepEqual(
+    results.map((result) => result?.outcome),
+    ['admitted', 'admitted'],
+  );
+});
+
 test('an optional dependency holds nothing up', async () => {
   assert.deepEqual(await ends(depending('optional', { app: 10 })), ['admitted']);
 });

@@ -102,7 +102,7 @@ export function createEngine(
     turned: (target) => {
       jobs.lookAt(actors.get(target));
       moves.turned(actors.get(target));
-      graph.turned(target);
+      graph.turned(targetOf(target));
     },
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
@@ -129,7 +129,7 @@ export function createEngine(
   const replicas = new ReplicaBook(core, { actors, actorOf, submit: (command) => api.submit(command) });
   const jobs = new JobBook(core);
   const batches = new BatchBook(core, (command) => api.submit(command), decideBatch);
-  const graph = new GraphBook(core, actors);
+  const graph = new GraphBook(core, actors, replicas);
   const moves = new MoveBook(core, actorOf);
   const routes = new RouteWatch(core, () => actors.values());
   const sites = new SiteWatch(core);

@@ -8,19 +8,22 @@ import { isAfterBoot, type TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
 import { ExternalProbes } from './external-probes.ts';
+import type { ReplicaBook } from './replicas/replica-book.ts';
 
 /** Reads other targets for the gates of a transaction, and wakes it when one of those changes. */
 export class GraphBook {
   readonly #core: EngineCore;
   readonly #actors: ReadonlyMap<string, TargetActor>;
+  readonly #replicas: ReplicaBook;
   readonly #probes: ExternalProbes;
   readonly #neighbours = new Neighbours();
   #indexing: Promise<void> | null = null;
   /** By target: who has read it, and how it stood then. */
   readonly #watched = new Map<string, { readonly mark: string; readonly readers: Set<string> }>();
 
-  constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>) {
+  constructor(core: EngineCore, actors: ReadonlyMap<string, TargetActor>, replicas: ReplicaBook) {
     this.#core = core;
+    this.#replicas = replicas;
     this.#actors = actors;
     this.#probes = new ExternalProbes(core.ports);
   }
@@ -71,12 +74,16 @@ export class GraphBook {
   }
 
   #whyNotServing(target: string): string | null {
-    const actor = this.#actors.get(target);
-    const record = actor?.record?.value;
-    if (actor === undefined || record === undefined || onDuty(record) === null) {
+    const record = this.#actors.get(target)?.record?.value;
+    if (record === undefined || onDuty(record) === null) {
       return record?.down !== undefined && record.queue.length === 0 ? 'is down' : 'is not admitted';
     }
-    const replica = actor.standing;
+    // The route passes a dead replica over, so one that is Ready is enough.
+    const whys = this.#replicas.actorsOf(target).map((actor) => this.#whyNotStanding(target, actor));
+    return whys.includes(null) ? null : (whys[0] ?? 'is not admitted');
+  }
+
+  #whyNotStanding(target: string, { standing: replica }: TargetActor): string | null {
     if (replica === null) return 'has no admitted process that serves';
     const word = this.#core.ports.observerFor(target).read(replica.incarnation);
     if (word.kind === 'unknown') return `is not known to be Ready: ${word.because}`;

@@ -142,8 +142,9 @@ function healthOf({ health }: PlanAnswer): string {
   );
 }
 
-const rehearsalOf = ({ timeoutMs, copyLimitBytes }: NonNullable<PlanAnswer['rehearsal']>): string =>
-  `on a copy of the state of at most ${bytes(copyLimitBytes)}, healthy within ${duration(timeoutMs)}`;
+const rehearsalOf = ({ timeoutMs, copyLimitBytes, network }: NonNullable<PlanAnswer['rehearsal']>): string =>
+  `on a copy of the state of at most ${bytes(copyLimitBytes)}, healthy within ${duration(timeoutMs)}` +
+  (network ? ', with the network' : '');
 
 function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
   const { id, args, schedule, overlap, timeoutMs } = job;

@@ -40,7 +40,14 @@ export function renderSecrets({ secrets }: SecretList, style: Style): string[] {
 }
 
 export const renderChanges = ({ target, changes }: SecretChanges): string[] =>
-  changes.map(({ name, change, version }) => `${name} of ${target}: ${change} (version ${version})`);
+  changes.flatMap(({ name, change, version, dependents }) => [
+    `${name} of ${target}: ${change} (version ${version})`,
+    ...(dependents === undefined || change === 'unchanged'
+      ? []
+      : [
+          `Dependents keep the old value. Once ${target} accepts the new one, run idunn restart ${dependents.join(' ')}.`,
+        ]),
+  ]);
 
 /** What is left to do before a program has the new values. */
 export function nextSteps({ target, changes }: SecretChanges): string[] {

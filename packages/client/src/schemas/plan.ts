@@ -297,7 +297,9 @@ export const plan = z.object({
     }),
   ),
   /** Only of a gated start: the trial on a copy of the state before the fence. */
-  rehearsal: z.object({ timeoutMs: z.number(), copyLimitBytes: z.number() }).nullable(),
+  rehearsal: z
+    .object({ timeoutMs: z.number(), copyLimitBytes: z.number(), network: z.exactOptional(z.literal(true)) })
+    .nullable(),
   route: z
     .object({
       name: z.string(),

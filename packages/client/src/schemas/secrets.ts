@@ -54,6 +54,8 @@ export const secretChanges = z.object({
       bound: z.boolean(),
       /** The admitted release reads it when it starts. */
       inUse: z.boolean(),
+      /** The admitted targets that get it as a credential. Absent: none. */
+      dependents: z.exactOptional(z.array(z.string())),
     }),
   ),
 });

@@ -14,7 +14,7 @@ const observerNeeded = (): Outcome<never> =>
 
 /** Whether a command may go to the engine. `known` says whether the fleet has its target. */
 export async function checkCommand(
-  { ending, adoptions }: Pick<ApiParts, 'ending' | 'adoptions'>,
+  { ending, adoptions, secrets }: Pick<ApiParts, 'ending' | 'adoptions' | 'secrets'>,
   command: Command | Withdrawal,
   known: Outcome<'known'>,
 ): Promise<Outcome<unknown>> {
@@ -25,7 +25,13 @@ export async function checkCommand(
   if (command.target === OBSERVER_TARGET) return observerNeeded();
   // The engine answers a repeat, also when nothing is left of the target (I12).
   if (command.kind === 'remove' && (await ending.isRepeat(command.operationId))) return ok('repeat');
-  return known.ok && command.kind === 'remove' ? ending.removal(command) : known;
+  if (!known.ok || command.kind !== 'remove') return known;
+  // I9: a removal deletes the target's secrets, and even an optional dependent cannot restart without its credential.
+  const dependents = (await secrets.dependents?.(command.target)) ?? [];
+  if (dependents.length === 0) return ending.removal(command);
+  const reason = `${command.target} is needed by ${dependents.join(', ')} for a credential.`;
+  const remedy = 'Take those down first, or deploy them without the dependency.';
+  return refused(refusal('provider-in-use', reason, { remedy }));
 }
 
 /** `GET /v1/targets/:target/removal` and `POST /v1/fleet/end`. */

@@ -80,6 +80,8 @@ export interface BackupParts {
 }
 
 export interface SecretParts {
+  /** The admitted targets that start with a stored secret of this one. */
+  dependents?(target: string): Promise<readonly string[]>;
   list(target: string | undefined): Promise<SecretList>;
   set(target: string, request: SetSecretsRequest, by: Requester): Promise<Outcome<SecretChanges>>;
   remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChanges>>;

@@ -1,6 +1,6 @@
 import { isFurther } from '@idunn/authority';
 import { nodeOf } from '@idunn/release';
-import { listRecords, type RecordReader, readServicePlan } from '../records.ts';
+import { listRecords, type RecordReader, readRecord, readServicePlan } from '../records.ts';
 import { admittedSecrets } from '../replicas.ts';
 
 export type PlannedNode = ReturnType<typeof nodeOf>;
@@ -16,8 +16,7 @@ export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<st
     if (isFurther(record.target)) continue;
     const digest = (record.stranded ?? record.admitted)?.plan;
     const node = digest === undefined ? null : (known?.get(digest) ?? (await nodeAt(store, digest)));
-    // A further replica has a record under a name of its own.
-    if (digest !== undefined && node?.target === record.target) nodes.set(digest, node);
+    if (digest !== undefined && node !== null) nodes.set(digest, node);
   }
   lastRead.set(store, nodes);
   return new Map([...nodes.values()].map((node) => [node.target, node]));
@@ -28,12 +27,20 @@ export async function nodeAt(store: RecordReader, digest: string): Promise<Plann
   return plan === null ? null : nodeOf(plan);
 }
 
-/** An admitted dependent that starts with a stored secret of this provider; `null` if there is none. */
-export async function credentialUser(store: RecordReader, provider: string, name: string): Promise<string | null> {
+/** Whether an operator took the target down, and nobody has asked for it since. */
+export async function isDown(store: RecordReader, target: string): Promise<boolean> {
+  const record = await readRecord(store, 'target', target);
+  return record?.down !== undefined && record.queue.length === 0;
+}
+
+/** The admitted dependents that start with this stored secret of the provider; without a name, with any. */
+export async function credentialUsers(store: RecordReader, provider: string, name?: string): Promise<string[]> {
+  const users: string[] = [];
   for (const { target, dependencies } of (await admittedNodes(store)).values()) {
     if (!dependencies.some((one) => one.provider === provider)) continue;
     const secrets = await admittedSecrets(store, target);
-    if (secrets.some((one) => 'storedFor' in one && one.storedFor === provider && one.storedAs === name)) return target;
+    const names = secrets.flatMap((one) => ('storedFor' in one && one.storedFor === provider ? [one.storedAs] : []));
+    if (name === undefined ? names.length > 0 : names.includes(name)) users.push(target);
   }
-  return null;
+  return users;
 }

@@ -21,7 +21,7 @@ async function fetched(bindings: Readonly<Record<string, Partial<Binding>>>): Pr
   const targets = Object.keys(bindings);
   const asked = targets.map((target) => ({ target, ref: null }));
   const declare = declarations(fleet as unknown as Fleet, release as ReleasePort, asked, new AbortController().signal);
-  assert.ok((await resolveWith(declare, targets, new Map())).ok);
+  assert.ok((await resolveWith(declare, targets, new Map(), async () => false)).ok);
   return read;
 }
 

@@ -1,9 +1,9 @@
 import type { GraphPort } from '@idunn/authority';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type GraphNode, orderAdmitted, type ResolvedOrder, resolveGraph } from '@idunn/readiness';
 import { atOnce, type Declaration, type Fleet, type ReleasePort } from '@idunn/release';
 import type { Ground } from '../ground.ts';
-import { admittedNodes } from './admitted.ts';
+import { admittedNodes, isDown } from './admitted.ts';
 
 /** Sources that are fetched at once. */
 const FETCHES_AT_ONCE = 4;
@@ -37,11 +37,19 @@ export async function resolveWith(
   declare: Declare,
   asked: readonly string[],
   admitted: ReadonlyMap<string, GraphNode>,
+  isDown: (target: string) => Promise<boolean>,
 ): Promise<Outcome<ResolvedOrder>> {
   await atOnce(FETCHES_AT_ONCE, asked, async (target) => void (await declare(target)));
   const resolving = resolveGraph(asked, admitted);
   let step = resolving.next();
-  while (step.done !== true) step = resolving.next(await declare(step.value));
+  while (step.done !== true) {
+    const target = step.value;
+    // Somebody may be at work on its state, so only a command that names it ends a `down`.
+    const staysDown = !asked.includes(target) && (await isDown(target));
+    const remedy = `Name it too, as in idunn up ${[target, ...asked].slice(0, 2).join(' ')}.`;
+    const down = refusal('dependency-not-ready', 'It was taken down, and stays down until it is named.', { remedy });
+    step = resolving.next(staysDown ? refused(down) : await declare(target));
+  }
   return step.value;
 }
 
@@ -52,7 +60,7 @@ export function createGraph({ fleet, store }: Pick<Ground, 'fleet' | 'store'>, r
     async orderUp(asked, signal) {
       const declare = declarations((await fleet.read()).fleet, release, asked, signal);
       const targets = asked.map(({ target }) => target);
-      return resolveWith(declare, targets, await admittedNodes(store));
+      return resolveWith(declare, targets, await admittedNodes(store), (target) => isDown(store, target));
     },
     orderAdmitted: async (targets) => orderAdmitted(targets, await admittedNodes(store)),
   };

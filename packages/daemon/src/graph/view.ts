@@ -5,7 +5,7 @@ import { bindProvider } from '@idunn/readiness';
 import type { PlannedDependency, ReleasePort } from '@idunn/release';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import { readRecord } from '../records.ts';
-import { admittedNodes, nodeAt, type PlannedNode } from './admitted.ts';
+import { admittedNodes, isDown, nodeAt, type PlannedNode } from './admitted.ts';
 import { declarations, resolveWith } from './graph.ts';
 
 const isServed = ({ directory, linked, served }: StaticView): boolean =>
@@ -118,6 +118,7 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
         declare,
         lacking.map(({ target }) => target),
         admitted,
+        (target) => isDown(store, target),
       );
       return ok({
         schema: 'idunn.graph/v1',

@@ -54,8 +54,8 @@ export async function specOf(
     ...stores.value,
     ...contract.mounts.map((mount) => ({ ...mount, writable: mount.writable && copy === null })),
   ];
-  const network = copy === null ? contract.network : 'none';
-  const granted = confined({ network, mounts, devices: contract.devices, limits: request.launch.limits });
+  const { network, devices } = contract;
+  const granted = confined({ network, mounts, devices, limits: request.launch.limits });
   const scratch = [...SCRATCH, ...contract.scratch].filter((path) => !mounts.some((one) => one.destination === path));
   const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));
   // The image's variables are the program's. The launcher must not act on such as LD_PRELOAD and NODE_OPTIONS.

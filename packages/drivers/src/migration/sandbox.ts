@@ -1,5 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { READ_ONLY_MACHINE } from '../process/rehearsal/sandbox.ts';
 
 /** What a migration sees. All paths are absolute. */
 export interface MigrationSight {
@@ -34,7 +35,7 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
   ];
   return [
     [bubblewrap, '--unshare-net', '--unshare-pid', '--unshare-ipc', '--die-with-parent'],
-    ['--ro-bind', '/', '/', '--dev', '/dev', '--proc', '/proc'],
+    READ_ONLY_MACHINE,
     // The deeper mount wins, and of two at one path the later.
     ...mounts.toSorted(([a], [b]) => a.length - b.length).map(([, words]) => words),
     ['--chdir', view.cwd, '--'],

@@ -41,7 +41,7 @@ export interface ImagePrograms<Contract extends ManagerContract> {
   readonly inside: { readonly node: readonly [string, ...string[]]; readonly log: string };
   /** The image's own words and environment under those of the request, and the digest of what they were read from. */
   program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: { image: Digest } }>>;
-  /** Runs it to its end without a network, with `copy` in the place of the state. The caller removes the name. */
+  /** Runs it to its end, with `copy` in the place of the state. The caller removes the name. */
   rehearse(start: ManagedStart<Contract>, copy: string, signal: AbortSignal): Promise<Outcome<unknown>>;
 }
 

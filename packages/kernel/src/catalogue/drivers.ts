@@ -70,7 +70,9 @@ export const driversErrors = entries({
   },
   'rehearsal-failed': {
     reason: 'The program did not become healthy on a copy of its state; the incumbent was not touched.',
-    remedy: 'Read the last probe and the last lines of its log, correct the program, and run idunn up again.',
+    remedy:
+      'Read the last probe and the last lines of its log, correct the program, and run idunn up again. ' +
+      'If it needs a provider to start, set network = true under [rehearsal] in the binding.',
     blame: 'user',
     retry: 'final',
   },

@@ -246,6 +246,7 @@ const companion = z.strictObject({ on_exit: z.enum(['restart-process', 'restart-
 const rehearsal = z.strictObject({
   timeout_ms: durationMs(HOUR_MS).default(30_000),
   copy_limit_bytes: positive(Number.MAX_SAFE_INTEGER).default(1_024 * MEBIBYTE),
+  network: z.boolean().optional(),
 });
 
 const retention = z.strictObject({

@@ -338,6 +338,8 @@ export interface RehearsalContract {
   readonly timeoutMs: number;
   /** A larger state is not copied, and the deployment is refused before its fence. */
   readonly copyLimitBytes: number;
+  /** The program keeps its network, and so reaches its real providers. Absent: it has none. */
+  readonly network?: true;
 }
 
 /**

@@ -226,7 +226,8 @@ const compileSteward = ({ steward }: Binding): Steward | null =>
   steward === undefined ? null : { user: steward.user, store: steward.store };
 
 function compileRehearsal({ rehearsal }: Binding): RehearsalContract {
-  return { timeoutMs: rehearsal.timeout_ms, copyLimitBytes: rehearsal.copy_limit_bytes };
+  const { timeout_ms: timeoutMs, copy_limit_bytes: copyLimitBytes, network } = rehearsal;
+  return { timeoutMs, copyLimitBytes, ...(network === true && { network }) };
 }
 
 function compileRollout({ rollout: { strategy, reason } }: Binding): RolloutContract {

@@ -3,20 +3,31 @@ import { test } from 'node:test';
 import type { Outcome } from '@idunn/kernel';
 import { faultsOf } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
-import { binding, change, docsExample, factsFor, fleetOf, hostFacts, recipe, refusalOf } from '../testing/documents.ts';
+import {
+  binding,
+  change,
+  docsExample,
+  factsFor,
+  fleetOf,
+  hostFacts,
+  recipe,
+  refusalOf,
+  valueOf,
+} from '../testing/documents.ts';
 import { compilePlan } from './compile.ts';
 import type { HostFacts } from './host-facts.ts';
 import { namesPath } from './way-to-state.ts';
+import { withdrawnGrants } from './withdrawn-grants.ts';
 
 /** The documented service as a program that knows nothing of Idunn, told so where its state is. */
-function planned(url: string, unconfined: HostFacts['unconfined'], arg = ''): Outcome<Plan> {
+function planned(url: string, unconfined: HostFacts['unconfined'], arg = '', more = ''): Outcome<Plan> {
   const attended = change(
     docsExample('recipe'),
     'kind = "idunn"\npath = "/version"\nfreshness_ms = 300_000',
     'kind = "http"\npath = "/"',
   );
   const asked = recipe(change(attended, 'args = [', `args = [${arg}`));
-  const bound = binding(docsExample('binding').replace(/(LOG_LEVEL = ).*/, `$1"${url}"`));
+  const bound = binding(docsExample('binding').replace(/(LOG_LEVEL = ).*/, `$1"${url}"`) + more);
   const inputs = { fleet: fleetOf(bound), machine: 'local', binding: bound, recipe: asked, facts: factsFor(asked) };
   return compilePlan({ ...inputs, hostFacts: hostFacts(unconfined === undefined ? {} : { unconfined }) });
 }
@@ -53,4 +64,12 @@ test('a path is found within any text that holds it, and not in one that only be
   for (const text of ['', 'data', '/data-old', '/data.db', '/srv/data', '/database']) {
     assert.ok(!namesPath(text, '/data'), text);
   }
+});
+
+test('I11: a rehearsal has the network only while the binding grants it', () => {
+  const plan = valueOf(planned('info', null, '', '\n[rehearsal]\nnetwork = true\n'));
+  assert.deepEqual([plan.rehearsal?.network, valueOf(planned('info', null)).rehearsal?.network], [true, undefined]);
+  const today = binding(docsExample('binding'));
+  const withdrawn = withdrawnGrants(plan, fleetOf(today), today, hostFacts()).map(({ field }) => field);
+  assert.deepEqual(withdrawn, ['rehearsal.network']);
 });

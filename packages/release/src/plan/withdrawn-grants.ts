@@ -77,6 +77,7 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
         `reads it from ${sourceIn(secret)}`,
       ],
     ),
+    [['rehearsal', 'network'], binding.rehearsal.network === true || !plan.rehearsal?.network, 'is rehearsed with it'],
     ...capabilities.map(({ name }): Grant => [['capabilities'], binding.capabilities.includes(name), `offers ${name}`]),
     [
       ['workload', 'driver'],

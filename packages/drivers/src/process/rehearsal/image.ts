@@ -20,13 +20,14 @@ interface ImageRehearsalSite {
   readonly options: ProcessDriverOptions;
   readonly logs: LogKeeper;
   readonly signal: AbortSignal;
+  readonly network: boolean;
 }
 
 /** Runs the rehearser in a container of the image, and answers the file of its verdict. */
 export async function rehearseImage(
   request: StartRequest,
   looking: StagedRehearsal['looking'],
-  { place, options, logs, signal }: ImageRehearsalSite,
+  { place, options, logs, signal, network }: ImageRehearsalSite,
 ): Promise<Outcome<string>> {
   const { files } = place;
   const contract = request.launch.manager;
@@ -46,7 +47,8 @@ export async function rehearseImage(
   if (!launcher.ok) return launcher;
   const { read, write } = pathsOf(request, words, launcher.value.words, files, options);
   const paths = { read: [...read, withImports(packageOf(rehearser.at(-1) ?? ''))], write };
-  const start = { name: place.id, contract, request, words: launcher.value.words, runs, paths };
+  const confined = network ? contract : { ...contract, network: 'none' };
+  const start = { name: place.id, contract: confined, request, words: launcher.value.words, runs, paths };
   await writeDurably(place.contract, JSON.stringify(contract), 0o600);
   const overdue = AbortSignal.timeout(looking.timeoutMs + CONTAINER_MS);
   logs.keep(place.log, request.logLimits);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -18,7 +18,7 @@ import { test } from 'node:test';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { codeOf } from '../testing/bench.ts';
-import { createSandboxFinder } from './sandbox.ts';
+import { createSandboxFinder, READ_ONLY_MACHINE } from './sandbox.ts';
 import { attended, http, RehearsalBench } from './testing/rehearsal-bench.ts';
 
 interface Shown {
@@ -97,7 +97,7 @@ test('F15: what a rehearsed program leaves behind is ended with it', async (t) =
   assert.deepEqual(await bench.leftovers(), []);
 });
 
-test('I7: a rehearsed program reaches no network and no file but its own', async (t) => {
+test('I7: a rehearsed program reaches no file but its own, and the network only if that is granted', async (t) => {
   const bench = new RehearsalBench(t);
   const server = createServer((socket) => socket.end()).listen(0, '127.0.0.1');
   t.after(() => server.close());
@@ -110,6 +110,17 @@ test('I7: a rehearsed program reaches no network and no file but its own', async
   // Where no sandbox can be made the same program does reach out, which the docs say.
   const sandbox = await createSandboxFinder(() => findBubblewrap())();
   assert.equal(codeOf(answer), sandbox.ok ? 'ok' : 'rehearsal-failed');
+  const granted = await bench.rehearse(await bench.program('reaching', { args }), http('/', 'the network'), {
+    rehearsal: { timeoutMs: 10_000, copyLimitBytes: 1e9, network: true },
+  });
+  assert.equal(codeOf(granted), 'ok');
+});
+
+test('every user can make shared memory in the sandbox, as PostgreSQL does', async (t) => {
+  const sandbox = await createSandboxFinder(() => findBubblewrap())();
+  if (!sandbox.ok) return t.skip(sandbox.refusal.reason);
+  const words = [...READ_ONLY_MACHINE, 'stat', '--format=%a', '/dev/shm'];
+  assert.equal(execFileSync(sandbox.value, words, { encoding: 'utf8' }), '1777\n');
 });
 
 test('I7: without a sandbox a program is tried only when all that it is given leads to the copy', async (t) => {

@@ -142,7 +142,8 @@ export class Rehearsals {
     if (!start.ok) return start;
     if (launch.launch.program.kind === 'image') {
       const { rehearseImage } = await import('./image.ts');
-      const ended = await rehearseImage(start.value, staged.value.looking, { place, options, logs: this.logs, signal });
+      const site = { place, options, logs: this.logs, signal, network: request.rehearsal.network === true };
+      const ended = await rehearseImage(start.value, staged.value.looking, site);
       if (signal.aborted) return failed(request, WITHDRAWN);
       return ended.ok ? this.#verdict(request, { ...place, result: ended.value }) : ended;
     }

@@ -6,6 +6,9 @@ import { whyUnable } from '../../bubblewrap/unable.ts';
 /** How long a trial of the sandbox may take, in milliseconds. */
 const TRIAL_MS = 10_000;
 
+/** Bubblewrap's `/dev/shm` is its caller's alone, and under a root daemon the program has another user. */
+export const READ_ONLY_MACHINE = '--ro-bind / / --dev /dev --chmod 1777 /dev/shm --proc /proc'.split(' ');
+
 /** What a rehearsal sees under its own names. */
 export interface SandboxView {
   /** Shown in the place of the living state, which nobody inside can reach. */
@@ -15,6 +18,8 @@ export interface SandboxView {
   /** Where the rehearser writes what came of it. */
   readonly ownDirectory: string;
   readonly cwd: string;
+  /** It keeps the machine's network. */
+  readonly network?: boolean;
 }
 
 /**
@@ -23,8 +28,8 @@ export interface SandboxView {
  */
 export const sandboxWords = (bubblewrap: string, view: SandboxView): readonly string[] =>
   [
-    [bubblewrap, '--unshare-net', '--unshare-pid', '--unshare-ipc', '--die-with-parent'],
-    ['--ro-bind', '/', '/', '--dev', '/dev', '--proc', '/proc'],
+    [bubblewrap, ...(view.network ? [] : ['--unshare-net']), '--unshare-pid', '--unshare-ipc', '--die-with-parent'],
+    READ_ONLY_MACHINE,
     ['--bind-try', '/tmp', '/tmp', '--bind-try', '/var/tmp', '/var/tmp'],
     ['--bind', view.activationDirectory, view.activationDirectory],
     ['--bind', view.ownDirectory, view.ownDirectory],

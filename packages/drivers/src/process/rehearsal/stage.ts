@@ -118,6 +118,7 @@ async function dressed({ request, place, sandbox, rehearser }: Staging, orders: 
     activationDirectory: files.directory,
     ownDirectory: files.own,
     cwd,
+    network: request.rehearsal.network === true,
   };
   const around = sandbox === null ? [] : sandboxWords(sandbox, view);
   const [program, ...args] = [...around, ...rehearser, ordersFile];
