@@ -44,9 +44,7 @@ export const renderChanges = ({ target, changes }: SecretChanges): string[] =>
     `${name} of ${target}: ${change} (version ${version})`,
     ...(dependents === undefined || change === 'unchanged'
       ? []
-      : [
-          `Dependents keep the old value. Once ${target} accepts the new one, run idunn restart ${dependents.join(' ')}.`,
-        ]),
+      : [`Dependents keep the old value. Once ${target} has the new one, run idunn restart ${dependents.join(' ')}.`]),
   ]);
 
 /** What is left to do before a program has the new values. */

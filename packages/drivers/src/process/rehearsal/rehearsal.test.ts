@@ -21,6 +21,8 @@ import { codeOf } from '../testing/bench.ts';
 import { createSandboxFinder, READ_ONLY_MACHINE } from './sandbox.ts';
 import { attended, http, RehearsalBench } from './testing/rehearsal-bench.ts';
 
+const SANDBOX = await createSandboxFinder(() => findBubblewrap())();
+
 interface Shown {
   readonly probe?: { readonly said: string; readonly status: number | null; readonly body: string | null };
   readonly lastLines?: readonly string[];
@@ -108,19 +110,17 @@ test('I7: a rehearsed program reaches no file but its own, and the network only 
     rehearsal: { timeoutMs: 3_000, copyLimitBytes: 1e9 },
   });
   // Where no sandbox can be made the same program does reach out, which the docs say.
-  const sandbox = await createSandboxFinder(() => findBubblewrap())();
-  assert.equal(codeOf(answer), sandbox.ok ? 'ok' : 'rehearsal-failed');
+  assert.equal(codeOf(answer), SANDBOX.ok ? 'ok' : 'rehearsal-failed');
   const granted = await bench.rehearse(await bench.program('reaching', { args }), http('/', 'the network'), {
     rehearsal: { timeoutMs: 10_000, copyLimitBytes: 1e9, network: true },
   });
   assert.equal(codeOf(granted), 'ok');
 });
 
-test('every user can make shared memory in the sandbox, as PostgreSQL does', async (t) => {
-  const sandbox = await createSandboxFinder(() => findBubblewrap())();
-  if (!sandbox.ok) return t.skip(sandbox.refusal.reason);
+test('every user can make shared memory in the sandbox, as PostgreSQL does', { skip: !SANDBOX.ok }, () => {
+  assert.ok(SANDBOX.ok);
   const words = [...READ_ONLY_MACHINE, 'stat', '--format=%a', '/dev/shm'];
-  assert.equal(execFileSync(sandbox.value, words, { encoding: 'utf8' }), '1777\n');
+  assert.equal(execFileSync(SANDBOX.value, words, { encoding: 'utf8' }), '1777\n');
 });
 
 test('I7: without a sandbox a program is tried only when all that it is given leads to the copy', async (t) => {
