@@ -5,7 +5,7 @@ import { batchAnswer, outcomeLine } from '@idunn/client/schemas';
 import { batchReporter } from './render/batch-reporter.ts';
 import { widthOf } from './render/table.ts';
 import { run } from './run.ts';
-import { RECEIPT, refuseWith, stage, stream } from './testing/stage.ts';
+import { type CannedAnswers, RECEIPT, refuseWith, stage, stream } from './testing/stage.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const ID = 'batch:0123456789abcdef';
@@ -59,7 +59,7 @@ const ABORTED = {
   requests: { held: 0, failed: 0, longestHoldMs: 0 },
   refusal: why('step-failed'),
 };
-const FAILING = {
+const FAILING: CannedAnswers = {
   'GET /v1/fleet': FLEET,
   'POST /v1/batches': batch('running', one('db'), one('web', { after: ['db'] })),
   [`GET /v1/batches/${encodeURIComponent(ID)}?after=1`]: batch(
@@ -142,6 +142,20 @@ test('a follower that has lost the events takes the outcome from the batch', asy
   });
   assert.equal(await run(environment(['up', 'profile:all', '--json'])), 5);
   assert.deepEqual(outcomesIn(out), ['db aborted', 'web skipped']);
+});
+
+test('a daemon that was away is asked without waiting for a change', async (t) => {
+  const path = `GET /v1/batches/${encodeURIComponent(ID)}`;
+  const { environment } = await stage(t, {
+    ...FAILING,
+    [`${path}?after=1`]: refuseWith(why('daemon-unreachable')),
+    [path]: FAILING[`${path}?after=1`],
+  });
+  const after = (delayMs: number, fire: () => void) => {
+    const timer = setTimeout(fire, delayMs / 20);
+    return () => clearTimeout(timer);
+  };
+  assert.equal(await run(environment(['up', 'profile:all', '--json'], { after })), 5);
 });
 
 test('options that do not go together are usage errors', async (t) => {

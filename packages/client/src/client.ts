@@ -91,7 +91,7 @@ export interface Client {
   submitBatch(request: BatchRequest): Promise<Answer<BatchAnswer>>;
   planBatch(request: BatchPlanRequest): Promise<Answer<BatchPlan>>;
   /** With `wait`, the answer is held back for a while if the batch still has the version `after`. */
-  batch(id: string, wait?: { after: number; signal: AbortSignal }): Promise<Answer<BatchAnswer>>;
+  batch(id: string, wait?: { after?: number; signal: AbortSignal }): Promise<Answer<BatchAnswer>>;
   cancelBatch(id: string, reason?: string): Promise<Answer<BatchAnswer>>;
   transaction(id: string): Promise<Answer<TransactionAnswer>>;
   history(options: { subject?: string; limit?: number; before?: number }): Promise<Answer<History>>;

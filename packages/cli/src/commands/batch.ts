@@ -136,7 +136,9 @@ export async function planBatch(
     if (!ref.ok) return refuse(environment, context.json, ref.refusal);
     targets.push({ target, ref: ref.value });
   }
-  return show(context, context.client.planBatch({ targets }), (plan) => renderBatchPlan(plan, context.style));
+  const plan = await context.client.planBatch({ targets });
+  if (!plan.ok) return refuse(environment, context.json, ofOlderDaemon(plan.refusal));
+  return show(context, Promise.resolve(plan), (found) => renderBatchPlan(found, context.style));
 }
 
 /** `idunn status BATCH`, with `--watch` to its end, and `idunn cancel BATCH`. */

@@ -35,7 +35,9 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
   try {
     await show(batch);
     while (batch.state !== 'ended' && !stop.signal.aborted) {
-      const next = await client.batch(batch.id, { after: batch.version, signal: stop.signal });
+      // A daemon that is back shall say so at once.
+      const waiting = endGiveUp === null && { after: batch.version };
+      const next = await client.batch(batch.id, { ...waiting, signal: stop.signal });
       if (stop.signal.aborted) break;
       reporter.lost(next.ok ? null : next.refusal);
       if (next.ok) {
