@@ -15,6 +15,7 @@ test('only what Idunn made is deleted from its directories, and the rest is name
     await mkdir(dirname(join(top, file)), { recursive: true });
     await writeFile(join(top, file), 'x');
   }
+  await mkdir(join(top, 'state/migrations/runs'), { recursive: true });
   await symlink(join(top, 'elsewhere'), join(top, release, 'link'));
   await chmod(join(top, release), 0o555);
   const at = (path: string): string => join(top, path);

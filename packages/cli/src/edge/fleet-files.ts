@@ -39,6 +39,9 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
   }
   // Each removed site has taken its own directory along; another fleet's may still be there.
   await rmdir(join(directories.releases, 'sites')).catch(() => undefined);
+  // An application may keep files under this name too.
+  for (const name of ['migrations/runs', 'migrations'])
+    await rmdir(join(directories.state, name)).catch(() => undefined);
   const left: string[] = [];
   // The longest first, because one may lie in another.
   for (const directory of [...new Set(Object.values(directories))].toSorted((a, b) => b.length - a.length)) {
