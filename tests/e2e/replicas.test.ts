@@ -51,6 +51,14 @@ test('replicas behind one route', async (t) => {
     endpoint: `from_port = ${port + 1}\nto_port = ${port + 6}`,
   });
   let daemon = await fleet.daemon();
+  const replaceDaemon = async (): Promise<void> => {
+    process.kill(daemon, 'SIGKILL');
+    await until(
+      () => lives(daemon),
+      (is) => !is,
+    );
+    daemon = await fleet.daemon();
+  };
   const run = async (...words: string[]): Promise<Outcome> =>
     JSON.parse((await fleet.idunn(...words, '--json')).out.trimEnd().split('\n').at(-1) ?? '') as Outcome;
   const look = async () => {
@@ -95,12 +103,7 @@ test('replicas behind one route', async (t) => {
     await fleet.commit({ 'web/server.mjs': server('two') });
     const rolled = run('up', 'web');
     await until(look, ({ transaction }) => transaction?.phase === 'scaling');
-    process.kill(daemon, 'SIGKILL');
-    await until(
-      () => lives(daemon),
-      (is) => !is,
-    );
-    daemon = await fleet.daemon();
+    await replaceDaemon();
     assert.equal((await rolled).outcome, 'admitted');
     assert.deepEqual(before.filter(lives), []);
     await served('two', await pids(3));
@@ -117,10 +120,11 @@ test('replicas behind one route', async (t) => {
     await served('two', after);
   });
 
-  await t.test('a degraded replica gets no requests until it is well again', async () => {
+  await t.test('a degraded replica gets no requests until it is well again, though no daemon saw it turn', async () => {
     const all = await pids(3);
     const [sick = assert.fail(), ...well] = all;
     process.kill(sick, 'SIGUSR2');
+    await replaceDaemon();
     await until(
       () => clients.answers.slice(-30),
       (last) => !last.includes(`two ${sick}`),

@@ -79,3 +79,14 @@ test('never-run, down, deploying and waiting are words of their own', () => {
   assert.equal(targetHealthOf({ ...nothing, transaction }), 'deploying');
   assert.equal(targetHealthOf({ ...nothing, transaction: { ...transaction, waitingOn } }), 'waiting');
 });
+
+test('a route with a member that is none of the replicas is not healthy', () => {
+  const { admitted, continuity } = running;
+  const each = [1, 2].map((replica) => ({ replica, state: 'serving' as const, admitted, phase: null, continuity }));
+  const healthWith = (length: number) => {
+    const members = Array.from({ length }, () => ({ incarnation, backend: '127.0.0.1:21000' }));
+    const route = { endpoint: '127.0.0.1:80', members, certificates: [] };
+    return targetHealthOf({ ...running, replicas: { wanted: 2, bound: 2, each }, route });
+  };
+  assert.deepEqual([healthWith(2), healthWith(3)], ['healthy', 'degraded']);
+});

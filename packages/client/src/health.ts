@@ -12,7 +12,9 @@ export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>
   if (serving.length === 0) return health === 'healthy' ? 'unhealthy' : health;
   const isPartial = serving.some((one) => one.admitted?.companions?.some(({ state }) => state !== 'running'));
   const disagrees = target.incarnations.some(({ disagreements }) => disagreements.length > 0);
-  return isWhole && !isPartial && !disagrees ? health : 'degraded';
+  // As after a restore of records from before it was started.
+  const hasStranger = (target.route?.members.length ?? 0) > replicas.wanted;
+  return isWhole && !isPartial && !disagrees && !hasStranger ? health : 'degraded';
 }
 
 function healthOfFirst(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {

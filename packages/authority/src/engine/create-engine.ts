@@ -32,6 +32,7 @@ import { MoveBook } from './move-book.ts';
 import { troubleReporter } from './region-troubles.ts';
 import { ReplicaBook } from './replicas/replica-book.ts';
 import { underTarget, withReplicas } from './replicas/replica-views.ts';
+import { Shunning } from './replicas/shunning.ts';
 import { RouteWatch } from './route-watch.ts';
 import { isoAt, transactionView } from './show.ts';
 import { SiteWatch } from './site-watch.ts';
@@ -103,6 +104,8 @@ export function createEngine(
       jobs.lookAt(actors.get(target));
       moves.turned(actors.get(target));
       graph.turned(targetOf(target));
+      // The observer's word may have come before the records were read.
+      shunning.look(targetOf(target));
     },
     concluded: (target) => {
       if (!isRecorded(target)) core.incidents.forget(target);
@@ -144,7 +147,8 @@ export function createEngine(
       moves.changed(actor.target);
     }
   });
-  const subscriptions = new Subscriptions(core, { actors, replicas, routes, verdicts });
+  const shunning = new Shunning(core, (target) => replicas.actorsOf(target));
+  const subscriptions = new Subscriptions(core, { actors, replicas, routes, shunning, verdicts });
 
   /** The actor of a removed target stays idle, ready for the next deployment under its name. */
   const isRecorded = (target: string): boolean => (actors.get(target)?.record ?? null) !== null;

@@ -4,7 +4,7 @@ import type { RouteEvent } from '../ports/route-port.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
 import type { ReplicaBook } from './replicas/replica-book.ts';
-import { Shunning } from './replicas/shunning.ts';
+import type { Shunning } from './replicas/shunning.ts';
 import type { RouteWatch } from './route-watch.ts';
 import type { VerdictWatch } from './verdict-watch.ts';
 
@@ -12,6 +12,7 @@ interface Audience {
   readonly actors: ReadonlyMap<string, TargetActor>;
   readonly replicas: ReplicaBook;
   readonly routes: RouteWatch;
+  readonly shunning: Shunning;
   readonly verdicts: VerdictWatch;
 }
 
@@ -23,12 +24,10 @@ export class Subscriptions {
   readonly #observers = new Set<ObserverPort>();
   readonly #core: EngineCore;
   readonly #to: Audience;
-  readonly #shunning: Shunning;
 
   constructor(core: EngineCore, to: Audience) {
     this.#core = core;
     this.#to = to;
-    this.#shunning = new Shunning(core, (target) => to.replicas.actorsOf(target));
     const { ports, reader } = core;
     this.#followMachine(ports.on(reader.options.machine));
     ports.home?.subscribe((target) => to.actors.get(target)?.dropReadings());
@@ -70,7 +69,7 @@ export class Subscriptions {
       for (const actor of replicas.actorsOf(target)) actor.wake();
       verdicts.heard(target);
       for (const actor of replicas.actorsOf(target).slice(1)) verdicts.heard(actor.target);
-      return this.#shunning.look(target);
+      return this.#to.shunning.look(target);
     }
     const { observerTarget } = this.#core.reader.options;
     if (observerTarget === null || observer !== this.#core.ports.observerFor(observerTarget)) {
@@ -87,7 +86,7 @@ export class Subscriptions {
     if (this.#core.stopped) return;
     const isLinked = event.kind === 'link' && event.state === 'up';
     if (isLinked || event.kind === 'certificates' || event.kind === 'faults') this.#to.routes.look();
-    if (isLinked) this.#shunning.tellAgain();
+    if (isLinked) this.#to.shunning.tellAgain();
     for (const actor of this.#to.actors.values()) {
       if (isLinked) actor.linked();
       else if (event.kind === 'link') actor.dropReadings();

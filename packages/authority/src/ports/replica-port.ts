@@ -9,7 +9,7 @@ export interface FurtherReplica {
   readonly record: TargetRecord | null;
   /** The transaction that the command at hand has begun on it. */
   readonly order: TransactionRecord | null;
-  readonly waitsOn: { readonly what: string; readonly remedy: string } | null;
+  readonly waitsOn: { readonly what: string; readonly remedy: string; readonly untilMs: number | null } | null;
 }
 
 export type ReplicaOrder =

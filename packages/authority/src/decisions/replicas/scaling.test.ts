@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { FurtherReplica } from '../../ports/replica-port.ts';
 import { evidence, INCUMBENT, laterBy, NOW, OLD, TARGET, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
+import { wait } from '../steps/decision.ts';
 
 const first = { ...INCUMBENT, transaction: 'tx-0', admittedAt: NOW, runningSince: NOW };
 const target = { ...TARGET, admitted: first, scale: { count: 3, bound: 3, highest: 3 } };
@@ -31,4 +32,11 @@ test('the next replica waits until the old process of the one before it is gone'
   const next = step({ ...further(2), order }, { ...further(3), record: null });
   assert.ok(next.kind === 'wait');
   assert.equal(next.what, 'replica 2, in draining');
+});
+
+test('the command shows the deadline of what its replica waits on', () => {
+  const order = transaction({ phase: 'draining', admitted: INCUMBENT, leaving: [INCUMBENT] });
+  const next = step({ ...further(2), order, waitsOn: wait('requests to end', 'nothing', { untilMs: 9_000 }) });
+  assert.ok(next.kind === 'wait');
+  assert.deepEqual([next.what, next.untilMs], ['replica 2: requests to end', 9_000]);
 });

@@ -87,7 +87,10 @@ function* give(
 
 function awaited(e: DeployEvidence, { replica, order, waitsOn }: FurtherReplica): Wait {
   const what = `replica ${replica}${waitsOn === null ? `, in ${order?.state.phase}` : `: ${waitsOn.what}`}`;
-  return wait(what, waitsOn?.remedy ?? 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+  return wait(what, waitsOn?.remedy ?? 'it ends by itself', {
+    untilMs: waitsOn?.untilMs ?? null,
+    wakeAtMs: nextLookMs(e),
+  });
 }
 
 /** Each leaves the route, drains, and is seen gone. They do so side by side. */
