@@ -35,7 +35,7 @@ test('certificates that end soon or are unusable, and faults that repeat, are to
       },
       route: { read: async () => served },
     },
-    library: { plan: async () => ({ route: { name: 'app', tls: {} } }) },
+    library: { anyPlan: async () => ({ route: { name: 'app', tls: {} } }) },
     incidents: {
       report(_target: string, causes: Causes, _part: string, unsure: Iterable<string> = []) {
         reports.push(causes);
