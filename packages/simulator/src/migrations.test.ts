@@ -7,6 +7,7 @@ import { Simulation } from './simulation.ts';
 import { misfortunes } from './sweep.ts';
 import { migrating } from './teeth/migrations.ts';
 import { MENDED, NEW_SCHEMA, OLD_SCHEMA, type SimulatedMigration } from './world/migrations.ts';
+import type { TargetShape } from './world/sources.ts';
 
 const TWO = { stores: 2, routed: true };
 const WORKER = { stores: 1, routed: true, worker: 'restart-process' } as const;
@@ -17,6 +18,13 @@ const andThen = (scenario: Scenario, ...more: Scenario['deploys']): Scenario => 
   ...scenario,
   deploys: [...scenario.deploys, ...more],
 });
+
+/** Only the first deployment, with a program for every release. */
+function first(migration: SimulatedMigration, shape: TargetShape = TWO): Scenario {
+  const scenario = migrating({ ...migration, everyRelease: true }, 'good', shape);
+  return { ...scenario, deploys: scenario.deploys.slice(0, 1) };
+}
+const again = { ...mended, newSchema: false };
 
 /** The last deployment's outcome, the schema of the build that serves, and the runs and restores that there were. */
 function end({ violations, results, world }: Report): string {
@@ -29,6 +37,13 @@ function end({ violations, results, world }: Report): string {
 }
 
 const COURSES: readonly (readonly [string, Scenario, string])[] = [
+  ['a program for every release on an empty state', first({}), `admitted ${OLD_SCHEMA} began`],
+  ['a first deployment whose program fails', first({ fails: 'run' }), 'rolled-back nobody began put-back'],
+  [
+    'a mended program for every release after failing closed',
+    andThen(first({ fails: 'run', irreversible: true }), again),
+    `admitted ${OLD_SCHEMA} began began`,
+  ],
   ['a fresh root', migrating({ freshRoot: true }), `admitted ${NEW_SCHEMA} began`],
   ['a service that migrates at its start', migrating({ atStart: true }, 'good', GATED), `admitted ${NEW_SCHEMA} began`],
   ['a failed rehearsal', migrating({ fails: 'rehearsal' }), `aborted ${OLD_SCHEMA}`],
@@ -96,9 +111,10 @@ test('I6: a death at any point changes nothing about the end of a migration', as
     [migrating({}, 'good', TWO), 'admitted'],
     [migrating({ fails: 'run' }, 'good', TWO), 'rolled-back'],
     [HALTS, 'operator-required'],
+    [first({}, { stores: 1, routed: false }), 'admitted'],
   ] as const) {
     const struck = await misfortunes(scenario, 'death');
-    assert.ok(struck.length > 50, `${struck.length} points`);
+    assert.ok(struck.length > 30, `${struck.length} points`);
     assert.deepEqual(
       struck.filter((one) => one.outcome !== outcome || one.violations.length > 0),
       [],
@@ -151,6 +167,7 @@ const KINDS: readonly SimulatedMigration[] = [
   { fails: 'run' },
   { fails: 'run', irreversible: true },
   { freshRoot: true },
+  { everyRelease: true },
 ];
 
 test('a state is migrated amid whatever else befalls it, and no invariant is broken', async () => {

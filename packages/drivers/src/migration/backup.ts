@@ -36,6 +36,9 @@ export async function backUpFor(
   } as const;
   const file = join(directory, fileNameOf(about));
   const taken = await backup.take({ id, state, launch, file, about, mayBeEmpty: true }, signal);
+  if (!taken.ok && taken.refusal.code === 'backup-failed') {
+    return refused({ ...taken.refusal, remedy: `Remove the cause, and run idunn up ${target} again.` });
+  }
   // Other flaws are those of a state that is being written, or were in it before.
   const lacking = taken.ok ? taken.value.manifest.flaws.filter((flaw) => flaw.endsWith(ODD_NAME)) : [];
   if (lacking.length === 0) return taken;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -191,4 +191,28 @@ test('F20: a fresh root keeps the old stores, the state id and the claim', GROUP
     new DatabaseSync(join(root, 'app.db')).prepare("SELECT 1 FROM sqlite_schema WHERE name = 'starts'").all().length;
   assert.deepEqual([has(aside), has(state.root), existsSync(join(state.root, '.idunn-incoming'))], [1, 0, false]);
   assert.deepEqual([await lease.readClaim(state), must(await lease.prepare(state))['db']?.stateId], [claim, 'game']);
+});
+
+test('I6: the next daemon finishes a fresh root that had begun to move, and no other', GROUPS, async (t) => {
+  for (const hasBegun of [false, true]) {
+    const { bench, lease, state, grant: migrating, port, daemon } = await fenced(t, ADDS);
+    const grant = { ...migrating, migrations: [] };
+    const dies = Promise.withResolvers<void>();
+    t.mock.method(lease, 'exchange', () => {
+      if (hasBegun) renameSync(join(state.root, '.idunn-incoming'), join(state.root, '.idunn-restoring'));
+      dies.resolve();
+      return new Promise(() => {});
+    });
+    must(await port.backUp(grant, signal));
+    void port.run(grant, signal);
+    await dies.promise;
+    const end = await daemon().revoke(grant);
+    assert.equal(end.kind === 'seen' && end.value.outcome, hasBegun ? 'succeeded' : 'interrupted');
+    assert.equal(existsSync(join(state.root, `.idunn-replaced-${grant.id}`, 'app.db')), hasBegun);
+    assert.deepEqual(
+      [(await lease.read(state)).kind, existsSync(join(state.root, '.idunn-incoming'))],
+      ['seen', false],
+    );
+    if (!hasBegun) assert.equal(bench.starts(), 1);
+  }
 });

@@ -4,7 +4,7 @@ import type { Digest } from '@idunn/kernel';
 import { digestFile } from '../adapters/files.ts';
 import { PROVENANCE, RECORD } from '../adapters/release-store.ts';
 import { verifyAuthorization } from '../authorization/frozen.ts';
-import { type LaunchProgram, programsOf } from '../model/plan.ts';
+import { type LaunchProgram, plannedPrograms } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
@@ -39,7 +39,7 @@ export async function auditRelease(request: AuditRequest): Promise<readonly Audi
     ...(await auditProvenance(request, record)),
     ...(await Promise.all(record.artifacts.map((artifact) => auditArtifact(directory, artifact)))),
     await auditDirectory(directory, record),
-    ...(await Promise.all((plan.launch === undefined ? [] : programsOf(plan.launch)).map(auditInterpreter))).flat(),
+    ...(await Promise.all(plannedPrograms(plan).map(auditInterpreter))).flat(),
   ];
 }
 

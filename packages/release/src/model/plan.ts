@@ -2,7 +2,7 @@ import type { Digest } from '@idunn/kernel';
 import type { Schedule } from '../schedule/schedule.ts';
 import type { ManagerContract, ProxyContract } from './drivers.ts';
 import type { GraphContract } from './graph.ts';
-import type { TransitionContract } from './migration.ts';
+import { migrationRuns, type TransitionContract } from './migration.ts';
 import type { PrebuiltContract } from './prebuilt.ts';
 import type { LaunchProgram, LaunchValue } from './program.ts';
 import type { SecretGrant } from './secret.ts';
@@ -226,16 +226,21 @@ export interface Companion {
 /** What is started, and what it turns into where it is a start script. A companion adds only a further interpreter. */
 export function programsOf(
   launch: Pick<LaunchContract, 'program' | 'becomes' | 'companions' | 'jobs'>,
+  further: readonly Pick<LaunchContract, 'program'>[] = [],
 ): readonly LaunchProgram[] {
   const { program, becomes, companions = [], jobs = [] } = launch;
   const programs = becomes === undefined ? [program] : [program, becomes];
-  for (const other of [...companions, ...jobs].flatMap(programsOf)) {
+  for (const other of [...companions, ...jobs, ...further].flatMap((one) => programsOf(one))) {
     // A sealed interpreter is always the main program's too.
     const path = hostPathOf(other);
     if (path !== null && !programs.some((known) => hostPathOf(known) === path)) programs.push(other);
   }
   return programs;
 }
+
+/** The same with the interpreters that only migrations use. */
+export const plannedPrograms = (plan: Partial<Pick<Plan, 'launch' | 'transition'>>): readonly LaunchProgram[] =>
+  plan.launch === undefined ? [] : programsOf(plan.launch, migrationRuns(plan));
 
 const hostPathOf = (program: LaunchProgram): string | null =>
   program.kind === 'interpreter' && program.origin === 'host' ? program.path : null;

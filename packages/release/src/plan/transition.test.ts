@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { digestBytes } from '@idunn/kernel';
 import { parseRecipe } from '../recipe/parse.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
+import { provenanceStatement } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import {
   binding,
@@ -73,4 +74,12 @@ test('I2: a release without the migration’s file is not sealed', () => {
   const files = [{ path, digest: digestBytes(path), bytes: 1, executable: false }];
   const sealed = sealRelease(plan, [sealedArtifact(artifact, 'directory', files)], '', 'key');
   assert.match(refusalOf(sealed).reason, /up\.js is not a regular file/);
+});
+
+test('I2: the provenance names an interpreter that only a migration uses', () => {
+  const plan = valueOf(compiled(step(1, 2, PROGRAM), PERMIT));
+  const other = JSON.stringify(plan.transition).replace('/usr/bin/node', '/usr/bin/perl');
+  const transition = JSON.parse(other) as NonNullable<typeof plan.transition>;
+  const named = (one: typeof plan) => JSON.stringify(provenanceStatement(one, [])).match(/"interpreter"/g)?.length;
+  assert.deepEqual([named(plan), named({ ...plan, transition })], [1, 2]);
 });

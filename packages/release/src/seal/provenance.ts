@@ -1,6 +1,6 @@
 import { canonicalJson, type Digest, type SigningKey, signEnvelope } from '@idunn/kernel';
 import { z } from 'zod';
-import { programsOf } from '../model/plan.ts';
+import { plannedPrograms } from '../model/plan.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
@@ -43,14 +43,12 @@ export function provenanceStatement(
   artifacts: readonly SealedArtifact[],
   { lockfiles, contacted, carried, reused = {} }: BuildObservations = NOTHING_OBSERVED,
 ) {
-  const { source, launch, prebuilt } = plan;
+  const { source, prebuilt } = plan;
   const byproducts = Object.entries(contacted).map(([step, places]) => ({
     name: `${STEP}${step}`,
     annotations: { contacted: places },
   }));
-  const interpreters = (launch === undefined ? [] : programsOf(launch)).filter(
-    (program) => program.kind === 'interpreter',
-  );
+  const interpreters = plannedPrograms(plan).filter((program) => program.kind === 'interpreter');
   return {
     _type: 'https://in-toto.io/Statement/v1',
     subject: artifacts

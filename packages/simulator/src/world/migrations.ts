@@ -11,6 +11,8 @@ export interface SimulatedMigration {
   /** The service migrates by itself, once it has its grant. */
   readonly atStart?: true;
   readonly freshRoot?: true;
+  /** Builds of the old schema have a program for every release, which also runs on the empty state. */
+  readonly everyRelease?: true;
   /** The migration is also written for the state that a failed run has left. */
   readonly mends?: true;
   /** Builds of the old schema accept the new one. */
@@ -30,9 +32,6 @@ export type MigrationDeed = { readonly kind: 'migration'; readonly target: strin
 export function withMigration(plan: Plan, how: SimulatedMigration | undefined): Plan {
   const { state, launch } = plan;
   if (how === undefined || state === null) return plan;
-  if (state.schema === OLD_SCHEMA) {
-    return how.tolerated ? { ...plan, state: { ...state, accepts: [OLD_SCHEMA, NEW_SCHEMA] } } : plan;
-  }
   const run = how.atStart ? null : { program: launch.program, args: [] };
   const step: PlannedMigration = {
     from: [OLD_SCHEMA, ...(how.mends ? [`${OLD_SCHEMA}-half-migrated`] : [])],
@@ -41,6 +40,12 @@ export function withMigration(plan: Plan, how: SimulatedMigration | undefined): 
     reversible: !how.irreversible,
     timeoutMs: 500,
   };
+  if (state.schema === OLD_SCHEMA) {
+    if (how.tolerated) return { ...plan, state: { ...state, accepts: [OLD_SCHEMA, NEW_SCHEMA] } };
+    const migrations = [{ ...step, to: OLD_SCHEMA }];
+    const transition = { kind: 'migrate', migrations, everyRelease: 0, permitsIrreversible: true } as const;
+    return how.everyRelease ? { ...plan, transition } : plan;
+  }
   const kind = how.freshRoot ? 'fresh-root' : 'migrate';
   return { ...plan, transition: { kind, migrations: how.freshRoot ? [] : [step], permitsIrreversible: true } };
 }

@@ -145,7 +145,8 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   yield* awaitObserverUp(e);
   yield* awaitDisclosure(e, null);
   const freeze = yield* passFreeze(tx, e, 'sealed');
-  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs, note: migration && forecast(migration) });
+  const note = migration && forecast(migration, planOf(e, subject.plan));
+  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs, note });
 }
 
 function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {

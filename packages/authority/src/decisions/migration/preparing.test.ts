@@ -4,8 +4,8 @@ import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import { answered, evidence, NEW, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { decideBy } from '../steps/steps.ts';
-import { planWith, stepOf } from '../testing/migration.ts';
-import { planMigration } from './preparing.ts';
+import { MIGRATION, planWith, stepOf } from '../testing/migration.ts';
+import { forecast, planMigration } from './preparing.ts';
 
 function planned(
   read: Evidence<LeaseRows>,
@@ -58,4 +58,11 @@ test('the same build runs its program for every release again after a down, and 
     decideBy(planMigration(transaction({ phase: 'planned' }), evidence({ answers, target }), plan, OLD.subject.plan));
   const down = { last: OLD.subject, actor: 'ada', tenant: 'local', at: NOW };
   assert.deepEqual([runs(TARGET), runs({ ...TARGET, admitted: null, down })], [false, true]);
+});
+
+test('the forecast warns of a gap that outlasts the hold', () => {
+  const plan = planWith([]);
+  const holdMs = plan.route?.holdMs ?? assert.fail();
+  const warns = (expectedGapMs: number) => forecast({ ...MIGRATION, expectedGapMs }, plan).includes('route.hold_ms');
+  assert.deepEqual([warns(holdMs), warns(holdMs + 1)], [false, true]);
 });

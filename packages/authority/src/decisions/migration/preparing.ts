@@ -92,8 +92,12 @@ export function* rehearseMigration(
   yield persist(tx.state, { migration: { ...migration, step: 'rehearsed', expectedGapMs }, foreignMs: tookMs });
 }
 
-export const forecast = (migration: Migration): string =>
-  `${named(migration)}: expected gap ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
+export function forecast(migration: Migration, { route }: Plan): string {
+  const gapMs = Math.ceil(migration.expectedGapMs ?? 0);
+  const said = `${named(migration)}: expected gap ${gapMs} ms`;
+  if (route === null || gapMs <= route.holdMs) return said;
+  return `${said}, longer than route.hold_ms (${route.holdMs}), so requests will fail`;
+}
 
 export function named({ kind, from, to }: Migration): string {
   if (kind === 'fresh-root') return `the fresh root of ${to} in place of ${from}`;
