@@ -90,9 +90,12 @@ export class SiteDisk {
     );
     this.must(intent !== undefined, 'intent', `the link is renamed to ${id} without a durable intent`);
     this.must(directory?.checked === true, 'sealed', `the link is renamed to ${id}, which is not sealed and checked`);
+    if (directory === undefined) return refused(refusal('site-directory-altered', `${id} is gone.`));
     if (this.link?.kind === 'foreign') return refused(refusal('site-link-foreign', 'It is a directory.'));
+    // As in the driver, a repeat copies nothing, and answers what was carried then.
+    if (this.named === id) return ok({ carried: directory.carried });
     if (this.siteFile === null) return refused(refusal('site-carry-unusable', 'The site file is missing.'));
-    if (directory !== undefined) directory.carried = this.siteFile;
+    directory.carried = this.siteFile;
     this.link = { kind: 'release', id };
     if (intent !== undefined) this.#renamedBy.add(intent.id);
     return ok({ carried: this.siteFile });
