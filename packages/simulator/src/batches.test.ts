@@ -134,8 +134,8 @@ for (const name of ['a provider fails', 'a cancel under a freeze', 'a schedule',
 }
 
 test('a batch keeps its promises under crashes, lost answers and an uncertain store', async () => {
-  for (let seed = 1; seed <= 20; seed += 1) {
-    const course = seed % 2 === 0 ? { targets: ALL } : { targets: ALL, cancelAtMs: 300 + seed * 10 };
+  for (let seed = 1; seed <= Number(process.env['IDUNN_BATCH_SEEDS'] ?? 20); seed += 1) {
+    const course = seed % 2 === 0 ? { targets: ALL } : { targets: ALL, cancelAtMs: 300 + (seed % 40) * 10 };
     const { faults } = await run(course, { seed, crashChance: 0.01, lostChance: 0.02, uncertainChance: 0.1 });
     assert.deepEqual([seed, faults], [seed, []]);
   }
