@@ -49,3 +49,22 @@ test('a cut that opens while a backup finds its directory stops that backup', as
   const taken = await keeper.take({ target: 'app', kind: 'scheduled', by: IDUNN }, t.signal, settings);
   assert.match(taken.ok ? '' : taken.refusal.reason, /half migrated/);
 });
+
+test('further attempts of a failed migration never displace the backup from before it', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'idunn-k-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const backups = ['third', 'second', 'first'].map((name) => {
+    writeFileSync(join(directory, name), '');
+    return { file: join(directory, name), bytes: 0, manifest: { target: 'app', kind: 'deployment' } } as BackupFile;
+  });
+  const cut = { whole: false, backup: join(directory, 'first') };
+  const ground = {
+    store: { get: async () => ({ value: { cut } }), commit: async () => {} },
+    machine: { clock: { wallMs: () => 0 } },
+  };
+  const keeper = new BackupKeeper(ground as unknown as Ground, {} as Drivers);
+  t.mock.method(keeper, 'scheduled', async () => backups);
+  t.mock.method(keeper, 'settingsOf', () => ({ directory, isOwn: true, schedule: null, keep: 1 }));
+  await keeper.note(backups[0] ?? assert.fail());
+  assert.deepEqual(readdirSync(directory).toSorted(), ['first', 'third']);
+});

@@ -99,9 +99,15 @@ export class BackupKeeper {
     return listed.ok ? listed.value.backups.filter(isOurs) : [];
   }
 
-  /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim. */
-  async prune(target: string, settings: BackupSettings, newest: string, kind = 'scheduled'): Promise<void> {
-    const older = (await this.scheduled(target, settings, kind)).filter(({ file }) => file !== newest);
+  /** Deletes the oldest scheduled backups. `newest` stays, whatever times the others claim, and so does `kept`. */
+  async prune(
+    target: string,
+    settings: BackupSettings,
+    newest: string,
+    kind = 'scheduled',
+    kept = newest,
+  ): Promise<void> {
+    const older = (await this.scheduled(target, settings, kind)).filter(({ file }) => file !== newest && file !== kept);
     for (const { file } of older.slice(settings.keep - 1)) {
       await unlink(file);
       await this.#record(IDUNN, 'backup.deleted', target, { file });
@@ -111,7 +117,10 @@ export class BackupKeeper {
   /** A deployment has taken a backup. Those before a change of the schema stay for ever. */
   async note({ file, bytes, manifest: { target, digest, kind } }: BackupFile): Promise<void> {
     await this.#record(IDUNN, 'backup.taken', target, { file, bytes, digest });
-    if (kind === 'deployment') await this.prune(target, this.settingsOf(target), file, kind);
+    if (kind !== 'deployment') return;
+    // After a failure, each further attempt backs up a half-migrated state. Only the cut's backup is the way back.
+    const cut = (await readRecord(this.#ground.store, 'target', target))?.cut;
+    await this.prune(target, this.settingsOf(target), file, kind, cut?.backup);
   }
 
   /** A target that never served here has the state that its next deployment would have. */
