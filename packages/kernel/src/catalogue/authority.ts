@@ -446,7 +446,7 @@ export const authorityErrors = entries({
     retry: 'final',
   },
   'operator-required': {
-    reason: 'A deployment is past its fence and can neither finish nor roll back.',
+    reason: 'A deployment can neither finish nor roll back, or no build can start on the state.',
     remedy: 'Read what it waits on with idunn status, fix the cause, or deploy a build that works.',
     blame: 'system',
     retry: 'retryable',

@@ -11,6 +11,7 @@ import { awaitDisclosure } from '../checks/disclosure.ts';
 import { whyNotBeside } from '../checks/graph.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
+import { foreignRow } from '../migration/cut.ts';
 import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
@@ -81,7 +82,9 @@ export function* checkedPlan(
   }
   yield* failOn(whyNotBesideReplicas(tx, e, plan));
   const isAdmitted = admitted !== null && isSamePlan(plan, planOf(e, admitted.plan));
-  if (isAdmitted && otherSecrets !== true) yield* endIfUnchanged(tx, e, admitted, untilMs);
+  // A restart on data of another schema may be waiting for this very deployment to migrate it.
+  if (isAdmitted && otherSecrets !== true && foreignRow(e, plan) === undefined)
+    yield* endIfUnchanged(tx, e, admitted, untilMs);
   yield* failOn(whyNotBeside(tx, e, plan));
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);

@@ -61,7 +61,7 @@ export function leaseAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan
     return { kind: 'held-up', what: stranger, incident: 'lease-row-unexpected', remedy };
   }
   const foreign = whyForeign(tx, e, plan);
-  if (foreign !== null) return refusedOrHeld(tx, foreign, 'lease-row-unexpected');
+  if (foreign !== null) return refusedOrHeld(tx, foreign, 'operator-required');
   // A claim that this engine wrote for the intent at hand is the epoch to come, however often it is read meanwhile.
   const claimed =
     e.answers[`write-claim ${claim.highestEpoch}`]?.outcome.ok === true ? claim.highestEpoch - 1 : claim.highestEpoch;

@@ -48,3 +48,15 @@ test('a step of the service itself is left for its start', () => {
   const limits = [limitMs(plan, both, 'run'), limitMs(plan, both, 'start')];
   assert.deepEqual([schemaAfterRun(plan, both), limits], ['events-v1', [1_000, 7]]);
 });
+
+test('what an older build does for every release neither undoes a migration nor lets it onto the result', () => {
+  const older = planWith([stepOf(2, 2, { run: null })], { kind: 'none', everyRelease: 0 });
+  const to = (plan: Plan, from: string): string | undefined => {
+    const choice = chooseMigration(plan, from, true, ['events-v1', 'events-v2']);
+    return choice.ok ? choice.value?.to : choice.refusal.code;
+  };
+  assert.deepEqual(
+    [to(accepting(older, 'events-v3'), 'events-v3'), to(older, 'events-v3'), to(older, 'events-v1')],
+    ['events-v3', 'migration-missing', 'events-v2'],
+  );
+});

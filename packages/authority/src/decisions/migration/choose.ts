@@ -7,29 +7,44 @@ const PARTIAL = '-half-migrated';
 export const partial = (schema: string): string => (isPartial(schema) ? schema : `${schema}${PARTIAL}`);
 export const isPartial = (schema: string): boolean => schema.endsWith(PARTIAL);
 
+/** A binding that only asks for backups has not asked for schemas to be compared. */
+export const comparesSchemas = ({ transition }: Plan): boolean =>
+  transition !== undefined &&
+  (transition.kind !== 'none' || transition.migrations.some((one) => !one.from.includes(one.to)));
+
+/** Migrations have left the build's schema behind, and `found` is none of those before it. `left` is oldest first. */
+export const isOlderThan = (schema: string, found: string, left: readonly string[] = []): boolean =>
+  left.includes(schema) && !left.slice(0, left.indexOf(schema)).includes(found);
+
 /**
  * What a build must do to a state of the schema `from`; `null`: nothing. A plan without `transition` compares no
- * schemas. `isNew`: the build is not the one on duty.
+ * schemas. `isNew`: the build is not the one on duty. `left`: the schemas that migrations have left behind.
  */
-export function chooseMigration(plan: Plan, from: string, isNew: boolean): Outcome<Migration | null> {
+export function chooseMigration(
+  plan: Plan,
+  from: string,
+  isNew: boolean,
+  left?: readonly string[],
+): Outcome<Migration | null> {
   const { state, transition } = plan;
   if (state === null || transition === undefined) return ok(null);
-  const chosen = (kind: Migration['kind'], migrations: readonly number[]): Outcome<Migration> => {
+  const chosen = (kind: Migration['kind'], migrations: readonly number[], to = state.schema): Outcome<Migration> => {
     const reversible = stepsOf(plan, { migrations }).every((one) => one.reversible);
     const unknown = { expectedGapMs: null, tookMs: null, backup: null };
-    return ok({ kind, from, to: state.schema, migrations, reversible, step: 'planned', ...unknown });
+    return ok({ kind, from, to, migrations, reversible, step: 'planned', ...unknown });
   };
   const isAccepted = state.accepts.includes(from);
   if (transition.kind === 'fresh-root' && !isAccepted) return chosen('fresh-root', []);
   const chain = chainOf(transition, from, state.schema);
   const why = chain.length > 0 ? whyNotRun(plan, transition, from, chain) : null;
   if (why !== null) return refused(why);
-  // A binding that only asks for backups has not asked for schemas to be compared.
-  const compares = transition.kind !== 'none' || transition.migrations.some((one) => !one.from.includes(one.to));
-  if (chain.length === 0 && !isAccepted && (compares || isPartial(from))) return refused(noPath(plan, from));
+  const isOlder = chain.length === 0 && isOlderThan(state.schema, from, left);
+  const compares = comparesSchemas(plan) || isOlder || isPartial(from);
+  if (chain.length === 0 && !isAccepted && compares) return refused(noPath(plan, from));
   const { everyRelease } = transition;
   const all = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
-  return all.length === 0 ? ok(null) : chosen('migrate', all);
+  // What an older build runs for every release undoes no migration.
+  return all.length === 0 ? ok(null) : chosen('migrate', all, isOlder ? from : state.schema);
 }
 
 /** Empty if no migrations lead from the one schema to the other. */
@@ -62,14 +77,17 @@ function whyNotRun(plan: Plan, transition: TransitionContract, from: string, cha
   return refusal('migration-unsupported', reason, { remedy: `Deploy a build that writes ${early.to} first.` });
 }
 
-export function noPath({ target, state }: Plan, from: string): Refusal {
+export function noPath({ target, state, transition }: Plan, from: string): Refusal {
   const reason = `The state of ${target} has the schema ${from}; the build opens ${state?.accepts.join(', ')}.`;
   const add = `[[migration]] with from = ["${from}"] and to = "${state?.schema}" to the recipe`;
   const remedy = isPartial(from)
     ? `Restore the backup of kind migration that idunn backup ${target} --list shows, or add a ${add}.`
     : `Deploy a build that opens it, add a ${add}, or add "${from}" to state.accepts. To begin with an empty ` +
       'state, set transition = "fresh-root" in the binding.';
-  return refusal('migration-missing', reason, { remedy });
+  const isDue = transition !== undefined && chainOf(transition, from, state?.schema ?? from).length > 0;
+  return refusal('migration-missing', reason, {
+    remedy: isDue ? `Run idunn up ${target}, which migrates it.` : remedy,
+  });
 }
 
 export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'>): readonly PlannedMigration[] =>

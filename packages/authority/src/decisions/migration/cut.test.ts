@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seen } from '@idunn/kernel';
-import { evidence, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
+import { evidence, OLD, planOf, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { accepting, CUT, MIGRATION, planWith, stepOf } from '../testing/migration.ts';
 import { fitsCut, schemaAtGrant, whyForeign, whyUnfit } from './cut.ts';
 
@@ -50,4 +50,21 @@ test('a build without a transition is kept from a state that is known to be migr
     [why(migrated, 'events-v2'), why(TARGET, 'events-v1-half-migrated'), why(TARGET, 'events-v2')],
     ['migration-missing', 'migration-missing', undefined],
   );
+});
+
+test('an older build leaves every later schema in the row, not only that of the last migration', () => {
+  const target = { ...TARGET, migrated: { left: ['events-v1', 'events-v2'], to: 'events-v3' } };
+  for (const schema of ['events-v2', 'events-v4']) {
+    const state = accepting(OLD.plan, schema).state ?? assert.fail();
+    assert.equal(schemaAtGrant(evidence({ target, rows: saying(schema) }), OLD.plan, state), schema);
+  }
+});
+
+test('I9: without migrations a service restarts on copied data of any schema, but not on a later deployment’s', () => {
+  const tx = transaction({ phase: 'queued' }, { request: { kind: 'restart' } });
+  const why = (epoch: number, activation: string | null, plan = planOf('new', 'events-v2')) =>
+    whyForeign(tx, evidence({ rows: seen(rows(epoch, activation)) }), plan)?.remedy.slice(0, 16);
+  assert.deepEqual([why(2, 'act-earlier'), why(5, null)], [undefined, undefined]);
+  assert.deepEqual([why(5, 'act-later'), why(6, null)], ['Deploy a build t', 'Deploy a build t']);
+  assert.equal(why(5, null, planWith([stepOf(1, 2)])), 'Run idunn up app');
 });

@@ -1,10 +1,11 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
+import type { LeaseRow } from '../../ports/lease-port.ts';
 import type { Migration, OpenCut } from '../../records/migration.ts';
-import type { TargetRecord } from '../../records/target.ts';
+import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { CommonEvidence } from '../steps/evidence.ts';
-import { isPartial, noPath, partial, runsOnce, stepsOf } from './choose.ts';
+import { comparesSchemas, isOlderThan, isPartial, noPath, partial, runsOnce, stepsOf } from './choose.ts';
 
 /** While a cut is open, a build starts only on a whole state whose schema it accepts. */
 export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
@@ -20,18 +21,26 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
   return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
 }
 
+/** A row whose schema the build does not accept. */
+export const foreignRow = ({ rows }: CommonEvidence, { state }: Plan): LeaseRow | undefined =>
+  state === null || rows.kind !== 'seen'
+    ? undefined
+    : Object.values(rows.value).find(({ stateSchema }) => !state.accepts.includes(stateSchema));
+
 /**
  * Why the rows forbid a start without a migration. They know what the records may not: those can be older, or removed.
  * A new build that nothing is known of may change the schema by itself.
  */
-export function whyForeign(tx: TransactionRecord, { target, rows }: CommonEvidence, plan: Plan): Refusal | null {
-  const { state } = plan;
-  if (state === null || tx.migration !== undefined || rows.kind !== 'seen') return null;
-  const found = Object.values(rows.value).find(({ stateSchema }) => !state.accepts.includes(stateSchema))?.stateSchema;
-  if (found === undefined) return null;
-  const isApart = target.migrated?.left.some((left) => left === state.schema || left === found) === true;
+export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan): Refusal | null {
+  const row = foreignRow(e, plan);
+  if (row === undefined || tx.migration !== undefined) return null;
+  const found = row.stateSchema;
+  const isApart = e.target.migrated?.left.some((left) => left === plan.state?.schema || left === found) === true;
   const isAgain = tx.request.kind === 'continuity' || tx.request.kind === 'restart';
-  return isApart || isAgain || isPartial(found) ? noPath(plan, found) : null;
+  // Data that was copied in is at most one epoch ahead, and then names nobody. A service without migrations restarts on
+  // it (I9). Any later row comes from a deployment that the records do not know, which may have migrated.
+  const isLater = row.epoch > (onDuty(e.target)?.epoch ?? 0) + Number(row.activation === null);
+  return isApart || isPartial(found) || (isAgain && (isLater || comparesSchemas(plan))) ? noPath(plan, found) : null;
 }
 
 /** The cause of a failure, with what is where and the commands that lead on. */
@@ -73,7 +82,7 @@ export function schemaAtGrant(
 ): string {
   const found = rows.kind === 'seen' ? Object.values(rows.value)[0]?.stateSchema : undefined;
   if (found === undefined || !state.accepts.includes(found)) return state.schema;
-  const isOlder = migrated?.to === found && migrated.left.includes(state.schema);
+  const isOlder = isOlderThan(state.schema, found, migrated?.left);
   const isDue = plan.transition?.migrations.some((one) => runsOnce(one) && one.from.includes(found)) === true;
   return isOlder || isDue ? found : state.schema;
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import { answered, evidence, NEW, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
+import { checkedPlan } from '../candidate/preparing.ts';
 import { decideBy } from '../steps/steps.ts';
 import { MIGRATION, planWith, stepOf } from '../testing/migration.ts';
 import { forecast, planMigration } from './preparing.ts';
@@ -65,4 +66,17 @@ test('the forecast warns of a gap that outlasts the hold', () => {
   const holdMs = plan.route?.holdMs ?? assert.fail();
   const warns = (expectedGapMs: number) => forecast({ ...MIGRATION, expectedGapMs }, plan).includes('route.hold_ms');
   assert.deepEqual([warns(holdMs), warns(holdMs + 1)], [false, true]);
+});
+
+test('a deployment of the admitted build does not wait for a restart that waits for its migration', () => {
+  const answers = answered([
+    { kind: 'plan', ref: null },
+    { plan: OLD.plan, fetchMs: 0 },
+  ]);
+  const waits = (stateSchema: string): boolean => {
+    const journal = { ...(rows(5, null)['journal'] ?? assert.fail()), stateSchema };
+    const e = evidence({ answers, target: { ...TARGET, restart: 'tx-2' }, rows: seen({ journal }) });
+    return 'kind' in decideBy(checkedPlan(transaction({ phase: 'planned' }), e, { ref: null }));
+  };
+  assert.deepEqual([waits('events-v1'), waits('events-v0')], [true, false]);
 });

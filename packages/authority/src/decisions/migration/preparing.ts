@@ -23,7 +23,7 @@ export function* planMigration(
   const found = plan.transition === undefined ? null : ((yield* stateAtHand(tx, e, plan)) ?? emptyState(plan));
   // The state of a target that is down may have been restored or emptied since its build served.
   const isNew = onDuty(e.target)?.plan !== digest || e.target.cut !== undefined;
-  const chosen = found === null ? null : chooseMigration(plan, found.schema, isNew);
+  const chosen = found === null ? null : chooseMigration(plan, found.schema, isNew, e.target.migrated?.left);
   if (chosen?.ok === false) {
     // An open cut says more about a state that nothing leads on from.
     const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(e.target, plan, null) : null;
