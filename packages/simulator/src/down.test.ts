@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { EnginePorts } from '@idunn/authority';
+import { seen, unknown } from '@idunn/kernel';
 import { run } from './run.ts';
 import { ALONE, CALM, GATED, type Scenario, scenarioOf } from './scenario.ts';
 import { dice } from './seed.ts';
@@ -137,5 +139,29 @@ test('down ends a holder that older records do not know, and revokes a lease tha
     const scenario = scenarioOf(seed);
     assert.ok(scenario.orders.some(({ kind }) => kind === 'down'));
     assert.deepEqual((await run(scenario)).violations, [], `seed ${seed}`);
+  }
+});
+
+test('down clears an unrecorded launch whose process ended, and waits for one that may live', async () => {
+  for (const isParentGone of [true, false]) {
+    const old = { activation: 'act-old', pid: null };
+    let isKept = true;
+    const ports = ({ workload, ...others }: EnginePorts): EnginePorts => ({
+      ...others,
+      workload: {
+        ...workload,
+        find: async (target, id) => (id === old.activation ? unknown('no group') : workload.find(target, id)),
+        isParentGone: async () => isParentGone,
+        async running(target) {
+          const running = await workload.running(target);
+          return running.kind === 'seen' && isKept ? seen([...running.value, old]) : running;
+        },
+        retire: async (target, id) => (id === old.activation ? void (isKept = false) : workload.retire(target, id)),
+      },
+    });
+    const simulation = new Simulation(ordered('down', { stores: 0, routed: true }), { ports });
+    await simulation.run();
+    const told = simulation.engine?.incidents().map(({ code }) => code);
+    assert.deepEqual([isKept, told], isParentGone ? [false, []] : [true, ['fence-not-proven']]);
   }
 });

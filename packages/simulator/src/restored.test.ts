@@ -235,6 +235,9 @@ test('I9: of a program that keeps no state, what older records admitted is broug
   const back = world.ledger.of('told-restored').at(-1)?.route ?? [];
   assert.ok(back.length === 1 && !back.includes(newer), back.join());
   assert.equal(world.processes.get(back[0] ?? '')?.alive, true);
+  const [told, ...more] = simulation.engine?.incidents() ?? [];
+  assert.deepEqual([told?.code, more], ['unrecorded-process', []], 'I10: the newer one runs on, and that is said');
+  assert.match(told?.detail ?? '', new RegExp(`idunn takeover app --confirm ${newer}`));
 });
 
 test('I1, I5: whenever records are put back, and whatever befalls the programs, nothing older is granted', async () => {

@@ -39,6 +39,7 @@ import { SiteWatch } from './site-watch.ts';
 import { StopBook } from './stop-book.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { portsOf } from './taken-ports.ts';
+import { UnrecordedWatch } from './unrecorded-watch.ts';
 import { VerdictWatch } from './verdict-watch.ts';
 import { targetView } from './views.ts';
 import { withdraw } from './withdraw.ts';
@@ -112,6 +113,7 @@ export function createEngine(
       if (isFurther(target)) actors.get(targetOf(target))?.wake();
       routes.lookAt(actors.get(target));
       sites.lookAt(actors.get(target));
+      unrecorded.concluded(targetOf(target));
       links.look();
       batches.changed(target);
       // The observer's admission is what its dependents wait for.
@@ -136,6 +138,7 @@ export function createEngine(
   const moves = new MoveBook(core, actorOf);
   const routes = new RouteWatch(core, () => actors.values());
   const sites = new SiteWatch(core);
+  const unrecorded = new UnrecordedWatch(core, (target) => replicas.actorsOf(target));
   const verdicts = new VerdictWatch(core, () => actors.values());
   const links = new LinkWatch(core, () => {
     const { observerTarget } = options;
@@ -206,6 +209,7 @@ export function createEngine(
       links.start(observer !== null && observer.runningSince.bootId !== moment(ports.clock).bootId);
       verdicts.start();
       batches.start();
+      void unrecorded.start().catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
     },
 
     async submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>> {
@@ -282,6 +286,7 @@ export function createEngine(
       moves.stop();
       routes.stop();
       sites.stop();
+      unrecorded.stop();
       links.stop();
       verdicts.stop();
       await Promise.all([stops.stop(), jobs.stop(), batches.stop()]);

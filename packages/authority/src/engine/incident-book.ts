@@ -34,6 +34,7 @@ export type IncidentSource =
   | 'region'
   | 'route'
   | 'site'
+  | 'unrecorded'
   | 'verdicts'
   | 'links';
 

@@ -230,7 +230,10 @@ async function handle(
     case 'end-process': {
       const found = effect.handle === null ? await workload.find(target, effect.activation) : null;
       if (found?.kind === 'absent') return ok({ kind: 'gone', proof: 'tree-empty', forced: false });
-      if (found?.kind === 'unknown') return ok({ kind: 'unknown', because: found.because });
+      if (found?.kind === 'unknown') {
+        const isParentGone = (await workload.isParentGone?.(target, effect.activation)) === true;
+        return ok(isParentGone ? { kind: 'parent-gone' } : { kind: 'unknown', because: found.because });
+      }
       const known = effect.handle ?? found?.value;
       if (known === undefined) throw new Error('a process without a handle cannot be stopped');
       return ok(await workload.stop(known, effect.graceMs));

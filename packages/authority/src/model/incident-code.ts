@@ -46,6 +46,7 @@ export const INCIDENT_CODES = [
   'stop-unreadable',
   'store-fault',
   'unrecorded-process',
+  'unrecorded-site',
   'verdict-missing',
 ] as const satisfies readonly Code[];
 

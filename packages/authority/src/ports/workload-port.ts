@@ -98,11 +98,15 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> exte
   secretsChanged?(activation: string, launch: LaunchContract): Promise<boolean>;
   /** `absent` only when no process of the activation can exist any more. A launch of another target is `unknown`. */
   find(target: string, activation: string): Promise<Evidence<Handle>>;
+  /** The started process was seen to have ended, where `find` cannot rule out a descendant. */
+  isParentGone?(target: string, activation: string): Promise<boolean>;
   /**
    * Every launch of the target of which a process may still run, by what the driver itself keeps of its launches,
    * whatever any record knows. One that cannot be judged is among them (I10).
    */
   running(target: string): Promise<Evidence<readonly RunningLaunch[]>>;
+  /** The launches of all targets that the driver keeps, running or not, in one reading. */
+  launched?(): Promise<Evidence<readonly { readonly target: string; readonly activation: string }[]>>;
   /** Identity checked, then what runs; `absent` when this exact process is gone. */
   observe(handle: Handle, release: Digest): Promise<Evidence<ObservedRuntime<Handle['identity']>>>;
   /** How the manager of a program differs from what Idunn started; `unknown` while that manager is away. */

@@ -189,7 +189,9 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
       return withUsers(request.target, request, (named) => rehearse(named, signal));
     },
     find: (target, activation) => supervisor.find(target, activation),
+    isParentGone: async (target, activation) => (await supervisor.isParentGone?.(target, activation)) ?? false,
     running: (target) => supervisor.running(target),
+    launched: async () => (await supervisor.launched?.()) ?? absent,
     observe: (handle, release) => supervisor.observe(handle, release),
     disagreement: async (handle) => (await supervisor.disagreement?.(handle)) ?? absent,
     lastExit: (activation) => supervisor.lastExit(activation),

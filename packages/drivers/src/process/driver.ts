@@ -147,11 +147,17 @@ export function createProcessSupervisor(
       return startProgram(request, { options, machine, files: filesOf(activation), digests, onExit });
     },
     find,
+    async isParentGone(target, activation) {
+      const ticket = ticketOf(activation);
+      const isPlain = ticket?.target === target && ticket.manager === undefined && ticket.controlGroup === null;
+      return isPlain && statusOf(ticket, filesOf(activation), from) === 'ended';
+    },
+    launched: () => launches.all(),
     async running(target) {
-      const launched = await launches.of(target);
+      const launched = await launches.all();
       if (launched.kind !== 'seen') return launched;
       const running: RunningLaunch[] = [];
-      for (const activation of launched.value) {
+      for (const { activation } of launched.value.filter((one) => one.target === target)) {
         const found = await find(target, activation);
         if (found.kind === 'absent') continue;
         running.push({ activation, pid: found.kind === 'seen' ? found.value.identity.pid : null });

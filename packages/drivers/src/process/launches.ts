@@ -13,10 +13,10 @@ export class Launches {
   }
 
   /**
-   * Those of one target: each ticket is taken before anything is spawned, and is the last to go when its activation is
-   * retired. A ticket that cannot be read may be anybody's (I10).
+   * Each ticket is taken before anything is spawned, and is the last to go when its activation is retired. A ticket
+   * that cannot be read may be anybody's (I10).
    */
-  async of(target: string): Promise<Evidence<readonly string[]>> {
+  async all(): Promise<Evidence<readonly Pick<Ticket, 'target' | 'activation'>[]>> {
     const kept = new Map<string, Pick<Ticket, 'target' | 'activation'>>();
     for (const name of await keptNames(this.#runtime)) {
       if (!isSegment(name)) continue;
@@ -26,6 +26,6 @@ export class Launches {
       if (ticket !== null) kept.set(name, { target: ticket.target, activation: ticket.activation });
     }
     this.#read = kept;
-    return seen([...kept.values()].filter((launch) => launch.target === target).map(({ activation }) => activation));
+    return seen([...kept.values()]);
   }
 }

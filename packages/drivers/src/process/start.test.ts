@@ -110,7 +110,10 @@ test('I1, I10: tickets tell what may run of a target, and what cannot be judged 
 
   const plain = new Bench(t, { controlGroups: 'never' });
   const forking = await plain.start(plain.sleep());
+  const isParentGone = (target: string) => plain.driver.isParentGone?.(target, forking.activation);
+  assert.equal(await isParentGone('game'), false);
   await plain.driver.stop(forking, 20_000);
+  assert.deepEqual([await isParentGone('game'), await isParentGone('another')], [true, false]);
   const unjudged = [{ activation: forking.activation, pid: null }];
   assert.deepEqual(await plain.driver.running('game'), { kind: 'seen', value: unjudged });
   writeFileSync(processFiles(plain.options.roots.runtime, forking.activation).ticket, 'torn');

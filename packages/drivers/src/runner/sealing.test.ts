@@ -380,6 +380,7 @@ test('the observer is sealed from installed files by the same way', async (conte
   assert.equal(plan.source.origin, 'idunn:installed');
   assert.match(plan.source.commit, /^[0-9a-f]{64}$/);
   assert.equal(plan.launch.program.kind, 'interpreter');
+  assert.equal(plan.launch.singleProcess, true);
   assert.deepEqual(plan.launch.environment, { MODE: { literal: 'a' } });
   valueOf(await release.materialize(plan, never(), silent));
   const sealed = valueOf(await release.seal(plan, never(), silent));

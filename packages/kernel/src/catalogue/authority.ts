@@ -165,7 +165,7 @@ export const authorityErrors = entries({
     retry: 'retryable',
   },
   'unrecorded-process': {
-    reason: 'An unrecorded process of the target is running, and the target allows no second process.',
+    reason: 'An unrecorded process of the target is running. It blocks a target that allows no second process.',
     remedy:
       'Identify it by the pid in this message. To stop it, run idunn takeover with the target and that activation; ' +
       'waiting work then resumes.',

@@ -25,6 +25,12 @@ export const siteFlipErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'unrecorded-site': {
+    reason: 'A static release has a route, and the records, as after a restore, do not know that it is up.',
+    remedy: 'Run idunn up to take it over, or idunn down to end its route.',
+    blame: 'system',
+    retry: 'final',
+  },
   'site-route-disagrees': {
     reason: 'The route of a static release does not answer from the release that its link names.',
     remedy: 'Run idunn doctor; idunn up publishes the route again.',

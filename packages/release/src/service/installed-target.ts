@@ -50,6 +50,8 @@ export function installedBinding(installed: InstalledTarget, machine: string): O
     source: { origin: directory, ref: 'refs/heads/installed', minimum_revision: '0'.repeat(64), recipe: 'recipe.toml' },
     interpreter: { node: { path: interpreter } },
     environment: { ...environment },
+    // Without control groups, nothing else would prove the end of a launch whose process was never recorded.
+    workload: { single_process: true },
   });
   return parseBinding(text, `${target} (installed with Idunn)`);
 }

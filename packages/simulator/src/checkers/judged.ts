@@ -41,6 +41,6 @@ export interface Judged {
   readonly shapes: Scenario['shapes'];
   readonly scenario: Scenario;
   /** What its users are told to look at, in the end. */
-  readonly incidents: readonly { readonly subject: string; readonly code: string }[];
+  readonly incidents: readonly { readonly subject: string; readonly code: string; readonly detail: string }[];
   readonly faults: readonly unknown[];
 }

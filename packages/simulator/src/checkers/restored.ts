@@ -95,4 +95,8 @@ const HOLDS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'projection-
 
 /** Records that are older than the world hold a target, and its user is told so, instead of running two (I1). */
 export const isHeld = ({ scenario, incidents }: Judged, target: string): boolean =>
-  scenario.restored !== undefined && incidents.some((one) => one.subject === target && HOLDS.has(one.code));
+  scenario.restored !== undefined &&
+  incidents.some(({ subject, code, detail }) => subject === target && HOLDS.has(code) && !ONLY_SAID.test(detail));
+
+/** A process that holds nothing up excuses nothing. */
+const ONLY_SAID = /^No record names /;

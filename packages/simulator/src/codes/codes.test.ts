@@ -87,6 +87,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'not-a-service': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-link-unexpected': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-moved': 'these courses have no static release; beginning.test.ts reaches it',
+  'unrecorded-site': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-route-disagrees': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-unsupported': 'the simulated machine of a static release has a driver for it',
   'target-kind-changed': 'these courses have no static release; decide-site.test.ts reaches it',

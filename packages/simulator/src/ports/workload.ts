@@ -108,6 +108,8 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
         if (process !== undefined && process.activation.target !== target) return unknown('it is a launch of another');
         return process?.treeLives === true ? seen(process.handle) : absent;
       }),
+    launched: async () =>
+      seen([...world.processes.values()].flatMap(({ activation, treeLives }) => (treeLives ? [activation] : []))),
     running: (target) =>
       life.read(() => {
         const living = [...world.processes.values()].filter(

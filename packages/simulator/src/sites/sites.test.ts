@@ -104,6 +104,15 @@ test('down and remove end a route that restored records do not know', async () =
   }
 });
 
+test('a route that restored records do not know is an incident, until up or down', async () => {
+  for (const steps of [[], ['up 1'], ['down']] as const) {
+    const restored = new SiteRun({ seed: 1, steps });
+    restored.disk.isRouted = true;
+    const told = (await restored.run()).engine?.incidents().map(({ code }) => code);
+    assert.deepEqual([steps, told], [steps, steps.length === 0 ? ['unrecorded-site'] : []]);
+  }
+});
+
 test('seeded runs keep every promise', async () => {
   const deeds = Object.keys(DEEDS) as (keyof typeof DEEDS)[];
   const commands: readonly SiteStep[] = ['up 1', 'up 2', 'up 3', 'up 4', 'rollback', 'rollback', 'down', 'remove'];
