@@ -151,14 +151,14 @@ test('the faults of a committed recipe are refused at planning, with their lines
   const { repository, release } = await app(context);
   await repository.write(
     'deployment/idunn/recipe.toml',
-    `${RECIPE}shell = true\n[[dependency]]\nkind = "required"\ncapability = "c"\nschema = "c/1"\n`,
+    `${RECIPE}shell = true\n[[dependency]]\nkind = "required"\ncapability = "c"\nschema = "c/1"\nweak = true\n`,
   );
   await repository.commit('broken');
   const refusal = refusalOf(await release.plan({ target: 'app' }, never()));
   const faults = (refusal.detail as { faults: { code: string; file: string; line: number }[] }).faults;
   assert.deepEqual(
     faults.map(({ code, file, line }) => `${file}:${line} ${code}`),
-    ['deployment/idunn/recipe.toml:24 unknown-field', 'deployment/idunn/recipe.toml:25 feature-not-yet-supported'],
+    ['deployment/idunn/recipe.toml:24 unknown-field', 'deployment/idunn/recipe.toml:29 unknown-field'],
   );
 });
 
