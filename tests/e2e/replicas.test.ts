@@ -134,11 +134,22 @@ test('replicas behind one route', async (t) => {
     await served('two', all);
   });
 
+  await t.test('the graph calls it Ready while any replica is', async () => {
+    const [first = assert.fail()] = await pids(3);
+    await fleet.idunn('hold', 'engage', 'web', '--reason', 'to keep it away');
+    process.kill(first, 'SIGKILL');
+    await until(look, ({ incarnations }) => incarnations.some((one) => one.replica === 1 && one.ready === null));
+    assert.match((await fleet.idunn('graph', 'web')).out, /Expected \w+, Ready/);
+    await fleet.idunn('hold', 'clear', 'web', '--reason', 'it may come back');
+    await served('two', await pids(3));
+  });
+
   await t.test('status, logs, history, verify and metrics show them under the target', async () => {
     const [status, logs, history, verified] = await Promise.all(
       ['status', 'logs', 'history', 'verify'].map((command) => fleet.idunn(command, 'web')),
     );
     assert.match(status?.out ?? '', /3 of 3 replicas serving, by idunn scale; the binding says 1/);
+    assert.match(status?.out ?? '', /probe +replica 3 good/);
     assert.deepEqual(
       logs?.out.trimEnd().split('\n').sort(),
       [1, 2, 3].map((one) => `${one} | two listens`),

@@ -158,6 +158,12 @@ test('a daemon that was away is asked without waiting for a change', async (t) =
   assert.equal(await run(environment(['up', 'profile:all', '--json'], { after })), 5);
 });
 
+test('inspect shows a batch', async (t) => {
+  const { environment, out } = await stage(t, { [`GET /v1/batches/${encodeURIComponent(ID)}`]: batch('running', one('db')) });
+  assert.equal(await run(environment(['inspect', ID])), 0);
+  assert.match(out.join(''), /up profile:all/);
+});
+
 test('options that do not go together are usage errors', async (t) => {
   const { environment, asked } = await stage(t, {});
   const wrong = [

@@ -204,8 +204,12 @@ export function program(environment: Environment, finish: Finish): Command {
   idunn
     .command('inspect')
     .description('show the details of a target, transaction, release or incarnation')
-    .argument('<id>', 'a target, a transaction id, sha256:…, TARGET@sha256:…, or a short id from status')
+    .argument('<id>', 'a target, a transaction id, batch:ID, sha256:…, TARGET@sha256:…, or a short id from status')
     .action(async (id: string, _options, command: Command) => {
+      if (isBatchId(id)) {
+        const { aboutBatch } = await import('./commands/batch.ts');
+        return finish(await aboutBatch(environment, 'show', id, command.optsWithGlobals()));
+      }
       const { inspect } = await import('./commands/inspect.ts');
       finish(await inspect(environment, id, command.optsWithGlobals()));
     });

@@ -132,6 +132,8 @@ export interface Wishes {
   readonly tcp: boolean;
   readonly stores: readonly Store[];
   readonly embedded: boolean;
+  /** The path prefixes that the route takes off. */
+  readonly stripped?: readonly string[];
   /** A running service moves in, and gets no migration. */
   readonly asItIs?: boolean;
   /** The words after `--`. */

@@ -25,7 +25,7 @@ export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const service = propose(facts, wishes);
   const { start, stores, health, tcp, embedded } = wishes;
   if (start.length + stores.length > 0 || health !== null || tcp || embedded) return service;
-  const site = manifestFault(facts) === null ? guessSite(facts, service.ok ? service.value : null) : null;
+  const site = manifestFault(facts) === null ? guessSite(facts, service.ok ? service.value : null, wishes) : null;
   return site === null ? service : answered({ ...site, target: wishes.target ?? targetName(nameOf(facts), facts) });
 }
 

@@ -84,3 +84,8 @@ for (const [name, files, expected] of CASES) {
 test('a start command makes a service of what looks like a site', () => {
   assert.equal(proposed({ 'index.html': '', 'a.js': '' }, { start: ['node', 'a.js'] }), 'service a.js');
 });
+
+test('a base path is no doubt once the route strips it', () => {
+  assert.doesNotMatch(proposed(vite("base: '/shop/'"), { stripped: ['/shop'] }), /expects/);
+  assert.match(proposed(vite("base: '/shop/'"), { stripped: ['/app'] }), /expects/);
+});

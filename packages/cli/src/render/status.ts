@@ -209,13 +209,15 @@ function driverLines({ drivers }: TargetStatus): string[] {
 }
 
 /** What the attendant read last of each activation that it speaks for (F5). */
-function attendedLines({ attended }: TargetStatus, nowMs: number, style: Style): string[] {
+function attendedLines({ attended, incarnations }: TargetStatus, nowMs: number, style: Style): string[] {
   return attended.map(({ reading, inARow, activation }) => {
     if (reading === null) return `${style.note('probe')}   ${short(activation)} has not been probed yet`;
     const { good, said, body, readAt } = reading;
     const verdict = good ? 'good' : style.bad(`bad, ${plural(inARow, 'time')} in a row`);
     const shown = good || body === null || body.trim() === '' ? '' : `: ${body.replaceAll(/\s+/g, ' ').trim()}`;
-    return `probe   ${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
+    const replica = incarnations.find((one) => one.activation === activation)?.replica;
+    const whose = replica === undefined ? '' : `replica ${replica} `;
+    return `probe   ${whose}${verdict}, ${ago(readAt, nowMs)}: ${printable(said + shown)}`;
   });
 }
 

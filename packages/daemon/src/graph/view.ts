@@ -1,4 +1,4 @@
-import type { EngineApi, StaticView } from '@idunn/authority';
+import type { EngineApi, StaticView, TargetView } from '@idunn/authority';
 import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { bindProvider } from '@idunn/readiness';
@@ -10,6 +10,9 @@ import { declarations, resolveWith } from './graph.ts';
 
 const isServed = ({ directory, linked, served }: StaticView): boolean =>
   linked.directory === directory && (served ?? linked).directory === directory;
+
+const isReady = ({ present, ready }: TargetView['incarnations'][number]): boolean =>
+  present?.fresh === true && ready !== null;
 
 type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
 
@@ -85,14 +88,14 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
         const node = known === undefined ? await fromSource(target) : { ...known, refusal: null };
         const dependencies = await Promise.all(node.dependencies.map(statusOf));
         for (const { provider } of dependencies) if (provider !== null) reached.add(provider);
-        const serving = view?.incarnations.find(({ role }) => role === 'admitted');
+        const serving = view?.incarnations.filter(({ role }) => role === 'admitted') ?? [];
         const site = view?.static ?? null;
         const { capabilities, after, before, conflicts } = node;
         targets.push({
           target,
           desired: view?.desired ?? 'down',
-          expected: serving?.expected.revision ?? site?.revision ?? null,
-          ready: site === null ? serving?.present?.fresh === true && serving.ready !== null : isServed(site),
+          expected: serving[0]?.expected.revision ?? site?.revision ?? null,
+          ready: site === null ? serving.some(isReady) : isServed(site),
           phase: view?.transaction?.phase ?? null,
           from: next === null ? (known === undefined ? 'source' : 'admitted') : 'transaction',
           capabilities,

@@ -299,7 +299,9 @@ export const authorityErrors = entries({
   },
   'state-moved-on': {
     reason: 'The state has a schema that the release does not accept.',
-    remedy: 'Roll back to a release that accepts the schema, or commit a fix and run idunn up.',
+    remedy:
+      'Roll back to a release that accepts the schema, or commit a fix and run idunn up. To undo a migration and ' +
+      'drop the writes since: idunn down, idunn restore of the backup before it, then idunn up --ref COMMIT.',
     blame: 'user',
     retry: 'final',
   },

@@ -28,7 +28,8 @@ export const driversErrors = entries({
   'join-needs-control-group': {
     reason: 'Without a control group, Idunn cannot prove that a further process has ended with the main one.',
     remedy:
-      'Run the daemon in a control group that is delegated to it (systemd: Delegate=yes), then deploy or restart.',
+      'Run idunn setup, or start the daemon in another control group that is delegated to it (systemd: ' +
+      'Delegate=yes). Then deploy or restart.',
     blame: 'user',
     retry: 'final',
   },

@@ -178,3 +178,7 @@ for (const { at, feature } of unsupportedInBinding) {
     assert.ok(faultsOf(refused).some(({ message }) => message.startsWith(feature)));
   });
 }
+
+test('a field of the top level that was added at the end of the file is told where it belongs', () => {
+  assert.match(faults(`${example}\nreplicas = 3\n`).join(), /\.replicas; replicas is a field of the top level/);
+});

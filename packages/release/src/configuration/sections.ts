@@ -17,13 +17,19 @@ export function parseSections<Shape extends z.ZodRawShape>(
 ): { readonly sections: Sections<Shape>; readonly faults: readonly ConfigFault[] } {
   const faults: ConfigFault[] = [];
   const sections: Record<string, unknown> = {};
+  // TOML gives a line that is added at the end of a file to the last table.
+  const placed = (fault: ConfigFault): ConfigFault => {
+    const name = fault.field.slice(fault.field.lastIndexOf('.') + 1);
+    if (fault.code !== 'unknown-field' || !Object.hasOwn(shape, name)) return fault;
+    return { ...fault, message: `${fault.message}; ${name} is a field of the top level, above the first [table]` };
+  };
   for (const key of Object.keys(document.value)) {
     if (!Object.hasOwn(shape, key)) faults.push(faultAt(document, [key], 'unknown-field', unknownMessage([key])));
   }
   for (const [key, schema] of Object.entries(shape)) {
     const result = (schema as z.ZodType).safeParse(document.value[key]);
     if (result.success) sections[key] = result.data;
-    else for (const issue of result.error.issues) faults.push(...issueFaults(document, [key], issue));
+    else for (const issue of result.error.issues) faults.push(...issueFaults(document, [key], issue).map(placed));
   }
   return { sections: sections as Sections<Shape>, faults };
 }

@@ -55,7 +55,8 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   }
   recipe.capability.forEach(({ name }, index) => {
     if (binding.capabilities.includes(name)) return;
-    not(['capability', index, 'name'], ['capabilities'], `the binding does not admit the capability "${name}"`);
+    const message = `the binding does not admit the capability "${name}": list it under capabilities`;
+    not(['capability', index, 'name'], ['capabilities'], message);
   });
   checkService(asked, bound, not);
   if (recipe.static_release === undefined) checkPlaces(asked, bound, not, faults);

@@ -62,7 +62,7 @@ test('I11: each request that the binding does not admit is a fault that names bo
     'not-admitted recipe.toml: [runner.build] <> binding.toml: [runner.other]',
     '  the binding admits no runner profile "build"',
     'not-admitted recipe.toml: name = "ghostlight.world" <> binding.toml: capabilities = []',
-    '  the binding does not admit the capability "ghostlight.world"',
+    '  the binding does not admit the capability "ghostlight.world": list it under capabilities',
     `not-admitted recipe.toml: interpreter = "node" <> ${top}`,
     `  the binding admits no interpreter "node"`,
     `not-admitted recipe.toml: required_environment = ["LOG_L <> ${top}`,

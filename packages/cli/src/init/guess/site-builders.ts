@@ -42,7 +42,7 @@ const BUILDERS = [
   { name: 'vite', configs: configsOf('vite.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
 ] as const;
 
-export function siteBuilder(facts: Facts): SiteBuilder | null {
+export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuilder | null {
   const manifest = manifestOf(facts);
   const packages = { ...manifest?.dependencies, ...manifest?.devDependencies };
   const build = manifest?.scripts?.['build'];
@@ -89,7 +89,7 @@ export function siteBuilder(facts: Facts): SiteBuilder | null {
       ...(isComputed
         ? [{ what: `${file} computes the output directory; ${output}/ is assumed`, remedy: CORRECT }]
         : []),
-      ...(/^\/./.test(base)
+      ...(/^\/./.test(base) && !stripped.includes(base)
         ? [
             {
               what: `${file} expects the site under ${base}`,

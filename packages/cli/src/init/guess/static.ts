@@ -1,5 +1,5 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
-import type { BuildStep, Doubt, ProposedLaunch, ProposedSite } from '../model.ts';
+import type { BuildStep, Doubt, ProposedLaunch, ProposedSite, Wishes } from '../model.ts';
 import { listens } from './health.ts';
 import { launched } from './launched.ts';
 import { manifestOf, nameOf } from './manifest.ts';
@@ -11,8 +11,8 @@ const BUILD_MS = 600_000;
 const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
 
 /** A site of files, committed or built. `service` is what the repository would otherwise be taken for. */
-export function guessSite(facts: Facts, service: ProposedLaunch | null): Omit<ProposedSite, 'target'> | null {
-  const builder = siteBuilder(facts);
+export function guessSite(facts: Facts, service: ProposedLaunch | null, wishes: Wishes): Omit<ProposedSite, 'target'> | null {
+  const builder = siteBuilder(facts, wishes.stripped ?? []);
   if (service !== null && !onlyBuildsSite(facts, service, builder)) return null;
   const index = firstTracked(facts, ['index.html', ...PLACES.map((place) => `${place}/index.html`)]);
   if (builder === null && (index === null || astroAdapter(facts) !== null)) return null;
