@@ -159,7 +159,9 @@ test('a daemon that was away is asked without waiting for a change', async (t) =
 });
 
 test('inspect shows a batch', async (t) => {
-  const { environment, out } = await stage(t, { [`GET /v1/batches/${encodeURIComponent(ID)}`]: batch('running', one('db')) });
+  const { environment, out } = await stage(t, {
+    [`GET /v1/batches/${encodeURIComponent(ID)}`]: batch('running', one('db')),
+  });
   assert.equal(await run(environment(['inspect', ID])), 0);
   assert.match(out.join(''), /up profile:all/);
 });

@@ -156,7 +156,10 @@ const runsAs = (users: readonly string[]): Guess => ({
   because: 'the daemon runs as root, and no service should',
 });
 
-const wishesOf = (words: readonly string[], { target, health, tcp, state, embedded, ...route }: InitOptions): Wishes => ({
+const wishesOf = (
+  words: readonly string[],
+  { target, health, tcp, state, embedded, ...route }: InitOptions,
+): Wishes => ({
   target: target ?? null,
   health: health ?? null,
   tcp: tcp ?? false,

@@ -5,11 +5,12 @@ import { carrierScan } from './carriers.ts';
 
 /** A machine of processes, by pid: when each began and what it carries, or `unreadable`. */
 function machine() {
-  const processes = new Map<number, { startTime: string; carries: string | null }>();
+  const processes = new Map<number, { startTime: string; carries: string | null; state?: string }>();
   const read: number[] = [];
   const scan = carrierScan({
     processIds: () => [...processes.keys()],
-    readStat: (pid) => seen({ state: 'S', parent: 1, startTime: processes.get(pid)?.startTime ?? '0' }),
+    readStat: (pid) =>
+      seen({ state: processes.get(pid)?.state ?? 'S', parent: 1, startTime: processes.get(pid)?.startTime ?? '0' }),
     async readEnvironment(pid) {
       read.push(pid);
       const carries = processes.get(pid)?.carries ?? null;
@@ -50,5 +51,13 @@ test('F12: a recycled pid is another process, and one that could not be read is 
   processes.delete(4);
   await carriers('act-1');
   processes.set(4, { startTime: '100', carries: null });
+  assert.deepEqual((await carriers('act-1')).pids, []);
+});
+
+test('a settled process that has ended is no carrier, though nobody has reaped it', async () => {
+  const { processes, carriers } = machine();
+  processes.set(2, { startTime: '100', carries: 'act-1' });
+  await carriers('act-1');
+  processes.set(2, { startTime: '100', carries: null, state: 'Z' });
   assert.deepEqual((await carriers('act-1')).pids, []);
 });

@@ -46,7 +46,9 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
         // Before the environment: a pid that is recycled in between keeps the old identity.
         const stat = machine.readStat(pid);
         if (stat.kind !== 'seen' || stat.value.isKernel) continue;
-        const { startTime } = stat.value;
+        const { startTime, state } = stat.value;
+        // A process that has ended carries nothing, however long its parent takes to reap it.
+        if (state === 'Z') settled.delete(pid);
         const activation = await carriedBy(pid, startTime, nowTicks);
         if (activation === null) continue;
         const carrier = { pid, startTime };

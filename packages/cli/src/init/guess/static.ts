@@ -11,7 +11,11 @@ const BUILD_MS = 600_000;
 const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
 
 /** A site of files, committed or built. `service` is what the repository would otherwise be taken for. */
-export function guessSite(facts: Facts, service: ProposedLaunch | null, wishes: Wishes): Omit<ProposedSite, 'target'> | null {
+export function guessSite(
+  facts: Facts,
+  service: ProposedLaunch | null,
+  wishes: Wishes,
+): Omit<ProposedSite, 'target'> | null {
   const builder = siteBuilder(facts, wishes.stripped ?? []);
   if (service !== null && !onlyBuildsSite(facts, service, builder)) return null;
   const index = firstTracked(facts, ['index.html', ...PLACES.map((place) => `${place}/index.html`)]);
