@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { statusOf } from '../../proofs/lib/shared/server.ts';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
+import { addSite } from './lib/static-site.ts';
 import { until } from './lib/until.ts';
 import { GHOSTLIGHT_USERS, IS_ROOT, separate } from './lib/users.ts';
 import { ask } from './lib/world.ts';
@@ -56,6 +57,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
     route: 'trusted_proxies = []\nhold_ms = 100',
     binding: `\n[state]\nroot = "${fleet.work}/notes"\n`,
   });
+  await addSite(fleet, 'pages', `listen = { port = ${port - 1} }\ntrusted_proxies = []`);
 
   await t.test('neither command nor daemon follows what another user may write', async () => {
     const daemon = fileURLToPath(import.meta.resolve('@idunn/daemon/main'));
@@ -87,6 +89,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
   });
 
   await t.test('docs/root-mode.md says who reaches which socket, file and port', async () => {
+    assert.equal((await fleet.up('pages')).code, 0);
     const { admitted, runsAs } = await statusOf(fleet, 'ghostlight');
     const { activation, release } = admitted;
     const names: Record<string, string> = {

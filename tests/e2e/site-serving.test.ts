@@ -1,26 +1,17 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { appendFile, mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { appendFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { endFleet, fleetProcesses } from '../../scripts/lib/end-fleet.mjs';
-import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
 import { makeFleet } from './lib/fleet.ts';
 import { NO_HAPROXY, startHaproxy } from './lib/haproxy.ts';
 import { sitePorts, visit } from './lib/named-sites.ts';
 import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
+import { addSite } from './lib/static-site.ts';
 import { until } from './lib/until.ts';
 
 const NAME = 'shop.example.test';
-const recipe = (target: string): string => `schema = "idunn.recipe/v1"
-target = "${target}"
-[[artifact]]
-id = "site"
-path = "public"
-kind = "directory"
-[static_release]
-artifact = "site"
-`;
 
 test('sites behind the router and HAProxy, to the end of the fleet', { skip: NO_PEBBLE || NO_HAPROXY }, async (t) => {
   const fleet = await makeFleet(t);
@@ -32,27 +23,7 @@ test('sites behind the router and HAProxy, to the end of the fleet', { skip: NO_
     shop: `listen = { port = ${tlsPort} }\nnames = ["${NAME}"]\n[route.tls]\nacme = true`,
     blog: `listen = { port = ${httpPort} }\ndriver = "haproxy"`,
   };
-  for (const [target, route] of Object.entries(routes)) {
-    const repository = join(fleet.work, target);
-    const files = { 'deployment/idunn/recipe.toml': recipe(target), 'public/index.html': target };
-    for (const [file, text] of Object.entries(files)) {
-      await mkdir(dirname(join(repository, file)), { recursive: true });
-      await writeFile(join(repository, file), text);
-    }
-    git(repository, 'init', '--quiet', '--initial-branch=main');
-    const binding = `schema = "idunn.binding/v1"
-target = "${target}"
-[source]
-origin = "${repository}"
-ref = "refs/heads/main"
-minimum_revision = "${commitAll(repository, 'A page')}"
-[workload]
-driver = "static-release"
-[route]
-${route}
-`;
-    await writeFile(join(fleet.directory, `bindings/${target}.toml`), binding);
-  }
+  for (const [target, route] of Object.entries(routes)) await addSite(fleet, target, route);
   const succeeds = async (...words: readonly string[]): Promise<string> => {
     const { code, out, err } = await fleet.idunn(...words);
     assert.equal(code, 0, `${out}${err}`);
