@@ -8,6 +8,7 @@ import { submitRestart } from './restart.ts';
 const RESTART = { kind: 'restart', operationId: 'op-1', target: 'web', actor: 'login:ada', tenant: 'local' } as const;
 const planOf = (debug: string, more: object = {}) =>
   ({
+    schema: 'idunn.plan/v1',
     bindingDigest: debug,
     source: { commit: 'c1' },
     launch: { environment: { DEBUG: debug } },

@@ -12,7 +12,7 @@ async function opened(isRouterInRegion: boolean, plan: object | null) {
   const records: Record<string, object | null> = {
     target: plan && { admitted: { incarnation: 'shop@1', document: { activation: 'one' } } },
     incarnation: { target: 'shop', plan: 'plan' },
-    plan: { plan },
+    plan: { plan: { schema: 'idunn.plan/v1', ...plan } },
   };
   const store = { get: async ({ kind }: { kind: string }) => (records[kind] ? { value: records[kind] } : null) };
   const means = {

@@ -2,9 +2,10 @@
 const REDACTABLE_CHARACTERS = 6;
 const URL_PASSWORD = /^[a-z][\w+.-]*:\/\/[^:/@\s]*:([^/\s]+)@/i;
 
-/** What a program may print of a secret: the whole, each line, each string value of JSON, and a URL's password. */
+/** What may be printed of a secret: the whole, also percent-encoded, each line, each JSON string, a URL's password. */
 export function textsOf(secret: string): readonly string[] {
-  const wholes = [secret, ...stringsIn(secret), URL_PASSWORD.exec(secret)?.[1] ?? ''];
+  const inUrl = encodeURIComponent(secret.trim().toWellFormed());
+  const wholes = [secret, inUrl, ...stringsIn(secret), URL_PASSWORD.exec(secret)?.[1] ?? ''];
   const texts = wholes.flatMap((whole) => [whole, JSON.stringify(whole.trim()).slice(1, -1), ...whole.split('\n')]);
   return [...new Set(texts.map((text) => text.trim()))].filter((text) => text.length >= REDACTABLE_CHARACTERS);
 }
