@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BatchAnswer } from '@idunn/client';
 import { makeFleet, type Ran } from './lib/fleet.ts';
 import { addShop, outcomesOf } from './lib/shop.ts';
 
@@ -46,7 +45,7 @@ test('commands over several targets, now and later', async (t) => {
     await fleet.commit({ 'store/main.mjs': 'process.exit(1);' });
     const ran = await fleet.idunn('up', 'profile:shop', '--json');
     assert.equal(told(ran), '5: store aborted, web skipped');
-    const { id } = JSON.parse(ran.out.slice(0, ran.out.indexOf('\n'))) as BatchAnswer;
+    const id = outcomesOf(ran).at(-1)?.batch ?? '';
     assert.match((await fleet.idunn('status', id)).out, /web +skipped +web comes after store, which ended aborted/);
   });
 
@@ -60,7 +59,8 @@ test('commands over several targets, now and later', async (t) => {
     await shop.release(4, ['store']);
     await fleet.idunn('freeze', 'engage', 'store', '--reason', 'wait');
     const words = ['up', 'profile:shop', '--operation-id', 'waits', '--json'];
-    await fleet.idunn(...words, '--detach');
+    const detached = outcomesOf(await fleet.idunn(...words, '--detach'));
+    assert.match(detached.map(({ transaction }) => `${transaction}`).join(), /^tx-\w+,null$/);
     assert.equal((await fleet.idunn('remove', 'web', '--confirm', 'web')).code, 0);
     await fleet.idunn('freeze', 'clear', 'store');
     assert.equal(told(await fleet.idunn(...words)), '3: store admitted, web skipped');

@@ -70,10 +70,7 @@ const FAILING: CannedAnswers = {
   'GET /v1/events?transaction=tx-1': stream({ data: ABORTED }),
 };
 const outcomesIn = (out: readonly string[]): readonly string[] =>
-  out
-    .slice(1)
-    .map((line) => outcomeLine.parse(JSON.parse(line)))
-    .map(({ target, outcome }) => `${target} ${outcome}`);
+  out.map((line) => outcomeLine.parse(JSON.parse(line))).map(({ target, outcome }) => `${target} ${outcome}`);
 
 test('a profile is one request, with an outcome for each target and the worst exit code', async (t) => {
   const { environment, asked, out, err } = await stage(t, FAILING);
@@ -86,7 +83,6 @@ test('a profile is one request, with an outcome for each target and the worst ex
     targets,
     parallel: 2,
   });
-  assert.match(out[0] ?? '', /^{"event":"batch","at":"2026[^"]+","target":null,"transaction":null,/);
   assert.deepEqual(outcomesIn(out), ['db aborted', 'web skipped']);
   assert.equal(await run(environment(['up', 'profile:al'])), 3);
   assert.match(err.join(''), /Did you mean profile:all\?/);
@@ -98,10 +94,18 @@ test('plain lines name their target, and one sentence closes them', async (t) =>
   assert.match(out.join(''), /^db {2}\| ✖ aborted: .*^web \| skipped: .*: 1 aborted \(db\), 1 skipped \(web\)\.\n$/ms);
 });
 
-test('--detach leaves every target waiting', async (t) => {
-  const { environment, out } = await stage(t, FAILING);
+test('--detach --json names the transaction of each target that waits for nobody', async (t) => {
+  const begun = batch('running', one('db', { state: 'running', transaction: 'tx-1' }), one('web', { after: ['db'] }));
+  const next = `GET /v1/batches/${encodeURIComponent(ID)}?after=1`;
+  const { environment, asked, out } = await stage(t, { ...FAILING, [next]: begun });
   assert.equal(await run(environment(['up', 'profile:all', '--detach', '--json'])), 4);
   assert.deepEqual(outcomesIn(out), ['db waiting', 'web waiting']);
+  const lines = out.map((line) => outcomeLine.parse(JSON.parse(line)));
+  assert.deepEqual(
+    lines.map((line) => `${line.transaction} ${line.batch}`),
+    [`tx-1 ${ID}`, `null ${ID}`],
+  );
+  assert.match(JSON.stringify(asked[1]?.body), /"parallel":64/);
 });
 
 test('a key for one target is told which providers it lacks', async (t) => {

@@ -1,10 +1,12 @@
 import { Argument, type Command, Option } from 'commander';
 import { subjectName, wholeNumberTo } from './arguments.ts';
 
+export const PARALLEL_LIMIT = 64;
+
 export const parallel = new Option(
   '--parallel <targets>',
   'of several targets, work on at most this many at once (default: the fleet’s, else 4)',
-).argParser(wholeNumberTo(64));
+).argParser(wholeNumberTo(PARALLEL_LIMIT));
 
 export const more = new Argument('[more...]', 'further targets or profiles').argParser(
   (text, before: readonly string[] | undefined) => [...(before ?? []), subjectName(text)],

@@ -10,9 +10,9 @@ import {
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { PARALLEL_LIMIT } from '../program-batch.ts';
 import { renderBatch, renderBatchPlan, renderScheduled } from '../render/batch.ts';
-import { printBatchLine } from '../render/batch-reporter.ts';
-import { printLines } from '../render/print.ts';
+import { printJson, printLines } from '../render/print.ts';
 import { nearest } from '../render/words.ts';
 import type { FollowOptions } from './follow.ts';
 import { followBatch, worstExit } from './follow-batch.ts';
@@ -61,7 +61,10 @@ export async function runBatch(
   alone?: RefusalAnswer,
 ): Promise<number> {
   const { environment, client, json, style, server } = context;
-  const { operationId = environment.freshId('op'), reason, parallel, at: time } = options;
+  const { operationId = environment.freshId('op'), reason, at: time } = options;
+  // A script that detaches is told each target's transaction, so none may wait for a free place.
+  const isAtOnce = json && options.detach === true && time === undefined;
+  const parallel = options.parallel ?? (isAtOnce ? PARALLEL_LIMIT : undefined);
   const request: BatchRequest = {
     operationId,
     kind,
@@ -81,7 +84,9 @@ export async function runBatch(
   const newest = targets.flatMap(({ target, ref }) => (kind === 'up' && ref === null ? target : []));
   environment.err.write(await leftOut(context, newest));
   if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options);
-  if (json) printBatchLine(environment, taken.value);
+  // The four fields that every line of `up --json` has.
+  const line = { event: 'batch', at: taken.value.acceptedAt, target: null, transaction: null };
+  if (json) printJson(environment, { ...line, ...taken.value });
   else printLines(environment.out, renderScheduled(taken.value, environment.nowMs(), server?.idunn ?? 'idunn', style));
   return EXIT.done;
 }

@@ -18,6 +18,14 @@ function exitOf({ outcome, transaction, refusal }: BatchTarget): number {
   return outcome === 'skipped' ? EXIT.refused : exitOfOutcome(outcome ?? 'waiting');
 }
 
+/** A target that waits for nobody is about to get its transaction. */
+function beginsMore({ state, targets, parallel }: BatchAnswer): boolean {
+  const open = targets.filter((one) => one.state !== 'ended');
+  const free = open.filter(({ transaction, after }) => transaction === null && after.length === 0);
+  const atWork = open.filter(({ transaction }) => transaction !== null);
+  return state === 'running' && free.length > 0 && atWork.length < parallel;
+}
+
 /** Shows a batch until it ends, we are interrupted, or the time is up. Looking away never stops it. */
 export async function followBatch(context: Context, first: BatchAnswer, options: FollowOptions): Promise<number> {
   const { environment, client, json, server } = context;
@@ -25,11 +33,15 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
   const stop = new AbortController();
   const leaveFor = (because: Leaving) => (): void => stop.abort(because);
   const reporter = batchReporter(reportKindOf(context, options), environment, first);
-  if (options.detach === true) stop.abort('detached');
   const forget = environment.onInterrupt(leaveFor('interrupted'));
   const endTimeout =
     options.timeout === undefined ? null : environment.after(options.timeout * 1_000, leaveFor('timeout'));
-  const show = follower(context, reporter, stop.signal);
+  const isDetached = options.detach === true;
+  const follow = follower(context, reporter, isDetached ? AbortSignal.abort() : stop.signal);
+  const show = (next: BatchAnswer): Promise<void> => {
+    if (isDetached && (!json || !beginsMore(next))) stop.abort('detached');
+    return follow(next);
+  };
   let batch = first;
   let endGiveUp: (() => void) | null = null;
   try {
@@ -61,10 +73,8 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
     }
   } else if (json) {
     for (const { target, transaction } of batch.targets.filter(({ state }) => state !== 'ended')) {
-      printJson(
-        environment,
-        unmeasured({ target, transaction, outcome: 'waiting', refusal: null }, environment.nowMs()),
-      );
+      const line = unmeasured({ target, transaction, outcome: 'waiting', refusal: null }, environment.nowMs());
+      printJson(environment, { ...line, batch: batch.id });
     }
   } else {
     const idunn = server?.idunn ?? 'idunn';

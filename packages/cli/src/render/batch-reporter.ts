@@ -24,10 +24,6 @@ export interface BatchReporter {
 const FRAME_MS = 100;
 const DEFAULT_ROWS = 24;
 
-/** It has the four fields that every line of `up --json` has. */
-export const printBatchLine = (environment: Environment, batch: BatchAnswer): void =>
-  printJson(environment, { event: 'batch', at: batch.acceptedAt, target: null, transaction: null, ...batch });
-
 /** Each transaction has the reporter of a single command: as it is for JSON, and else behind its target's name. */
 export function batchReporter(kind: ReportKind, environment: Environment, first: BatchAnswer): BatchReporter {
   const { out } = environment;
@@ -71,8 +67,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     drawn = lines;
   };
 
-  if (kind === 'json') printBatchLine(environment, first);
-  else {
+  if (kind !== 'json') {
     const order = renderOrder(kind === 'plain' ? first.targets : [], first.reused, style);
     printLines(out, [batchHead(first, environment.nowMs(), style), ...order]);
   }
@@ -96,7 +91,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       said.add(target);
       const left = transaction === null ? ' was left as it is' : '';
       const line = unmeasured({ target, transaction, outcome, refusal }, environment.nowMs());
-      if (kind === 'json') printJson(environment, line);
+      if (kind === 'json') printJson(environment, { ...line, batch: batch.id });
       else printLines(outOf(target), [`${outcome}: ${target}${left}.`, ...why(refusal, style)]);
     },
     lost(refusal) {

@@ -47,6 +47,8 @@ export const outcomeLine = z.object({
   durationMs: z.number().nullable(),
   ownMs: z.number().nullable(),
   requests: transactionResult.shape.requests.nullable(),
+  /** Where the batch tells the line, and no transaction: `waiting`, `skipped`. */
+  batch: z.exactOptional(z.string()),
 });
 
 export type OutcomeLine = z.infer<typeof outcomeLine>;
