@@ -97,7 +97,8 @@ async function fromNothing(fleet: Fleet, ...words: readonly string[]) {
   const ran = await fleet.idunn('up', 'profile:shop', '--json', ...words);
   const tookMs = Math.round(performance.now() - begunMs);
   clearInterval(counting);
-  if (ran.code !== 0) throw new Error(`up ended with ${ran.code}: ${ran.out.slice(-2_000)}${ran.err}`);
+  const refusals = JSON.stringify(outcomesOf(ran).filter(({ refusal }) => refusal !== null));
+  if (ran.code !== 0) throw new Error(`up ended with ${ran.code}: ${refusals}${ran.err}`);
   const answers = await Promise.all(DEPENDENTS.map((target) => shop.ask(target)));
   let [atOnce, mostAtOnce] = [0, 0];
   for (const { kind } of await commandsAndOutcomes(fleet)) {

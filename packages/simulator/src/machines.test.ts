@@ -57,6 +57,7 @@ for (const [behaviour, outcome] of [
     });
     assert.deepEqual(violations, []);
     assert.equal(results[1]?.outcome, outcome);
-    assert.deepEqual([...askedHere], ['subscribe', 'collect']);
+    // The engine lists its own machine's launches once, at its start.
+    assert.deepEqual([...askedHere], ['subscribe', 'launched', 'collect']);
   });
 }
