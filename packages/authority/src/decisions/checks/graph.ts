@@ -71,7 +71,8 @@ function* awaitProviders({ e, plan, untilMs }: AtGate, gate: 'start' | 'promotio
     if (isPast(e, untilMs)) {
       yield fail(refusal('dependency-not-ready', `${path}.`, { remedy: `${remedy}; deploy again once it is Ready.` }));
     }
-    yield wait(`a provider: ${path}`, remedy, { untilMs, wakeAtMs: need.probe === undefined ? null : nextLookMs(e) });
+    // A provider that is Ready again before its actor has looked wakes nobody.
+    yield wait(`a provider: ${path}`, remedy, { untilMs, wakeAtMs: nextLookMs(e) });
   }
 }
 
