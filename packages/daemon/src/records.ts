@@ -1,6 +1,6 @@
 import { type KindName, keyOf, type RecordOf, recordsOf } from '@idunn/authority';
 import type { RecordStore } from '@idunn/kernel';
-import type { Plan, StaticPlan } from '@idunn/release';
+import { isStaticPlan, type Plan, type StaticPlan } from '@idunn/release';
 
 export type RecordReader = Pick<RecordStore, 'get' | 'list'>;
 
@@ -25,11 +25,11 @@ export async function listRecords<K extends KindName>(
 /** `null` also for the plan of a static release. */
 export async function readServicePlan(store: RecordReader, digest: string): Promise<Plan | null> {
   const plan = (await readRecord(store, 'plan', digest))?.plan;
-  return plan?.schema === 'idunn.plan/v1' ? plan : null;
+  return plan === undefined || isStaticPlan(plan) ? null : plan;
 }
 
 /** `null` also for the plan of a service. */
 export async function readStaticPlan(store: RecordReader, digest: string): Promise<StaticPlan | null> {
   const plan = (await readRecord(store, 'plan', digest))?.plan;
-  return plan?.schema === 'idunn.static-plan/v1' ? plan : null;
+  return plan !== undefined && isStaticPlan(plan) ? plan : null;
 }

@@ -1,6 +1,6 @@
 import type { Command, EngineApi, OperationReceipt } from '@idunn/authority';
 import { type Code, digestJson, type Outcome, ok, type Refusal } from '@idunn/kernel';
-import { faultsOf, type Plan } from '@idunn/release';
+import { faultsOf, isStaticPlan, type Plan } from '@idunn/release';
 import type { ApiParts } from './parts.ts';
 
 type Restart = Extract<Command, { kind: 'restart' }>;
@@ -40,7 +40,7 @@ export async function submitRestart(
   const before = await outdatedPlan(restart.target);
   const planned = before === null ? null : await plan(restart.target, before.source.commit, signal);
   if (planned?.ok === false && isOfText(planned.refusal)) return planned;
-  const next = planned?.ok === true && planned.value.schema === 'idunn.plan/v1' ? planned.value : null;
+  const next = planned?.ok === true && !isStaticPlan(planned.value) ? planned.value : null;
   const isOther = before !== null && next !== null && !runsAlike(before, next);
   const deployment: Command | null = before === null ? null : { ...restart, kind: 'up', ref: before.source.commit };
   const [first, second] = isOther && deployment !== null ? [deployment, restart] : [restart, deployment];
