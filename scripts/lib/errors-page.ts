@@ -22,6 +22,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   attendant: 'The attendant',
   workload: 'Workloads',
   daemon: 'The daemon and its API',
+  page: 'The web page',
   remote: 'Servers over ssh, and restricted keys',
   region: 'Regions',
   ladder: 'The ladder',

@@ -12,7 +12,9 @@ import { kernelErrors } from './kernel.ts';
 import { ladderErrors } from './ladder.ts';
 import { migrationRunsErrors } from './migration-runs.ts';
 import { migrationsErrors } from './migrations.ts';
+import { newServiceErrors } from './new-service.ts';
 import { optionalDriversErrors } from './optional-drivers.ts';
+import { pageErrors } from './page.ts';
 import { readinessErrors } from './readiness.ts';
 import { regionErrors } from './region.ts';
 import { releaseErrors } from './release.ts';
@@ -50,6 +52,7 @@ export const catalogueByRoom = {
   attendant: attendantErrors,
   workload: workloadErrors,
   daemon: daemonErrors,
+  page: { ...pageErrors, ...newServiceErrors },
   setup: setupErrors,
   remote: remoteErrors,
   region: regionErrors,
@@ -81,6 +84,8 @@ const parts = {
   ...attendantErrors,
   ...workloadErrors,
   ...daemonErrors,
+  ...pageErrors,
+  ...newServiceErrors,
   ...setupErrors,
   ...remoteErrors,
   ...regionErrors,
