@@ -83,9 +83,9 @@ export function apiParts(
     timers: machine.timers,
     batchSettings: () => fleet.last.fleet.daemon,
     requester: createRequesters({ peerOf, loginOf }),
-    async runsAs() {
+    async runsAs(views) {
       const found: Record<string, NonNullable<TargetStatus['runsAs']>> = {};
-      for (const { target, admitted, replicas } of await engine.targets()) {
+      for (const { target, admitted, replicas } of views) {
         const runs = admitted === null ? null : await drivers.workload.runsAs(admitted.activation);
         // Replicas share the target's users.
         if (runs !== null)

@@ -11,7 +11,7 @@ export const fleetStatus = status.omit({ targets: true });
  */
 export const liveMessage = z.object({
   schema: z.literal('idunn.live/v1'),
-  /** When the daemon read this. A message without a change comes at least every 5 s. */
+  /** When the daemon last read a part of the status. A message without a change comes every 2 s or so. */
   at: instant,
   /** The reader forgets every target that it holds: all follow again. */
   reset: z.exactOptional(z.literal(true)),

@@ -11,18 +11,18 @@ const KEPT_EVENTS = 4_096;
 
 /** The newest events of this daemon's life, numbered, so that a reader can come back with Last-Event-ID. */
 export class EventLog {
-  readonly #life: string;
+  readonly life: string;
   readonly #events: NumberedEvent[] = [];
   readonly #listeners = new Set<(numbered: NumberedEvent) => void>();
   #next = 1;
 
   /** `life` is fresh for each daemon: an id of an earlier one is never mistaken for one of ours. */
   constructor(life: string) {
-    this.#life = life;
+    this.life = life;
   }
 
   append(event: NumberedEvent['event']): void {
-    const numbered = { id: `${this.#life}:${this.#next++}`, event };
+    const numbered = { id: `${this.life}:${this.#next++}`, event };
     this.#events.push(numbered);
     if (this.#events.length > KEPT_EVENTS) this.#events.shift();
     for (const listener of this.#listeners) listener(numbered);
@@ -31,7 +31,7 @@ export class EventLog {
   /** What came after `id`; `null` when that can no longer be said. */
   since(id: string): readonly NumberedEvent[] | null {
     const [life, number] = splitId(id);
-    if (life !== this.#life || number === null || number >= this.#next) return null;
+    if (life !== this.life || number === null || number >= this.#next) return null;
     const oldest = this.#next - this.#events.length;
     return number + 1 < oldest ? null : this.#events.slice(number + 1 - oldest);
   }
@@ -42,7 +42,7 @@ export class EventLog {
   }
 }
 
-function splitId(id: string): [string, number | null] {
+export function splitId(id: string): [string, number | null] {
   const colon = id.lastIndexOf(':');
   const number = Number(id.slice(colon + 1));
   return [id.slice(0, colon), Number.isSafeInteger(number) && number > 0 ? number : null];

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { EngineApi, GraphPort, Requester } from '@idunn/authority';
+import type { EngineApi, GraphPort, Requester, TargetView } from '@idunn/authority';
 import type {
   AdoptionRequest,
   AnyPlanAnswer,
@@ -98,7 +98,7 @@ export interface ApiParts {
   /** As the fleet's files were last read. */
   batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
   /** By target, whom its admitted process runs as where that is not the daemon's own user. */
-  runsAs(): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
+  runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
   version(): Promise<Version>;
   /** The fleet as its files stand now. */
   fleet(): Promise<Outcome<FleetAnswer>>;

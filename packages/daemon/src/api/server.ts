@@ -1,5 +1,5 @@
-import { hasNoProcess, type Requester, type TargetView, WHOLE_FLEET } from '@idunn/authority';
-import type { DeepReadonly, Doctor, Incidents, Keys, Status } from '@idunn/client';
+import { hasNoProcess, type Requester, WHOLE_FLEET } from '@idunn/authority';
+import type { DeepReadonly, Doctor, Incidents, Keys } from '@idunn/client';
 import {
   authorizationRequest,
   commandRequest,
@@ -10,9 +10,7 @@ import {
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
-import { openBatches } from '../batches/view.ts';
 import { execRoutes } from '../exec/routes.ts';
-import { OBSERVER_TARGET } from '../ground.ts';
 import { adoptionRoute } from './adoption-route.ts';
 import { invalid, readBody, send } from './answer.ts';
 import { artifactsRoute } from './artifacts-route.ts';
@@ -24,6 +22,7 @@ import { eventsRoute } from './events-route.ts';
 import { graphRoute } from './graph-route.ts';
 import { inspect } from './inspect.ts';
 import { jobsRoutes } from './jobs-route.ts';
+import { liveRoute } from './live-route.ts';
 import { logsRoutes } from './logs-route.ts';
 import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
@@ -32,7 +31,8 @@ import { atHome, regionRoutes, whereElse } from './region-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { secretsRoutes } from './secrets-route.ts';
-import { historyOf, receiptAnswerOf, targetStatusOf, transactionAnswerOf } from './views.ts';
+import { readStatus } from './status.ts';
+import { historyOf, receiptAnswerOf, transactionAnswerOf } from './views.ts';
 
 const BODY_LIMIT_BYTES = 64 * 1024;
 const HISTORY_LIMIT = 1_000;
@@ -78,7 +78,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
 
   server.get('/v1/version', async (_request, reply) => send(reply, ok(await parts.version())));
   server.get('/v1/fleet', async (_request, reply) => send(reply, await parts.fleet()));
-  server.get('/v1/status', async (_request, reply) => send(reply, ok(await status(parts))));
+  server.get('/v1/status', async (_request, reply) => send(reply, ok(await readStatus(parts))));
   server.post('/v1/commands', async (request, reply) => {
     const body = readBody(commandRequest, request.body);
     if (!body.ok) return send(reply, body);
@@ -223,53 +223,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   regionRoutes(server, parts);
   if (parts.graphViews !== undefined) graphRoute(server, parts.graphViews);
   eventsRoute(server, parts.engine, events);
+  liveRoute(server, parts, events);
   return server;
-}
-
-async function status(parts: ApiParts): Promise<DeepReadonly<Status>> {
-  const { version, build, pid, startedAt, fleet, machine, directory } = await parts.version();
-  // The files first: the engine answers for what they name now. One that cannot be read hides nothing that runs.
-  const bound = await parts.fleet();
-  const adoptions = parts.adoptions?.look();
-  const views = await parts.engine.targets();
-  const attended = await parts.attended();
-  const runsAs = await parts.runsAs();
-  const needs = await parts.graphViews?.dependencies();
-  const region = parts.region?.view() ?? null;
-  return {
-    schema: 'idunn.status/v1',
-    fleet,
-    machine,
-    directory,
-    daemon: { version, ...(build === undefined ? {} : { build }), pid, startedAt },
-    separation: weakestOf(views, runsAs),
-    faults: bound.ok ? bound.value.faults : [],
-    incidents: parts.engine
-      .incidents()
-      .filter(({ subject }) => subject === WHOLE_FLEET)
-      .map(({ code, subject, since, detail, remedy }) => ({ code, subject, since, detail, remedy })),
-    targets: views
-      .toSorted((a, b) => a.target.localeCompare(b.target))
-      .map((view) => {
-        const adoption = adoptions?.get(view.target);
-        const dependencies = needs?.get(view.target);
-        const more = { ...(adoption && { adoption }), ...(dependencies && { dependencies }) };
-        return { ...targetStatusOf(view, attended[view.target], runsAs[view.target]), ...more };
-      }),
-    ...(await openBatches(parts.engine.batches)),
-    ...(region === null ? {} : { region }),
-  };
-}
-
-/** Of a fleet in which nothing is admitted nobody can say more than the least. */
-function weakestOf(
-  views: readonly TargetView[],
-  runsAs: Awaited<ReturnType<ApiParts['runsAs']>>,
-): Status['separation'] {
-  const admitted = views.filter((view) => view.admitted !== null && view.target !== OBSERVER_TARGET);
-  const found = admitted.map(({ target }) => runsAs[target]?.separation ?? 'same-user');
-  if (found.length === 0 || found.includes('same-user')) return 'same-user';
-  return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
 }
 
 function noSchemas(): never {

@@ -22,6 +22,20 @@ export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<st
   return new Map([...nodes.values()].map((node) => [node.target, node]));
 }
 
+/** The same of a few targets, without a reading of all. */
+export async function admittedNodesOf(
+  store: RecordReader,
+  targets: readonly string[],
+): Promise<ReadonlyMap<string, PlannedNode>> {
+  const found = targets.map(async (target) => {
+    const record = await readRecord(store, 'target', target);
+    const digest = (record?.stranded ?? record?.admitted)?.plan;
+    const node = digest === undefined ? null : (lastRead.get(store)?.get(digest) ?? (await nodeAt(store, digest)));
+    return node === null ? [] : [[target, node] as const];
+  });
+  return new Map((await Promise.all(found)).flat());
+}
+
 export async function nodeAt(store: RecordReader, digest: string): Promise<PlannedNode | null> {
   const plan = await readServicePlan(store, digest);
   return plan === null ? null : nodeOf(plan);

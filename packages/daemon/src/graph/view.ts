@@ -5,7 +5,7 @@ import { bindProvider } from '@idunn/readiness';
 import type { PlannedDependency, ReleasePort } from '@idunn/release';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import { readRecord } from '../records.ts';
-import { admittedNodes, isDown, nodeAt, type PlannedNode } from './admitted.ts';
+import { admittedNodes, admittedNodesOf, isDown, nodeAt, type PlannedNode } from './admitted.ts';
 import { declarations, resolveWith } from './graph.ts';
 
 const isServed = ({ directory, linked, served }: StaticView): boolean =>
@@ -19,8 +19,8 @@ type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
 export interface GraphViews {
   /** Of a target, of `profile:NAME` or of the fleet, with everything that those need. */
   view(subject: string | null, signal: AbortSignal): Promise<Outcome<DeepReadonly<GraphAnswer>>>;
-  /** The dependencies of what is admitted, by target. */
-  dependencies(): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
+  /** The dependencies of what is admitted, by target: of all, or `only` of some. */
+  dependencies(only?: readonly string[]): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
 }
 
 const NOTHING: Omit<PlannedNode, 'target' | 'address'> = {
@@ -46,8 +46,9 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
   }
 
   return {
-    async dependencies() {
-      const needing = [...(await admittedNodes(store)).values()].filter(({ dependencies }) => dependencies.length > 0);
+    async dependencies(only) {
+      const nodes = await (only === undefined ? admittedNodes(store) : admittedNodesOf(store, only));
+      const needing = [...nodes.values()].filter(({ dependencies }) => dependencies.length > 0);
       const found = needing.map(
         async (one) => [one.target, await Promise.all(one.dependencies.map(statusOf))] as const,
       );

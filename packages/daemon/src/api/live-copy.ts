@@ -1,0 +1,77 @@
+import type { DeepReadonly, FleetStatus, LiveMessage } from '@idunn/client';
+import type { ReadTarget } from './status.ts';
+
+/** Keeps each message small enough for a browser to read between two frames. */
+const TARGETS_IN_A_MESSAGE = 100;
+/** A reader from before the oldest kept removal gets everything again. */
+const KEPT_REMOVALS = 1_000;
+
+interface Kept<T> {
+  readonly value: T;
+  readonly text: string;
+  readonly version: number;
+}
+
+/** The status as it was last read. Each part knows the version that changed it, so a reader needs no queue. */
+export class LiveCopy {
+  #version = 0;
+  #oldestResumable = 0;
+  #fleet: Kept<DeepReadonly<FleetStatus>> | undefined;
+  readonly #targets = new Map<string, Kept<ReadTarget>>();
+  readonly #removed = new Map<string, number>();
+
+  get version(): number {
+    return this.#version;
+  }
+
+  targets(): ReadTarget[] {
+    return [...this.#targets.values()].map(({ value }) => value);
+  }
+
+  setFleet(fleet: DeepReadonly<FleetStatus>): void {
+    this.#fleet = this.#keep(this.#fleet, fleet);
+  }
+
+  /** Of the targets that were `asked` for, those that were not `found` are gone. */
+  setTargets(asked: readonly string[], found: readonly ReadTarget[]): void {
+    for (const one of found) {
+      this.#targets.set(one.target, this.#keep(this.#targets.get(one.target), one));
+      this.#removed.delete(one.target);
+    }
+    const present = new Set(found.map(({ target }) => target));
+    for (const target of asked) {
+      if (!present.has(target) && this.#targets.delete(target)) this.#removed.set(target, ++this.#version);
+    }
+    for (const [target, version] of this.#removed) {
+      if (this.#removed.size <= KEPT_REMOVALS) break;
+      this.#removed.delete(target);
+      this.#oldestResumable = version;
+    }
+  }
+
+  /** What brings a reader from the version `known` to this one; `null`: it knows nothing. At least one message. */
+  since(known: number | null, at: string): DeepReadonly<LiveMessage>[] {
+    const reset = known === null || known < this.#oldestResumable || known > this.#version;
+    const isNew = (version: number): boolean => reset || version > known;
+    const targets = [...this.#targets.values()].filter(({ version }) => isNew(version)).map(({ value }) => value);
+    const removed = reset ? [] : [...this.#removed].filter(([, version]) => isNew(version)).map(([target]) => target);
+    const first = {
+      ...(reset && { reset }),
+      ...(this.#fleet !== undefined && isNew(this.#fleet.version) && { fleet: this.#fleet.value }),
+      removed,
+    };
+    const length = Math.max(1, Math.ceil(targets.length / TARGETS_IN_A_MESSAGE));
+    return Array.from({ length }, (_, index) => ({
+      schema: 'idunn.live/v1',
+      at,
+      ...(index === 0 ? first : { removed: [] }),
+      targets: targets.slice(index * TARGETS_IN_A_MESSAGE, (index + 1) * TARGETS_IN_A_MESSAGE),
+      complete: index === length - 1,
+    }));
+  }
+
+  #keep<T>(before: Kept<T> | undefined, value: T): Kept<T> {
+    const text = JSON.stringify(value);
+    return text === before?.text ? before : { value, text, version: ++this.#version };
+  }
+}

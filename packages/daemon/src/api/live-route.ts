@@ -1,0 +1,46 @@
+import { pipeline } from 'node:stream/promises';
+import { API_HEADER, API_VERSION } from '@idunn/client';
+import type { FastifyInstance } from 'fastify';
+import { type EventLog, splitId } from './event-log.ts';
+import { type LiveStep, LiveWatch } from './live-watch.ts';
+import type { ApiParts } from './parts.ts';
+
+/** `GET /v1/live`: the status as server-sent events, first whole and then what changes. */
+export function liveRoute(server: FastifyInstance, parts: ApiParts, events: EventLog): void {
+  const watch = new LiveWatch(parts);
+  const closing = new AbortController();
+  const unsubscribe = events.subscribe(({ event }) => {
+    if (event.event !== 'progress' && typeof event.target === 'string') watch.touch(event.target);
+  });
+  server.addHook('preClose', () => {
+    unsubscribe();
+    closing.abort();
+  });
+  server.get('/v1/live', async (request, reply) => {
+    const [life, version] = splitId(String(request.headers['last-event-id']));
+    const gone = new AbortController();
+    reply.hijack();
+    const stream = reply.raw.on('close', () => gone.abort());
+    stream.writeHead(200, {
+      'content-type': 'text/event-stream',
+      'cache-control': 'no-store',
+      'x-accel-buffering': 'no',
+      [API_HEADER]: String(API_VERSION),
+    });
+    stream.flushHeaders();
+    const signal = AbortSignal.any([gone.signal, closing.signal]);
+    const steps = watch.follow(life === events.life ? version : null, signal);
+    await pipeline(asEvents(steps, events.life), stream, { signal }).catch((err: unknown) => {
+      if (!signal.aborted) request.log.error({ err }, 'the live status cannot be read');
+    });
+    return reply;
+  });
+}
+
+async function* asEvents(steps: AsyncIterable<LiveStep>, life: string): AsyncGenerator<string> {
+  for await (const { messages, version } of steps) {
+    for (const message of messages) {
+      yield `${message.complete ? `id: ${life}:${version}\n` : ''}data: ${JSON.stringify(message)}\n\n`;
+    }
+  }
+}

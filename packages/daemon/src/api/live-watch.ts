@@ -1,0 +1,110 @@
+import { EventEmitter, once } from 'node:events';
+import type { DeepReadonly, FleetAnswer, LiveMessage } from '@idunn/client';
+import { type Outcome, pause } from '@idunn/kernel';
+import { LiveCopy } from './live-copy.ts';
+import type { ApiParts } from './parts.ts';
+import { readFleetStatus, readTargets } from './status.ts';
+
+/** Much has no event: a freeze is a file, and a report ages. A turn costs the same in a fleet of any size. */
+const TURN_MS = 500;
+const TARGETS_IN_A_TURN = 50;
+/** The events of a handover come together. One reading serves them all, and stays out of the handover's way. */
+const GATHER_MS = 25;
+const BEAT_MS = 2_000;
+
+export interface LiveStep {
+  readonly messages: readonly DeepReadonly<LiveMessage>[];
+  readonly version: number;
+}
+
+/** Keeps one copy of the status current for all readers, and reads nothing while there is none. */
+export class LiveWatch {
+  readonly #parts: ApiParts;
+  readonly #copy = new LiveCopy();
+  /** Says `read` after each reading, or `error`. A reading that hangs says nothing, so readers see silence. */
+  readonly #readings = new EventEmitter().setMaxListeners(0);
+  readonly #touched = new Set<string>();
+  #readers = 0;
+  #running = false;
+  #wake = new AbortController();
+
+  constructor(parts: ApiParts) {
+    this.#parts = parts;
+  }
+
+  /** Something has happened to this target: it is read next. */
+  touch(target: string): void {
+    if (!this.#running) return;
+    this.#touched.add(target);
+    this.#wake.abort();
+  }
+
+  /** Throws when `signal` aborts, or when the status cannot be read. */
+  async *follow(known: number | null, signal: AbortSignal): AsyncGenerator<LiveStep> {
+    const { clock } = this.#parts;
+    let toldAtMs = 0;
+    let told: number | null = null;
+    this.#readers += 1;
+    this.#wake.abort();
+    try {
+      for (;;) {
+        if (!this.#running) void this.#run();
+        if (told === null || told === this.#copy.version) await once(this.#readings, 'read', { signal });
+        const { version } = this.#copy;
+        if (version === told && clock.monotonicMs() - toldAtMs < BEAT_MS) continue;
+        const messages = this.#copy.since(told ?? known, new Date(clock.wallMs()).toISOString());
+        told = version;
+        toldAtMs = clock.monotonicMs();
+        yield { messages, version };
+      }
+    } finally {
+      this.#readers -= 1;
+    }
+  }
+
+  async #run(): Promise<void> {
+    this.#running = true;
+    try {
+      while (this.#readers > 0) await this.#keepCurrent();
+    } catch (fault) {
+      if (this.#readings.listenerCount('error') > 0) this.#readings.emit('error', fault);
+    }
+    this.#running = false;
+  }
+
+  async #keepCurrent(): Promise<void> {
+    const { clock, timers } = this.#parts;
+    let bound = await this.#parts.fleet();
+    this.#copy.setTargets(this.#names(bound), await readTargets(this.#parts));
+    let round: string[] = [];
+    let turnAtMs = clock.monotonicMs() + TURN_MS;
+    do {
+      this.#copy.setFleet(await readFleetStatus(this.#parts, bound, this.#copy.targets()));
+      this.#wake = new AbortController();
+      this.#readings.emit('read');
+      if (this.#touched.size === 0) await pause(timers, turnAtMs - clock.monotonicMs(), this.#wake.signal);
+      await pause(timers, GATHER_MS);
+      const due = [...this.#touched];
+      this.#touched.clear();
+      if (clock.monotonicMs() >= turnAtMs) {
+        turnAtMs = clock.monotonicMs() + TURN_MS;
+        if (round.length === 0) {
+          bound = await this.#parts.fleet();
+          round = this.#names(bound);
+        }
+        const deploying = this.#copy.targets().filter(({ transaction }) => transaction !== null);
+        due.push(
+          ...round.splice(0, TARGETS_IN_A_TURN),
+          ...deploying.slice(0, TARGETS_IN_A_TURN).map((one) => one.target),
+        );
+      }
+      const asked = [...new Set(due)];
+      this.#copy.setTargets(asked, await readTargets(this.#parts, asked));
+    } while (this.#readers > 0);
+  }
+
+  #names(bound: Outcome<FleetAnswer>): string[] {
+    const known = this.#copy.targets().map(({ target }) => target);
+    return [...new Set([...(bound.ok ? bound.value.targets : []), ...known])];
+  }
+}

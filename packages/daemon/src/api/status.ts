@@ -1,0 +1,72 @@
+import { type TargetView, WHOLE_FLEET } from '@idunn/authority';
+import type { DeepReadonly, FleetAnswer, FleetStatus, Status, TargetStatus } from '@idunn/client';
+import type { Outcome } from '@idunn/kernel';
+import { openBatches } from '../batches/view.ts';
+import { OBSERVER_TARGET } from '../ground.ts';
+import type { ApiParts } from './parts.ts';
+import { targetStatusOf } from './views.ts';
+
+export type ReadTarget = DeepReadonly<TargetStatus>;
+
+export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>> {
+  // The files first: the engine answers for what they name now. One that cannot be read hides nothing that runs.
+  const bound = await parts.fleet();
+  const targets = await readTargets(parts);
+  return { ...(await readFleetStatus(parts, bound, targets)), targets };
+}
+
+/** Every target, or those of `only` that exist, by name. */
+export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
+  const adoptions = parts.adoptions?.look();
+  const views = await viewsOf(parts, only);
+  const attended = await parts.attended();
+  const runsAs = await parts.runsAs(views);
+  const needs = await parts.graphViews?.dependencies(only);
+  return views
+    .toSorted((a, b) => a.target.localeCompare(b.target))
+    .map((view) => {
+      const adoption = adoptions?.get(view.target);
+      const dependencies = needs?.get(view.target);
+      const more = { ...(adoption && { adoption }), ...(dependencies && { dependencies }) };
+      return { ...targetStatusOf(view, attended[view.target], runsAs[view.target]), ...more };
+    });
+}
+
+async function viewsOf({ engine }: ApiParts, only?: readonly string[]): Promise<readonly TargetView[]> {
+  if (only === undefined) return engine.targets();
+  const views = await Promise.all(only.map((target) => engine.target(target)));
+  return views.filter((view) => view !== null);
+}
+
+/** What a status says beside its targets. */
+export async function readFleetStatus(
+  parts: ApiParts,
+  bound: Outcome<FleetAnswer>,
+  targets: readonly ReadTarget[],
+): Promise<DeepReadonly<FleetStatus>> {
+  const { version, build, pid, startedAt, fleet, machine, directory } = await parts.version();
+  const region = parts.region?.view() ?? null;
+  return {
+    schema: 'idunn.status/v1',
+    fleet,
+    machine,
+    directory,
+    daemon: { version, ...(build === undefined ? {} : { build }), pid, startedAt },
+    separation: weakestOf(targets),
+    faults: bound.ok ? bound.value.faults : [],
+    incidents: parts.engine
+      .incidents()
+      .filter(({ subject }) => subject === WHOLE_FLEET)
+      .map(({ code, subject, since, detail, remedy }) => ({ code, subject, since, detail, remedy })),
+    ...(await openBatches(parts.engine.batches)),
+    ...(region === null ? {} : { region }),
+  };
+}
+
+/** Of a fleet in which nothing is admitted nobody can say more than the least. */
+function weakestOf(targets: readonly ReadTarget[]): Status['separation'] {
+  const admitted = targets.filter((one) => one.admitted !== null && one.target !== OBSERVER_TARGET);
+  const found = admitted.map(({ runsAs }) => runsAs?.separation ?? 'same-user');
+  if (found.length === 0 || found.includes('same-user')) return 'same-user';
+  return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
+}
