@@ -30,6 +30,7 @@ import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
 import { fileServerChecks } from './sites.ts';
+import { stopChanger } from './stops.ts';
 import { driverChecks, proxyChecks } from './trials.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
@@ -146,6 +147,12 @@ export function apiParts(
     history: (options) => readHistory(store, engine, options),
     incidents: async (options) => [...(await readIncidents(store, engine, options))],
     logs: logReader(directories.logs, drivers.workload, whoseLog(store)),
+    changeStop: stopChanger({
+      state: directories.state,
+      uid: machine.user.uid,
+      clock: machine.clock,
+      ids: machine.ids,
+    }),
     execs: createExecService({
       book: new ExecBook(store, machine.clock),
       ids: machine.ids,

@@ -23,4 +23,5 @@ export * from './removal.ts';
 export * from './sealed.ts';
 export * from './secrets.ts';
 export * from './status.ts';
+export * from './stop.ts';
 export * from './transaction.ts';

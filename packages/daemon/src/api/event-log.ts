@@ -36,6 +36,13 @@ export class EventLog {
     return number + 1 < oldest ? null : this.#events.slice(number + 1 - oldest);
   }
 
+  /** The progress of one transaction, as far as it is still kept. */
+  progressOf(transaction: string): readonly NumberedEvent['event'][] {
+    return this.#events.flatMap(({ event }) =>
+      event.event === 'progress' && event.transaction === transaction ? [event] : [],
+    );
+  }
+
   subscribe(listener: (numbered: NumberedEvent) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

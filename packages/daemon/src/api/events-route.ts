@@ -15,6 +15,8 @@ interface EventsQuery {
   readonly target?: string;
   /** `true`: the region's events too, which a reader from before regions could not parse. */
   readonly region?: string;
+  /** `true`: the transaction's progress so far comes before its snapshot. */
+  readonly output?: string;
 }
 
 /** `GET /v1/events`: what happens, as server-sent events, over reconnects without a gap. */
@@ -24,7 +26,7 @@ export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: Eve
     for (const stream of open) stream.end();
   });
   server.get<{ Querystring: EventsQuery }>('/v1/events', async (request, reply) => {
-    const { transaction, target, region } = request.query;
+    const { transaction, target, region, output } = request.query;
     const wanted = ({ event }: NumberedEvent): boolean =>
       (event.event !== 'region' || region === 'true') &&
       (transaction === undefined || event.transaction === transaction) &&
@@ -32,6 +34,7 @@ export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: Eve
     const lastId = request.headers['last-event-id'];
     const missed = typeof lastId === 'string' ? log.since(lastId) : null;
     // Subscribed before the snapshot is read: what happens in between is told twice rather than never.
+    const earlier = output === 'true' && transaction !== undefined ? log.progressOf(transaction) : null;
     const early: NumberedEvent[] = [];
     const unsubscribeEarly = log.subscribe((numbered) => early.push(numbered));
     const snapshot = missed === null && transaction !== undefined ? await engine.transaction(transaction) : null;
@@ -47,6 +50,7 @@ export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: Eve
       [API_HEADER]: String(API_VERSION),
     });
     stream.flushHeaders();
+    if (snapshot !== null && earlier !== null) stream.write(`event: output\ndata: ${JSON.stringify(earlier)}\n\n`);
     if (snapshot !== null) stream.write(`event: snapshot\ndata: ${JSON.stringify(transactionAnswerOf(snapshot))}\n\n`);
     const tell = (numbered: NumberedEvent): void => {
       if (!wanted(numbered)) return;

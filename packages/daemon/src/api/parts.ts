@@ -33,6 +33,7 @@ import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { GraphViews } from '../graph/view.ts';
 import type { RegionParts } from '../region/slot.ts';
+import type { ChangeStop } from '../stops.ts';
 import type { EndingParts } from './ending-parts.ts';
 import type { PushParts } from './push-routes.ts';
 
@@ -130,6 +131,7 @@ export interface ApiParts {
   readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;
   readonly region?: RegionParts;
   readonly logs: LogReader;
+  readonly changeStop: ChangeStop;
   readonly execs: ExecService;
   readonly secrets: SecretParts;
   readonly pushes: PushParts;

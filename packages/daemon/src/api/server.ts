@@ -32,6 +32,7 @@ import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { secretsRoutes } from './secrets-route.ts';
 import { readStatus } from './status.ts';
+import { stopsRoute } from './stops-route.ts';
 import { historyOf, receiptAnswerOf, transactionAnswerOf } from './views.ts';
 
 const BODY_LIMIT_BYTES = 64 * 1024;
@@ -212,6 +213,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   pushRoutes(server, parts.pushes, knows);
   artifactsRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
+  stopsRoute(server, parts, knows);
   const knowsProcess =
     (command: string): typeof knows =>
     async (target) =>

@@ -239,6 +239,8 @@ export function fakeParts(engine: EngineApi): ApiParts {
     compared: (plan) => Promise.resolve(plan),
     releases: (target) => Promise.resolve({ schema: 'idunn.releases/v1', target, releases: [] }),
     incidents: () => Promise.resolve([]),
+    changeStop: async ({ kind, target, state, reason = '' }, by) =>
+      ok({ schema: 'idunn.stop-change/v1', kind, target, state, by, reason, since: AT }),
     logs: {
       tail: () => Promise.resolve(['one', 'two']),
       list: (target) =>

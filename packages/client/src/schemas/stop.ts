@@ -1,0 +1,33 @@
+import { z } from 'zod';
+import { name, reasonShape } from './command.ts';
+import { instant } from './common.ts';
+
+const kind = z.enum(['freeze', 'hold']);
+const state = z.enum(['engaged', 'clear']);
+
+/** Engages or clears one of the fleet's own stops. A steward's freeze is the steward's file, and has no route. */
+export const stopRequest = z
+  .strictObject({
+    ...reasonShape,
+    kind,
+    /** `null`: the whole fleet. */
+    target: name.nullable(),
+    state,
+    /** Of the engaged stop that the caller saw, or `null` for none. One that was engaged since is not replaced. */
+    since: z.exactOptional(instant.nullable()),
+  })
+  .refine((asked) => asked.state === 'clear' || asked.reason !== undefined, 'a stop is engaged with a reason');
+
+/** The record as it stands after the request. */
+export const stopChange = z.object({
+  schema: z.literal('idunn.stop-change/v1'),
+  kind,
+  target: z.string().nullable(),
+  state,
+  by: z.string(),
+  reason: z.string(),
+  since: instant,
+});
+
+export type StopRequest = z.infer<typeof stopRequest>;
+export type StopChangeAnswer = z.infer<typeof stopChange>;
