@@ -51,3 +51,12 @@ test('I9: an automatic restart waits only after a boot, and never fails for a pr
     ['passes', 'wait', 'passes'],
   );
 });
+
+test('a gate looks again before its deadline at a provider without a probe, whose return may wake nobody', () => {
+  const at = { tx: transaction(ISSUED), e: evidence(), plan: needing('bootstrap'), untilMs: NOW.monotonicMs + 60_000 };
+  for (const gate of [passStartGate, passPromotionGate]) {
+    const next = decideBy(gate(at));
+    assert.ok(next?.kind === 'wait');
+    assert.equal(next.wakeAtMs, NOW.monotonicMs + 500);
+  }
+});
