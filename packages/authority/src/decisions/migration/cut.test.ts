@@ -68,3 +68,12 @@ test('I9: without migrations a service restarts on copied data of any schema, bu
   assert.deepEqual([why(5, 'act-later'), why(6, null)], ['Deploy a build t', 'Deploy a build t']);
   assert.equal(why(5, null, planWith([stepOf(1, 2)])), 'Run idunn up app');
 });
+
+test('a command for every release does not lead on from the middle of a failed chain', () => {
+  const target = { ...TARGET, cut: { ...CUT, to: 'events-v3' } };
+  const why = (from: string, to: string) => whyUnfit(target, planWith([]), { ...MIGRATION, from, to })?.code;
+  assert.deepEqual(
+    [why('events-v2', 'events-v2'), why('events-v2', 'events-v3'), why('events-v3', 'events-v3')],
+    ['migration-unfinished', undefined, undefined],
+  );
+});

@@ -14,11 +14,23 @@ export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
 /** Why a command may not start this build. A half-migrated state takes only a migration that is safe on it. */
 export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: Migration | null): Refusal | null {
   if (cut === undefined || fitsCut(cut, plan)) return null;
-  const leadsOn = migration !== null && (cut.from === cut.to || migration.to !== cut.from);
+  // A chain may have failed behind a schema in its middle, which the row then says.
+  const stopsShort = migration?.from === migration?.to && migration?.to !== cut.to;
+  const leadsOn = migration !== null && (cut.from === cut.to || (migration.to !== cut.from && !stopsShort));
   const repeats = cut.once && migration?.from === cut.from && stepsOf(plan, migration).some(runsOnce);
   if (leadsOn && !repeats) return null;
   const reason = `Commit ${plan.source.commit.slice(0, 12)} is not started. ${whereabouts(cut, plan.state)}`;
   return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
+}
+
+/** The row may lack its mark. Then only the cut guards a half-migrated state and its backup. */
+export function whyNotForgotten({ cut, target }: TargetRecord): Refusal | null {
+  if (cut?.whole !== false) return null;
+  const reason = `${target} is not removed, because Idunn would forget its migration. ${whereabouts(cut, null)}`;
+  const remedy =
+    `First run: idunn restore ${target} --from ${shellWord(cut.backup)} ; ` +
+    `or, to give the state up: idunn remove ${target} --delete-state --no-backup`;
+  return refusal('migration-unfinished', reason, { remedy });
 }
 
 /** A row whose schema the build does not accept. */

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, seen, unknown } from '@idunn/kernel';
 import type { DeployState } from '../../records/transaction.ts';
-import { FREEZE, transaction } from '../../testing/samples.ts';
+import { FREEZE, TARGET, transaction } from '../../testing/samples.ts';
 import { follow, refusedWith, written } from '../testing/follow.ts';
+import { CUT } from '../testing/migration.ts';
 
 const removal = (state: DeployState, deleteState = false) =>
   transaction(state, { request: { kind: 'remove', deleteState } });
@@ -37,4 +38,16 @@ test('a part that cannot be deleted is an incident, and is tried again', () => {
   const { decision } = follow(removal({ phase: 'removing', cleared: false }), { answers }, erased);
   assert.ok(decision.kind === 'wait' && decision.wakeAtMs !== null);
   assert.equal(decision.incident, 'removal-incomplete');
+});
+
+test('a half-migrated state is not left behind without its record', () => {
+  const after = (whole: boolean, deleteState: boolean) => {
+    const target = { ...TARGET, cut: { ...CUT, whole } };
+    const { result, state } = written(removal({ phase: 'planned' }, deleteState), { target }, { 'read-freeze': absent });
+    return result?.refusal?.code ?? state.phase;
+  };
+  assert.deepEqual(
+    [after(false, false), after(false, true), after(true, false)],
+    ['migration-unfinished', 'stopping', 'stopping'],
+  );
 });

@@ -4,10 +4,11 @@ import { requesterIn } from '../../records/requester.ts';
 import { flipsOf, lastServed } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { neededBy } from '../checks/graph.ts';
+import { whyNotForgotten } from '../migration/cut.ts';
 import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
 import type { TargetPart } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { attempt, decideBy, type Fallible, fail, retryForever, type Steps } from '../steps/steps.ts';
+import { attempt, decideBy, type Fallible, fail, failOn, retryForever, type Steps } from '../steps/steps.ts';
 import { stopNote } from './freeze.ts';
 import { takeToStop } from './stop-everything.ts';
 
@@ -21,6 +22,7 @@ export function* beginRemoval(tx: TransactionRecord, e: DeployEvidence): Fallibl
     const remedy = 'Take those down first, or deploy them without the dependency.';
     yield fail(refusal('provider-in-use', `${tx.target} is needed by ${dependents}.`, { remedy }));
   }
+  if (tx.request.kind === 'remove' && !tx.request.deleteState) yield* failOn(whyNotForgotten(e.target));
   const taking = yield* takeToStop(tx, e);
   // The command that ends a further replica has read the freeze, or is a `down`, which none stops.
   if (isFurther(tx.target)) return taking;
