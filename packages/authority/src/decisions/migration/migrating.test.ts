@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { laterBy } from '../../testing/samples.ts';
+import { seen } from '@idunn/kernel';
+import { laterBy, rows, TARGET } from '../../testing/samples.ts';
 import { follow, written } from '../testing/follow.ts';
-import { CUT, migrating, vacated } from '../testing/migration.ts';
+import { CUT, migrating, planWith, stepOf, vacated } from '../testing/migration.ts';
 
 test('I6: the backup and the cut are durable before the run', () => {
   const tx = migrating({ step: 'rehearsed', backup: null });
@@ -18,4 +19,19 @@ test('an interrupted run counts as failed, and so does one past its time', () =>
   assert.equal(after('interrupted').migration?.failure?.code, 'migration-failed');
   const late = written(migrating(), { ...vacated(), now: laterBy(3_600_000) });
   assert.equal(late.migration?.failure?.code, 'phase-deadline');
+});
+
+test('a deployment on a restored state forgets no earlier schema, unless it migrates back to it', () => {
+  const left = (from: number, known: readonly number[]) => {
+    const given = vacated(CUT, planWith([stepOf(from, 2)]));
+    const migrated = { left: known.map((one) => `events-v${one}`), to: 'events-v3' };
+    const target = { ...(given.target ?? TARGET), migrated };
+    const journal = { ...(rows(5, null)['journal'] ?? assert.fail()), stateSchema: 'events-v2' };
+    const tx = migrating({ step: 'ran', from: `events-v${from}` });
+    return written(tx, { ...given, target, rows: seen({ journal }) }).target?.migrated?.left.join(' ');
+  };
+  assert.deepEqual(
+    [left(2, [2]), left(1, [1, 2]), left(3, [1, 2]), left(2, [1])],
+    ['events-v2', 'events-v1 events-v2', 'events-v1 events-v3', 'events-v1'],
+  );
 });

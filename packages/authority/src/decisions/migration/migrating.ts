@@ -9,7 +9,7 @@ import { expiredBy } from '../operator/withdrawing.ts';
 import { isPast } from '../steps/deadline.ts';
 import { type Decision, type Persist, persist } from '../steps/decision.ts';
 import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
-import { limitMs, migratesAtStart, runsOnce, schemaAfterRun, stepsOf } from './choose.ts';
+import { isOlderThan, limitMs, migratesAtStart, runsOnce, schemaAfterRun, stepsOf } from './choose.ts';
 import { named } from './preparing.ts';
 import { awaitRows, finishMove, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
@@ -100,8 +100,11 @@ function afterRun({ e: { target } }: HandoverContext, whole: boolean): Pick<Pers
 /** The state is wholly of the new schema. */
 function completion(h: HandoverContext, migration: Migration): Partial<Persist> {
   const { from, to } = migration;
-  const passed = [...(h.e.target.migrated?.left ?? []), from, ...stepsOf(h.plan, migration).flatMap((one) => one.from)];
-  const left = [...new Set(passed)].filter((schema) => schema !== to).slice(-64);
+  const known = h.e.target.migrated?.left ?? [];
+  const passed = [...known, from, ...stepsOf(h.plan, migration).flatMap((one) => one.from)];
+  // On a restored state a schema stays an earlier one: the later state may be restored too. Only a way back ends that.
+  const staysEarlier = known.includes(to) && (from === to || !isOlderThan(to, from, known));
+  const left = [...new Set(passed)].filter((schema) => schema !== to || staysEarlier).slice(-64);
   return { ...afterRun(h, true), target: { migrated: { left, to } } };
 }
 

@@ -43,7 +43,11 @@ test('a part that cannot be deleted is an incident, and is tried again', () => {
 test('a half-migrated state is not left behind without its record', () => {
   const after = (whole: boolean, deleteState: boolean) => {
     const target = { ...TARGET, cut: { ...CUT, whole } };
-    const { result, state } = written(removal({ phase: 'planned' }, deleteState), { target }, { 'read-freeze': absent });
+    const { result, state } = written(
+      removal({ phase: 'planned' }, deleteState),
+      { target },
+      { 'read-freeze': absent },
+    );
     return result?.refusal?.code ?? state.phase;
   };
   assert.deepEqual(
