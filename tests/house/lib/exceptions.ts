@@ -31,6 +31,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${daemon}/region/key.ts`, rule: 'write', because: 'keeps and forgets the keys of a region' },
   { path: `${daemon}/region/fleet-file.ts`, rule: 'write', because: 'writes [region] into fleet.toml' },
   { path: `${release}/carry/shelf.ts`, rule: 'write', because: 'keeps builds that go from fleet to fleet' },
+  { path: 'packages/web/src/clock.ts', rule: 'wall-clock', because: 'is the browser’s clock' },
+  { path: 'packages/web/src/clock.ts', rule: 'timers', because: 'is the browser’s timers' },
   { path: `${kernel}/system/clock.ts`, rule: 'wall-clock', because: 'is the machine’s clock' },
   { path: `${kernel}/system/timers.ts`, rule: 'timers', because: 'is the event loop’s timers' },
   { path: `${kernel}/crypto/key-file.ts`, rule: 'write', because: 'keeps key files' },

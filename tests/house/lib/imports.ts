@@ -83,7 +83,7 @@ function wrongImport(repository: Repository, file: SourceFile, { specifier, how 
 function wrongRelative(repository: Repository, file: SourceFile, specifier: string): string | null {
   const target = resolveRelative(file.path, specifier);
   const found = repository.files.get(target);
-  if (found === undefined) return specifier.endsWith('.json') ? null : `${specifier} names no source file`;
+  if (found === undefined) return /\.(?:json|css)$/.test(specifier) ? null : `${specifier} names no source file`;
   if (found.room !== file.room && found.room !== null) return `${specifier} reaches into ${found.room}`;
   if (file.room !== null && found.room === null) return `${specifier} leaves the package`;
   return file.role === 'product' && found.role !== 'product' ? `${specifier} is for tests only` : null;

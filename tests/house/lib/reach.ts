@@ -44,7 +44,7 @@ const INSTALLED = /^node_modules\/@idunn\/([^/]+)\/dist\/(.+)\.js$/;
 /** Modules by relative specifier or literal: `./thread.ts`, and `writer.ts` for a program of the tests beside it. */
 function namedBy(file: SourceFile): readonly string[] {
   return file.literals
-    .filter(({ text }) => /^[\w./@-]+\.(?:ts|mjs|js)$/.test(text))
+    .filter(({ text }) => /^[\w./@-]+\.(?:tsx?|mjs|js)$/.test(text))
     .flatMap(({ text }) => [
       resolveRelative(file.path, text),
       ...(INSTALLED.test(text) ? [text.replace(INSTALLED, 'packages/$1/src/$2.ts')] : []),

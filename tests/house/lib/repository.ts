@@ -43,6 +43,7 @@ export interface Fault {
 
 export const ROOT = join(import.meta.dirname, '../../..');
 const FOLDERS = ['packages', 'tests', 'proofs', 'bench', 'examples', 'scripts', '.ci'];
+const BUILT_PAGE = 'packages/web/site';
 const SOURCE = /\.(?:ts|mts|mjs|js|tsx)$/;
 
 /** Builds a repository from texts by path; `package.json` files are manifests, sources are scanned. */
@@ -59,7 +60,8 @@ export function repositoryOf(texts: ReadonlyMap<string, string>): Repository {
 }
 
 export function sourceFile(path: string, text: string): SourceFile {
-  const scanned = scan(text);
+  // The slash of a JSX tag begins no regular expression.
+  const scanned = scan(path.endsWith('.tsx') ? text.replaceAll('</', '< ').replaceAll('/>', ' >') : text);
   const room = /^packages\/([^/]+)\//.exec(path)?.[1] ?? null;
   return { path, room, role: roleOf(path), text, ...scanned, imports: importsOf(scanned) };
 }
@@ -80,7 +82,8 @@ export function readRepository(): Repository {
   const walk = (folder: string): void => {
     for (const entry of readdirSync(join(ROOT, folder), { withFileTypes: true })) {
       const path = posix.join(folder, entry.name);
-      if (entry.isDirectory() && !['node_modules', 'dist', '.git'].includes(entry.name)) walk(path);
+      if (entry.isDirectory() && !['node_modules', 'dist', '.git'].includes(entry.name) && path !== BUILT_PAGE)
+        walk(path);
       else if (entry.isFile() && (SOURCE.test(entry.name) || entry.name === 'package.json')) read(path);
     }
   };

@@ -1,0 +1,103 @@
+import type { Answer, Problem, RefusalAnswer } from '@idunn/client';
+import { EventStreamParser } from '@idunn/client/event-stream';
+import { useEffect, useState } from 'react';
+import { after } from './clock.ts';
+
+const RETRY_FIRST_MS = 250;
+const RETRY_LIMIT_MS = 3_000;
+
+const unreachable = (reason: string): RefusalAnswer => ({
+  code: 'daemon-unreachable',
+  reason,
+  remedy: 'Run `idunn doctor` on the daemon’s machine. If you came over SSH, check that the connection still stands.',
+});
+
+/** Every request of the page. Answers a response only if it is a success. */
+export async function request(path: string, init: RequestInit = {}): Promise<Answer<Response>> {
+  const response = await fetch(path, init).catch(() => null);
+  if (response === null) return { ok: false, refusal: unreachable('the daemon does not answer') };
+  if (response.ok) return { ok: true, value: response };
+  const problem = (await response.json().catch(() => null)) as Partial<Problem> | null;
+  return { ok: false, refusal: problem?.refusal ?? unreachable(`the answer has the status ${response.status}`) };
+}
+
+async function read<T>(answer: Answer<Response>): Promise<Answer<T>> {
+  if (!answer.ok) return answer;
+  return answer.value.json().then(
+    (value: T) => ({ ok: true, value }),
+    () => ({ ok: false, refusal: unreachable('the answer broke off, or is not JSON') }),
+  );
+}
+
+export const get = async <T>(path: string, signal?: AbortSignal): Promise<Answer<T>> =>
+  read(await request(path, { signal: signal ?? null }));
+
+export async function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<Answer<T>> {
+  const headers = { 'content-type': 'application/json' };
+  return read(await request(path, { method: 'POST', headers, body: JSON.stringify(body), signal: signal ?? null }));
+}
+
+/**
+ * The answer to a GET; `null` until it has come, and for the path `null`. A new `refreshKey` asks again, and the old
+ * answer stays meanwhile.
+ */
+export function useAnswer<T>(path: string | null, refreshKey?: unknown): Answer<T> | null {
+  const [last, setLast] = useState<{ path: string; answer: Answer<T> } | null>(null);
+  useEffect(() => {
+    if (path === null) return undefined;
+    const asking = new AbortController();
+    void get<T>(path, asking.signal).then((answer) => asking.signal.aborted || setLast({ path, answer }));
+    return () => asking.abort();
+  }, [path, refreshKey]);
+  return last?.path === path ? last.answer : null;
+}
+
+export type OnMessage<T> = (data: T, event: string) => void;
+
+export interface StreamOptions {
+  /** The connection has ended or could not be made. The stream tries again. */
+  readonly onLost?: (why: RefusalAnswer) => void;
+  /** A connection that says nothing for so long counts as lost. */
+  readonly silenceLimitMs?: number;
+}
+
+/**
+ * Follows server-sent events, and resumes after the last id when the connection is lost. Ends with `null` once `signal`
+ * aborts, or with the daemon's refusal.
+ */
+export async function stream<T>(
+  path: string,
+  onMessage: OnMessage<T>,
+  signal: AbortSignal,
+  { onLost, silenceLimitMs }: StreamOptions = {},
+): Promise<RefusalAnswer | null> {
+  let lastId: string | null = null;
+  let retryMs = RETRY_FIRST_MS;
+  while (!signal.aborted) {
+    const silent = new AbortController();
+    const watch = () => (silenceLimitMs === undefined ? undefined : after(silenceLimitMs, () => silent.abort()));
+    let unwatch = watch();
+    const headers: Record<string, string> = lastId === null ? {} : { 'last-event-id': lastId };
+    const answer = await request(path, { headers, signal: AbortSignal.any([signal, silent.signal]) });
+    const reader = answer.ok ? answer.value.body?.pipeThrough(new TextDecoderStream()).getReader() : undefined;
+    const parser = new EventStreamParser();
+    for (;;) {
+      const chunk = await reader?.read().catch(() => null);
+      unwatch?.();
+      if (chunk?.value === undefined) break;
+      unwatch = watch();
+      for (const { id, event, data } of parser.push(chunk.value)) {
+        onMessage(JSON.parse(data) as T, event);
+        lastId = id ?? lastId;
+        retryMs = RETRY_FIRST_MS;
+      }
+    }
+    if (signal.aborted) break;
+    if (!answer.ok && answer.refusal.code !== 'daemon-unreachable') return answer.refusal;
+    if (silent.signal.aborted) onLost?.(unreachable('the daemon has gone silent'));
+    else onLost?.(answer.ok ? unreachable('the connection to the daemon has ended') : answer.refusal);
+    await new Promise<void>((resolve) => after(retryMs, resolve));
+    retryMs = Math.min(retryMs * 2, RETRY_LIMIT_MS);
+  }
+  return null;
+}

@@ -1,0 +1,4 @@
+export { Copy, Digest } from './copy.tsx';
+export { HEALTH_WORDS, Health, Shape } from './health.tsx';
+export { Prose, Refusal } from './refusal.tsx';
+export { Ago, Duration, durationText } from './time.tsx';

@@ -1,0 +1,24 @@
+import type { RefusalAnswer } from '@idunn/client';
+
+/** A sentence of the daemon, with what stands between backticks as code. */
+export const Prose = ({ text }: { readonly text: string }) =>
+  text.split(/`([^`]+)`/).map((piece, index) => (index % 2 === 0 ? piece : <code key={index}>{piece}</code>));
+
+export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonly refusal: RefusalAnswer }) {
+  return (
+    <div className="notice bad" role="alert">
+      <p className="sentence">
+        <Prose text={reason} /> <span className="tag">{code}</span>
+      </p>
+      <p>
+        <Prose text={remedy} />
+      </p>
+      {detail !== undefined && detail !== null && (
+        <details>
+          <summary>Details</summary>
+          <pre>{typeof detail === 'string' ? detail : JSON.stringify(detail, null, 2)}</pre>
+        </details>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,40 @@
+import { useEffect } from 'react';
+import { useLive } from '../live/index.ts';
+import type { LiveStore } from '../live/store.ts';
+import { HEALTH_WORDS } from '../parts/index.ts';
+
+const ICONS = {
+  calm: new URL('./icons/calm.svg', import.meta.url),
+  attention: new URL('./icons/attention.svg', import.meta.url),
+  failed: new URL('./icons/failed.svg', import.meta.url),
+  stale: new URL('./icons/stale.svg', import.meta.url),
+};
+
+export const openIncidents = ({ fleet, targets }: LiveStore): number =>
+  targets.reduce((sum, { incidents }) => sum + incidents.length, fleet?.incidents.length ?? 0);
+
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+function troubleOf(live: LiveStore): string {
+  const parts = (['unhealthy', 'degraded', 'waiting', 'unknown'] as const).flatMap((health) => {
+    const { length } = live.targets.filter((target) => target.health === health);
+    return length === 0 ? [] : [`${length} ${HEALTH_WORDS[health]}`];
+  });
+  const [incidents, faults] = [openIncidents(live), live.fleet?.faults.length ?? 0];
+  if (incidents > 0) parts.push(counted(incidents, 'incident'));
+  if (faults > 0) parts.push(counted(faults, 'file fault'));
+  return parts.join(', ');
+}
+
+/** Keeps the tab's title and icon on the fleet's trouble, so that a tab in the background shows it. Answers it. */
+export function useTab(view: string): string {
+  const state = useLive((live) => live.connection.state);
+  const fleet = useLive((live) => live.fleet?.fleet);
+  const trouble = useLive(troubleOf);
+  useEffect(() => {
+    document.title = [state === 'stale' ? 'Stale' : trouble, view, fleet, 'Idunn'].filter(Boolean).join(' · ');
+    const kind = trouble === '' ? 'calm' : trouble.includes(HEALTH_WORDS.unhealthy) ? 'failed' : 'attention';
+    document.querySelector('link[rel=icon]')?.setAttribute('href', ICONS[state === 'live' ? kind : 'stale'].href);
+  }, [state, fleet, trouble, view]);
+  return trouble;
+}

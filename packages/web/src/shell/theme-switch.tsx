@@ -1,0 +1,30 @@
+const KEY = 'idunn.theme';
+
+function storage(): Storage | null {
+  try {
+    return localStorage;
+  } catch {
+    // A browser may forbid it. The choice then lasts as long as the tab.
+    return null;
+  }
+}
+
+const { dataset } = document.documentElement;
+
+export function restoreTheme(): void {
+  dataset['theme'] = storage()?.getItem(KEY) ?? 'system';
+}
+
+export function ThemeSwitch() {
+  const choose = (theme: string): void => {
+    dataset['theme'] = theme;
+    storage()?.setItem(KEY, theme);
+  };
+  return (
+    <select aria-label="Theme" defaultValue={dataset['theme']} onChange={(event) => choose(event.target.value)}>
+      <option value="system">System theme</option>
+      <option value="light">Light</option>
+      <option value="dark">Dark</option>
+    </select>
+  );
+}

@@ -1,0 +1,3 @@
+export default function Ladder() {
+  return <h1>Ladder</h1>;
+}

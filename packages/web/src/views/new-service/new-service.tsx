@@ -1,0 +1,3 @@
+export default function NewService() {
+  return <h1>NewService</h1>;
+}

@@ -1,0 +1,54 @@
+// For work on the page.
+//   look.ts serve [SOCKET]        serves the built page for a scratch fleet's socket, or for a demo fleet
+//   look.ts shoot PREFIX URL...   writes screenshots in both themes and at a phone's width, and prints what axe finds
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { demoFleet } from './demo.ts';
+import { preview, relayTo } from './preview.ts';
+
+const [verb, first, ...urls] = process.argv.slice(2);
+if (verb === 'serve') await serve(first);
+else if (verb === 'shoot' && first !== undefined) await shoot(first);
+else throw new Error('usage: look.ts serve [SOCKET] | look.ts shoot PREFIX URL...');
+
+async function serve(socket: string | undefined): Promise<void> {
+  const ends: (() => Promise<void>)[] = [];
+  const signalled = Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
+  try {
+    const scope = { passed: true, after: (end: () => Promise<void>) => ends.push(end), diagnostic: console.error };
+    const fleet = socket === undefined ? (await demoFleet(scope)).fleet : null;
+    const server = await preview(relayTo(socket ?? join(fleet?.runtime ?? '', 'operator.sock')));
+    console.log(
+      JSON.stringify({
+        origin: server.origin,
+        pid: process.pid,
+        fleet: fleet?.directory,
+        repository: fleet?.repository,
+      }),
+    );
+    await signalled;
+    server.close();
+  } finally {
+    for (const end of ends) await end();
+  }
+}
+
+async function shoot(prefix: string): Promise<void> {
+  const { axe, launchBrowser, openTab } = await import('./browser.ts');
+  await using browser = await launchBrowser();
+  for (const [index, url] of urls.entries()) {
+    const { page, complaints } = await openTab(browser, new URL(url).origin);
+    await page.goto(url);
+    await page.locator('main h1:not(.empty)').first().waitFor();
+    await page.waitForTimeout(1_000);
+    for (const look of ['light', 'dark', 'phone'] as const) {
+      await page.emulateMedia({ colorScheme: look === 'dark' ? 'dark' : 'light' });
+      if (look === 'phone') await page.setViewportSize({ width: 390, height: 800 });
+      const { violations } = await axe(page);
+      const path = `${prefix}-${index}-${look}.png`;
+      await page.screenshot({ path, fullPage: true });
+      console.log([path, ...violations, ...complaints.splice(0)].join('\n  '));
+    }
+    await page.close();
+  }
+}

@@ -1,0 +1,4 @@
+// Builds the page alone.
+import { buildPage } from './lib/build-page.mjs';
+
+await buildPage();
