@@ -1,9 +1,19 @@
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { appendFile, writeFile } from 'node:fs/promises';
+import { request } from 'node:http';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { ladderAnswer, problem } from '@idunn/client/schemas';
 import { makeFleet } from './lib/fleet.ts';
 import { authorizerOf, builderOf, buildOf, STAMP, takesFrom } from './lib/ladder.ts';
+
+const get = (socketPath: string, path: string): Promise<unknown> =>
+  new Promise((resolve, reject) => {
+    request({ socketPath, path }, (answer) => resolve(json(answer)))
+      .on('error', reject)
+      .end();
+  });
 
 test('code climbs a ladder of fleets by its build: nothing is built twice, nobody else’s is taken in', async (t) => {
   const [dev, qa] = [await makeFleet(t), await makeFleet(t)];
@@ -42,6 +52,16 @@ slots:
   const verified = await qa.idunn('verify', 'ghostlight', '--json');
   assert.equal(verified.code, 0, verified.out);
   assert.match((await climb('graph', '--observe')).out, /green +qa/);
+
+  // The daemon shows the same ladder, once fleet.toml names it.
+  const shown = () => get(dev.client.socket, '/v1/ladder');
+  assert.equal(problem.parse(await shown()).refusal.code, 'ladder-not-named');
+  await appendFile(join(dev.directory, 'fleet.toml'), '\n[ladder]\nfile = "../ladder.yaml"\n');
+  const { nodes } = ladderAnswer.parse(await shown()).topology;
+  assert.deepEqual(
+    nodes.map(({ name, observation }) => [name, observation.state === 'green' && observation.revision]),
+    ['dev', 'qa'].map((name) => [name, build]),
+  );
 
   const again = await climb('promote', 'dev', 'qa', '--workload', 'ghostlight', '--deadline', '60');
   assert.match(again.out, new RegExp(`^promoted: .* runs ${build}; before, ${build}`));

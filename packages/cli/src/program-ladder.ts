@@ -50,6 +50,7 @@ function lookingCommands(ladder: Command, environment: Environment, finish: Fini
   reading(ladder.command('graph'))
     .description('print the ladder, lowest rung first; use --json for a viewer')
     .option('--observe', 'also show the workloads running in each slot')
+    .option('--trusted-only', 'refuse files that another user can change, and write nothing')
     .action(async (_options, command: Command) => {
       const { graph } = await import('./commands/ladder/read.ts');
       finish(await graph(environment, command.optsWithGlobals()));

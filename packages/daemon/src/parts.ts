@@ -2,7 +2,7 @@ import type { EngineApi } from '@idunn/authority';
 import { API_VERSION, type DoctorCheck, type FleetAnswer, type TargetStatus, type Version } from '@idunn/client';
 import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
-import { peerOf } from '@idunn/kernel/ownership';
+import { peerOf, sharedRead } from '@idunn/kernel/ownership';
 import { type Fleet, loginOf } from '@idunn/release';
 import { readHistory } from './api/history.ts';
 import { readIncidents } from './api/incidents.ts';
@@ -22,6 +22,7 @@ import { graphViews } from './graph/view.ts';
 import { type DaemonHost, type Ground, OBSERVER_TARGET } from './ground.ts';
 import { keyAnswer } from './keys/keyring.ts';
 import { rotateSigner } from './keys/rotation.ts';
+import { readLadder, runCommand } from './ladder.ts';
 import { logReader } from './logs/log-reader.ts';
 import { whoseLog } from './logs/whose-log.ts';
 import { pushParts } from './pushes.ts';
@@ -146,6 +147,10 @@ export function apiParts(
     verify,
     history: (options) => readHistory(store, engine, options),
     incidents: async (options) => [...(await readIncidents(store, engine, options))],
+    ladder: sharedRead(async () => {
+      const { ladder } = (await fleet.read()).fleet;
+      return readLadder(ladder, machine.clock, (words) => runCommand(words, machine.account.environment));
+    }),
     logs: logReader(directories.logs, drivers.workload, whoseLog(store)),
     changeStop: stopChanger({
       state: directories.state,

@@ -1,8 +1,8 @@
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { Answer, Client, History, HistoryEntryAnswer } from '@idunn/client';
+import { happeningsOf } from '@idunn/client/happenings';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { happeningsOf } from '../render/happenings.ts';
 import { renderHappenings, renderHistory } from '../render/history.ts';
 
 export interface HistoryOptions extends CommonOptions {

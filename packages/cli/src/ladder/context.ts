@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { type Outcome, ok, ownUser, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import { PathTrust } from '@idunn/kernel/ownership';
 import {
   type Auditing,
   type AuditTrail,
@@ -26,6 +27,7 @@ export interface LadderOptions extends CommonOptions {
   readonly places?: string;
   readonly allowGuarded?: boolean;
   readonly dryRun?: boolean;
+  readonly trustedOnly?: boolean;
 }
 
 /** A command of the ladder and its surroundings. */
@@ -57,10 +59,12 @@ export async function withLadder(
 ): Promise<number> {
   const json = options.json ?? false;
   const file = resolve(environment.directory, options.ladder ?? environment.variable('IDUNN_LADDER') ?? 'ladder.yaml');
+  const { trustedOnly = false } = options;
   const open = await openLadder({
     ladder: file,
     places: placesOf(environment, options, file),
-    floors: { directories: floorsOf(environment), keep: options.dryRun !== true },
+    floors: { directories: floorsOf(environment), keep: options.dryRun !== true && !trustedOnly },
+    ...(trustedOnly ? { trust } : {}),
     ...ownClusterOf(environment),
     clock: systemClock(),
     timers: systemTimers,
@@ -68,7 +72,7 @@ export async function withLadder(
   });
   if (!open.ok) return refuse(environment, json, open.refusal);
   printLines(environment.err, open.value.notes);
-  const log = open.value.audit === null ? null : openFileTrail(open.value.audit);
+  const log = open.value.audit === null || trustedOnly ? null : openFileTrail(open.value.audit);
   const auditing = {
     trail: log ?? NO_TRAIL,
     clock: systemClock(),
@@ -109,6 +113,14 @@ function told(environment: Environment, json: boolean, answered: Outcome<Command
   if (json) printJson(environment, value);
   else printLines(environment.out, lines);
   return exit;
+}
+
+/** A kubeconfig names programs to run, and a root daemon asks for this look. */
+async function trust(paths: readonly string[]): Promise<Outcome<null>> {
+  const untrusted = await new PathTrust().checkAll(paths);
+  if (untrusted === null) return ok(null);
+  const remedy = `If it says what you wrote, ${untrusted.mend}`;
+  return refused(refusal('fleet-untrusted', `${untrusted.path} is not read: ${untrusted.because}.`, { remedy }));
 }
 
 /** The API server that a cluster names to its pods. */

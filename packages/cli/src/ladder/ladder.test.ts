@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -59,6 +59,30 @@ test('a baseline cannot be lowered by the ladder file', async (t) => {
   const lowered = await idunn('ladder check --json');
   assert.equal(lowered.code, 3);
   assert.equal(JSON.parse(lowered.out).refusal.code, 'guard-demotion');
+});
+
+test('--trusted-only obeys the baseline, writes nothing, and reads no file that others can change', async (t) => {
+  const qa = '  qa: {runs: {kind: kubernetes, kubeconfig: open/link}}\n';
+  const places = PLACES.replace('slots', 'baseline: floor.yaml\nslots') + qa;
+  const { fleet, idunn } = await bench(t, places);
+  writeFileSync(join(fleet, 'floor.yaml'), LADDER);
+  writeFileSync(join(fleet, 'kube.yaml'), '');
+  await mkdir(join(fleet, 'open'));
+  chmodSync(join(fleet, 'open'), 0o777);
+  symlinkSync('../kube.yaml', join(fleet, 'open/link'));
+  const before = readdirSync(fleet);
+  const graph = async () => JSON.parse((await idunn('ladder graph --observe --trusted-only --json')).out);
+  const { state, code, detail } = (await graph()).nodes[1].observation;
+  assert.deepEqual([state, code], ['unknown', 'fleet-untrusted']);
+  assert.match(detail, /open is writable by everybody/);
+  assert.deepEqual(readdirSync(fleet), before);
+  for (const file of ['ladder.yaml', 'places.yaml', 'floor.yaml']) {
+    chmodSync(join(fleet, file), 0o666);
+    assert.equal((await graph()).refusal.code, 'fleet-untrusted', file);
+    chmodSync(join(fleet, file), 0o644);
+  }
+  writeFileSync(join(fleet, 'ladder.yaml'), LADDER.replace('production, guarded: true', 'test, guarded: false'));
+  assert.equal((await graph()).refusal.code, 'guard-demotion');
 });
 
 test('a baseline holds on when its line is deleted, and rises by itself', async (t) => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HistoryEntryAnswer } from '@idunn/client';
+import { happeningsOf } from '@idunn/client/happenings';
 import { run } from '../run.ts';
 import { stage } from '../testing/stage.ts';
-import { happeningsOf } from './happenings.ts';
 
 type Drafted = readonly [kind: string, body: HistoryEntryAnswer['body'], actor?: string];
 

@@ -1,5 +1,5 @@
 import type { History, HistoryEntryAnswer } from '@idunn/client';
-import type { Happening } from './happenings.ts';
+import type { Happening } from '@idunn/client/happenings';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 import { fit, table } from './table.ts';

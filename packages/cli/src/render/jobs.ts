@@ -2,9 +2,7 @@ import type { JobStatus, Jobs } from '@idunn/client';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
-import { ago, dateTimeOf, duration } from './words.ts';
-
-type Ended = JobStatus['recent'][number];
+import { ago, dateTimeOf, runEnd } from './words.ts';
 
 export function renderJobs({ target, jobs }: Jobs, nowMs: number, style: Style): string[] {
   if (jobs.length === 0) return [`${target} has no jobs; a recipe declares them with [[job]].`];
@@ -22,14 +20,7 @@ export function renderJobs({ target, jobs }: Jobs, nowMs: number, style: Style):
 export const jobLine = (job: JobStatus, nowMs: number, style: Style): string =>
   `job     ${job.job}: ${lastText(job, nowMs, style)}; ${job.current === null ? 'next ' : ''}${nextText(job, nowMs)}`;
 
-export function endedText({
-  outcome,
-  durationMs,
-  detail,
-}: Pick<Ended, 'durationMs' | 'detail'> & { outcome: string }): string {
-  const took = durationMs === null ? '' : ` after ${duration(durationMs)}`;
-  return printable(`${outcome}${took}${outcome === 'succeeded' ? '' : ` (${detail})`}`);
-}
+export const endedText = (run: Parameters<typeof runEnd>[0]): string => printable(runEnd(run));
 
 function lastText({ recent: [last] }: JobStatus, nowMs: number, style: Style): string {
   if (last === undefined) return 'no run has ended yet';

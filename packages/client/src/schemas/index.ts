@@ -13,6 +13,7 @@ export * from './graph.ts';
 export * from './history.ts';
 export * from './incidents.ts';
 export * from './job.ts';
+export * from './ladder.ts';
 export * from './live.ts';
 export * from './maintenance.ts';
 export * from './plan.ts';

@@ -224,6 +224,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);
   if (parts.graphViews !== undefined) graphRoute(server, parts.graphViews);
+  const { ladder } = parts;
+  if (ladder !== undefined) server.get('/v1/ladder', async (_request, reply) => send(reply, await ladder()));
   eventsRoute(server, parts.engine, events);
   liveRoute(server, parts, events);
   return server;

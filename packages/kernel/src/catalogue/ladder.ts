@@ -350,6 +350,18 @@ export const ladderErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'ladder-not-named': {
+    reason: 'The fleet names no ladder for the daemon to show.',
+    remedy: 'Add a [ladder] table with file = "ladder.yaml" to fleet.toml; docs/ladder.md describes the file.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'ladder-not-read': {
+    reason: 'The command that reads the ladder for the daemon gave no answer.',
+    remedy: 'Run idunn ladder graph --observe as the daemon’s user to see why.',
+    blame: 'system',
+    retry: 'final',
+  },
   'place-missing': {
     reason: 'The slot’s platform or data location is not configured.',
     remedy: 'Add it to the places file; docs/ladder.md describes it.',

@@ -24,6 +24,8 @@ export interface PlacesOptions {
    * has one; a program that leaves them out answers for its baseline itself.
    */
   readonly floors?: Floors;
+  /** Asked before files are read that say what runs or what is guarded. Its refusal is that of the ladder, or slot. */
+  readonly trust?: (paths: readonly string[]) => Promise<Outcome<null>>;
   /** The API server for a service account's credentials; the one that every pod knows when it is left out. */
   readonly ownCluster?: string;
   readonly clock: Clock;
@@ -50,10 +52,19 @@ export interface OpenLadder {
 
 /** Reads both files and whatever they name; connects to nothing until operations or data are asked for. */
 export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLadder>> {
+  const floors = (options.floors?.directories ?? []).map((directory) => keptAt(directory, options.ladder));
+  const given = await options.trust?.([
+    options.ladder,
+    ...(options.places === null ? [] : [options.places]),
+    ...floors,
+  ]);
+  if (given?.ok === false) return given;
   const ladder = await readLadder(options.ladder);
   if (!ladder.ok) return ladder;
-  const places = options.places === null ? ok(null) : await readPlaces(options.places, ladder.value);
+  const places = options.places === null ? ok(null) : await readPlaces(options.places, ladder.value, options);
   if (!places.ok) return places;
+  const named = await options.trust?.(places.value?.baseline === undefined ? [] : [places.value.baseline]);
+  if (named?.ok === false) return named;
   const floor = await floorOf(options.ladder, places.value?.baseline, options.floors);
   if (!floor.ok) return floor;
   const registry = registryOf(ladder.value, floor.value, places.value?.demotions, options);
@@ -87,6 +98,8 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
 }
 
 async function connect(runs: RunsPlace, options: PlacesOptions): Promise<Outcome<ReleaseOperations>> {
+  const trusted = await options.trust?.(filesOf(runs));
+  if (trusted?.ok === false) return trusted;
   switch (runs.kind) {
     case 'idunn': {
       if (options.fleets !== undefined) return options.fleets(runs);
@@ -107,6 +120,11 @@ async function connect(runs: RunsPlace, options: PlacesOptions): Promise<Outcome
     }
   }
 }
+
+const filesOf = (runs: RunsPlace): readonly string[] =>
+  runs.kind === 'kubernetes'
+    ? [runs.kubeconfig]
+    : [resolve(runs.fleet, 'fleet.toml'), ...(runs.authorizer === undefined ? [] : [runs.authorizer])];
 
 async function readConfig(file: string): Promise<Outcome<string>> {
   const source = await readBytes(file);
@@ -135,10 +153,12 @@ async function readLadder(file: string): Promise<Outcome<Ladder>> {
 }
 
 /** The file with its paths made absolute. */
-async function readPlaces(file: string, ladder: Ladder): Promise<Outcome<PlacesFile>> {
+async function readPlaces(file: string, ladder: Ladder, { trust }: PlacesOptions): Promise<Outcome<PlacesFile>> {
   const source = await readBytes(file);
   if (!source.ok) return source;
-  return parsePlaces(source.value, file, ladder, (path) => realPath(resolve(dirname(file), path)));
+  // `trust` judges the links on a path too, so it gets the path with them.
+  const follow = trust === undefined ? realPath : (path: string) => path;
+  return parsePlaces(source.value, file, ladder, (path) => follow(resolve(dirname(file), path)));
 }
 
 const missing = (slot: Slot, what: 'runs' | 'data'): Outcome<never> =>

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
@@ -32,6 +33,8 @@ export interface Fleet {
   /** Absent: the engine's socket is at one of its usual places. */
   readonly containers?: { readonly socket: string };
   readonly acme?: AcmeAuthority;
+  /** The ladder that the page shows, by absolute paths. */
+  readonly ladder?: { readonly file: string; readonly places: string | null };
   readonly haproxy?: HaproxySettings;
   /** Absent: the machine is in no region. */
   readonly region?: RegionSettings;
@@ -69,7 +72,8 @@ export function assembleFleet(
       faults.push(faultAt(document, path, 'undefined-reference', `no binding of the fleet has the target "${target}"`));
     });
   }
-  const { id, ports, daemon, notify, source, acme, region } = fleet;
+  const { id, ports, daemon, notify, source, acme, region, ladder } = fleet;
+  const places = ladder?.places === undefined ? null : resolve(root, ladder.places);
   return {
     fleet: {
       id,
@@ -87,6 +91,7 @@ export function assembleFleet(
       ...(acme === undefined
         ? {}
         : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
+      ...(ladder === undefined ? {} : { ladder: { file: resolve(root, ladder.file), places } }),
       ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),

@@ -82,6 +82,8 @@ export const fleetShape = {
       ca_file: word.min(1).max(4_096).startsWith('/', 'an absolute path').optional(),
     })
     .optional(),
+  /** The ladder that the page shows. */
+  ladder: z.strictObject({ file: directory, places: directory.optional() }).optional(),
   haproxy: haproxyTable.optional(),
   region: regionTable.optional(),
   nginx: nginxTable.optional(),

@@ -63,8 +63,11 @@ export const graph = (environment: Environment, options: GraphOptions): Promise<
     for (const slot of registry.ladder.slots) {
       const operations = options.observe === true ? await context.operations(slot) : null;
       if (operations === null) observations.set(slot.name, observation.unknown('not-looked-at'));
-      else if (!operations.ok) observations.set(slot.name, observation.unknown(operations.refusal.code));
-      else observations.set(slot.name, await observed(operations.value, slot, environment.nowMs()));
+      else if (operations.ok) observations.set(slot.name, await observed(operations.value, slot, environment.nowMs()));
+      else {
+        const { code, reason, remedy } = operations.refusal;
+        observations.set(slot.name, observation.unknown(code, { detail: `${reason} ${remedy}` }));
+      }
     }
     const drawn = topology(registry, observations);
     return ok({ lines: graphLines(drawn, context.style), value: drawn });

@@ -1,6 +1,5 @@
-import type { HistoryEntryAnswer } from '@idunn/client';
-import { endedText } from './jobs.ts';
-import { short } from './words.ts';
+import type { HistoryEntryAnswer } from './schemas/history.ts';
+import { runEnd, short } from './words.ts';
 
 /** One thing that happened, out of all the entries about it. */
 export interface Happening {
@@ -205,7 +204,7 @@ function jobOf(entries: Entries): Told {
   return {
     at: text(first['startedAt']) || entries[0].at,
     what: `job ${text(first['job'])}`,
-    outcome: ends.length === 0 ? 'asked' : [...earlier, endedText(last)].join(', then '),
+    outcome: ends.length === 0 ? 'asked' : [...earlier, runEnd(last)].join(', then '),
     plainOutcome: [...earlier, last.outcome, last.detail].join(),
   };
 }

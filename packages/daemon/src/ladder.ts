@@ -1,0 +1,67 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import type { LadderAnswer } from '@idunn/client';
+import { ladderAnswer, problem } from '@idunn/client/schemas';
+import { type Clock, isCode, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { ownInstallation } from '@idunn/kernel/helper';
+import type { DirectoryOwner, Fleet } from '@idunn/release';
+
+/** How long the command may look at the rungs. */
+const LOOK_LIMIT_MS = 20_000;
+const OUTPUT_LIMIT_BYTES = 4 * 2 ** 20;
+const ENTRIES = { clone: 'packages/cli/bin/idunn.mjs', bundle: 'idunn.js', package: 'dist/idunn.js' } as const;
+
+/** What one run of the command printed. */
+export type Printed = { readonly out: string; readonly err: string } | 'late';
+
+/** The command reads the ladder, so floors and observations are its own, and the daemon loads no cluster's client. */
+export async function readLadder(
+  named: Fleet['ladder'],
+  clock: Pick<Clock, 'wallMs'>,
+  run: (words: readonly string[]) => Promise<Printed>,
+): Promise<Outcome<LadderAnswer>> {
+  if (named === undefined) return refused(refusal('ladder-not-named', 'fleet.toml names no ladder.'));
+  const { file, places } = named;
+  const words = ['ladder', 'graph', '--json', '--trusted-only', '--ladder', file];
+  if (places !== null) words.push('--places', places);
+  const observed = await run([...words, '--observe']);
+  // One rung that hangs must not hide the ladder: without a look, every rung is unknown.
+  const printed = observed === 'late' ? await run(words) : observed;
+  const late = `idunn ladder graph --observe did not end within ${LOOK_LIMIT_MS / 1_000} s.`;
+  if (printed === 'late') return refused(refusal('ladder-not-read', late));
+  const topology = jsonOf(printed.out);
+  const readAt = new Date(clock.wallMs()).toISOString();
+  const answer = ladderAnswer.safeParse({ schema: 'idunn.ladder-view/v1', file, places, topology, readAt });
+  if (answer.success) {
+    if (observed === 'late') answer.data.topology.notes.push(`No rung was observed: ${late}`);
+    return ok(answer.data);
+  }
+  const why = problem.safeParse(topology).data?.refusal;
+  if (why === undefined || !isCode(why.code)) {
+    return refused(refusal('ladder-not-read', `idunn ladder graph printed no ladder. ${printed.err.slice(0, 500)}`));
+  }
+  const remedy =
+    why.code === 'ladder-file-unreadable' ? 'Make the file, or correct [ladder] in fleet.toml.' : why.remedy;
+  return refused(refusal(why.code, why.reason, { remedy, ...(why.detail ? { detail: why.detail as Json } : {}) }));
+}
+
+/** Runs this installation's command. The daemon's variables say where its user's floors and fleets are. */
+export function runCommand(words: readonly string[], variables: DirectoryOwner['environment']): Promise<Printed> {
+  const { kind, root } = ownInstallation();
+  const env = Object.fromEntries(Object.entries(variables).filter(([name]) => !name.startsWith('IDUNN_')));
+  const limits = { timeout: LOOK_LIMIT_MS, killSignal: 'SIGKILL', maxBuffer: OUTPUT_LIMIT_BYTES } as const;
+  const argv = [...process.execArgv, join(root, ENTRIES[kind]), ...words];
+  return new Promise((resolve) => {
+    execFile(process.execPath, argv, { cwd: '/', env, ...limits }, (error, out, err) =>
+      resolve(error?.killed === true ? 'late' : { out, err: err || (error?.message ?? '') }),
+    );
+  });
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
