@@ -76,6 +76,9 @@ async function start() {
   installDependencies();
   step('building Idunn');
   if (run('tsc', join(root, 'node_modules/.bin/tsc'), ['-b']) !== 0) throw new Error('Idunn could not be built.');
+  if (run('node', join(root, 'node_modules/.bin/node'), ['scripts/page.mjs']) !== 0) {
+    throw new Error('The page could not be built.');
+  }
   step('a fleet with one service, ghostlight');
   const untrusted = await whyUntrusted();
   const places = placesIn(untrusted === null ? inCheckout : elsewhere);

@@ -3,6 +3,7 @@ import { constants, copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, 
 import { isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { rolldown } from 'rolldown';
+import { buildPage, PAGE } from './build-page.mjs';
 import { manifestOf, packageRoot, packagesOf } from './installed-packages.mjs';
 import { licencesOf } from './licences.mjs';
 import { PROGRAMS } from './programs.mjs';
@@ -20,8 +21,9 @@ export async function bundleCommand() {
 }
 
 /**
- * Bundles the command as `idunn.js`, and each program as one file at the path by which it is started: one file loads in
- * a third of the time that its hundreds of modules take. Answers the directories of the packages that went into them.
+ * Bundles the page, the command as `idunn.js`, and each program as one file at the path by which it is started: one
+ * file loads in a third of the time that its hundreds of modules take. Answers the directories of the packages that
+ * went into them.
  */
 export async function bundleAll(directory) {
   rmSync(directory, { recursive: true, force: true });
@@ -34,6 +36,7 @@ export async function bundleAll(directory) {
   const command = { entryFileNames: 'idunn.js', chunkFileNames: '[name]-[hash].js', dir: directory };
   const programs = PROGRAMS.map((program) => join(ROOT, 'packages', `${program.replace('/', '/dist/')}.js`));
   const modules = await Promise.all([
+    buildPage(join(directory, placeOf(PAGE))),
     bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', command),
     ...programs.map((file) =>
       bundle(file, dirname(placeOf(file)), { file: madePlace(directory, file), codeSplitting: false }),
@@ -48,7 +51,7 @@ function nameBuild(directory) {
   const hash = createHash('sha256').update(manifestOf(packageRoot(`node-linux-${process.arch}`, ROOT)).version);
   const names = readdirSync(directory, { recursive: true }).toSorted((one, other) => (one < other ? -1 : 1));
   for (const name of names) {
-    if (/\.js(?:on)?$/.test(name)) hash.update(`${name}\0`).update(readFileSync(join(directory, name)));
+    if (/\.(?:js|json|html)$/.test(name)) hash.update(`${name}\0`).update(readFileSync(join(directory, name)));
   }
   const named = { version: manifestOf(ROOT).version, build: hash.digest('hex').slice(0, 12) };
   writeFileSync(join(directory, 'version.json'), `${JSON.stringify(named)}\n`);

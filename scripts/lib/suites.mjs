@@ -168,5 +168,6 @@ export const DEBIAN_PACKAGES = [
   { package: 'sudo', program: 'sudo', because: 'an ordinary user sets a server up' },
   { package: 'libpam-systemd', program: 'loginctl', because: 'a user of a booted server has a systemd of its own' },
   { package: 'python3-pip', program: '/usr/bin/pip', because: 'a published app is installed from PyPI' },
+  { package: 'chromium', program: 'chromium', because: 'the page is used in a real browser' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];
