@@ -1,3 +1,114 @@
+import './service.css';
+import type { History as Entries, TargetStatus } from '@idunn/client';
+import { useState } from 'react';
+import { Link, useParams, useSearchParams } from 'wouter';
+import { ActionButton } from '../../actions/action-button.tsx';
+import { useAnswer } from '../../api.ts';
+import { useTarget } from '../../live/index.ts';
+import { Health } from '../../parts/index.ts';
+import { mayOperate, useSession } from '../../session.ts';
+import { serviceLink } from './bits.tsx';
+import { Builds } from './builds.tsx';
+import { Batches, Details } from './details.tsx';
+import { History } from './history.tsx';
+import { Log } from './log.tsx';
+import { Releases } from './releases.tsx';
+import { Transaction } from './transaction.tsx';
+import { Troubles } from './troubles.tsx';
+
 export default function Service() {
-  return <h1>Service</h1>;
+  const { target = '' } = useParams();
+  const status = useTarget(target);
+  if (status !== null) return <Known key={target} status={status} />;
+  return (
+    <div className="empty">
+      <h1>This fleet has no service {target}</h1>
+      <Link href="/">Go to the fleet</Link>
+    </div>
+  );
+}
+
+function Known({ status }: { readonly status: TargetStatus }) {
+  const { target, transaction, admitted, static: site, asked, freezes, hold, incidents, jobs } = status;
+  const [query] = useSearchParams();
+  const tabs = ['overview', ...(site === null ? ['log'] : []), 'history', 'releases'];
+  const tab = tabs.find((name) => name === query.get('tab')) ?? 'overview';
+  // A short transaction can begin and end between two messages of the status, but it leaves one of these changed.
+  const version = [transaction?.id, admitted?.activation, site?.flippedAt, asked?.since].join();
+  const endpoint = status.route?.endpoint ?? site?.endpoint;
+  return (
+    <div className="stack service">
+      <div className="row spread">
+        <div className="row">
+          <h1>{target}</h1>
+          <Health health={status.health} />
+          {endpoint && <code className="muted">{endpoint}</code>}
+        </div>
+        <Actions status={status} />
+      </div>
+      {!mayOperate(useSession(), target) && (
+        <p className="muted">You can look at {target}. To change it you need the role operate or steward:{target}.</p>
+      )}
+      <Troubles status={status} />
+      <nav className="tabs" aria-label={target}>
+        {tabs.map((name) => (
+          <Link key={name} href={serviceLink(target, name === 'overview' ? {} : { tab: name })} aria-current={name === tab && 'page'}>
+            {name}
+          </Link>
+        ))}
+      </nav>
+      {tab === 'overview' && <Overview status={status} version={version} />}
+      {tab === 'log' && <Log status={status} />}
+      {tab === 'history' && <History target={target} version={version + JSON.stringify([freezes, hold, incidents.length, jobs])} />}
+      {tab === 'releases' && <Releases target={target} chosen={query.get('release')} version={version} />}
+    </div>
+  );
+}
+
+function Actions({ status }: { readonly status: TargetStatus }) {
+  const { target, admitted, lease, static: site, down, freezes, hold } = status;
+  const isUp = admitted !== null || site !== null;
+  const isEngaged = (kind: string) => [...freezes, hold].some((one) => one?.clearedBy === `idunn ${kind} clear ${target}`);
+  return (
+    <div className="row actions">
+      <ActionButton action={{ kind: 'up', target }} primary />
+      {(isUp || down || status.incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
+      {admitted && <ActionButton action={{ kind: 'restart', target }} />}
+      {admitted && lease === null && <ActionButton action={{ kind: 'scale', target }} />}
+      {!isEngaged('freeze') && <ActionButton action={{ kind: 'freeze', verb: 'engage', target }} />}
+      {admitted && !isEngaged('hold') && <ActionButton action={{ kind: 'hold', verb: 'engage', target }} />}
+      {(isUp || status.desired === 'up') && <ActionButton action={{ kind: 'down', target }} />}
+    </div>
+  );
+}
+
+/** Shows the transaction of the link, else the one at work, else the latest. */
+function Overview({ status, version }: { readonly status: TargetStatus; readonly version: string }) {
+  const { target, transaction } = status;
+  const [query] = useSearchParams();
+  const linked = query.get('transaction');
+  const history = useAnswer<Entries>(linked ? null : `/v1/history?subject=${target}&limit=200`, version);
+  // Keeps the one that has just ended on the screen until the history has been read again.
+  const [seen, setSeen] = useState<{ id: string; history: unknown } | null>(null);
+  if (transaction !== null && (seen?.id !== transaction.id || seen.history !== history)) setSeen({ id: transaction.id, history });
+  const outcomes = (history?.ok ? history.value.entries : []).filter(({ kind }) => kind === 'transaction.outcome');
+  const latest = outcomes.map(({ body }) => body as { transaction: string; replica?: number }).find((one) => !one.replica);
+  const id = linked ?? (seen?.history === history ? seen.id : latest?.transaction);
+  return (
+    <>
+      <Batches target={target} linked={query.get('batch')} />
+      <Builds status={status} />
+      {transaction !== null && transaction.id !== id && (
+        <Link className="notice info" href={serviceLink(target)}>
+          Another transaction is at work: {transaction.kind}, in {transaction.phase}.
+        </Link>
+      )}
+      <div className="columns halves">
+        {id !== undefined && <Transaction key={id} id={id} status={status} />}
+        <div className="stack">
+          <Details status={status} />
+        </div>
+      </div>
+    </>
+  );
 }

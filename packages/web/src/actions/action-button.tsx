@@ -1,0 +1,44 @@
+import { lazy, type ReactNode, Suspense, useState } from 'react';
+import { useTarget } from '../live/index.ts';
+import { Boundary } from '../shell/boundary.tsx';
+import { type Action, actionsIn, labelOf } from './action.ts';
+
+const ActionDialog = lazy(() => import('./forms.tsx'));
+
+let open: (action: Action) => void = () => undefined;
+
+/** Holds the one dialog, so that it outlives a button that a change of the status takes away. */
+export function ActionHost() {
+  const [action, setAction] = useState<Action | null>(null);
+  open = setAction;
+  if (action === null) return null;
+  return (
+    <Boundary>
+      <Suspense>
+        <ActionDialog action={action} onClose={() => setAction(null)} />
+      </Suspense>
+    </Boundary>
+  );
+}
+
+interface ActionButtonProps {
+  readonly action: Action;
+  readonly children?: ReactNode;
+  readonly primary?: boolean;
+  readonly small?: boolean;
+}
+
+/** Opens the action's dialog, and changes nothing itself. The dialog tells a session that lacks the role so. */
+export function ActionButton({ action, children, primary = false, small = false }: ActionButtonProps) {
+  const classes = `${primary ? 'primary' : ''} ${small ? 'small' : ''}`;
+  return (
+    <button type="button" className={classes} aria-haspopup="dialog" onClick={() => open(action)}>
+      {children ?? labelOf(action)}
+    </button>
+  );
+}
+
+export function RemedyButtons({ remedy, target }: { readonly remedy: string; readonly target: string }) {
+  const actions = actionsIn(remedy, target, useTarget(target)?.transaction?.id);
+  return actions.map((action) => <ActionButton key={labelOf(action)} action={action} small />);
+}

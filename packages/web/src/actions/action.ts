@@ -1,0 +1,52 @@
+export type Action =
+  | { readonly kind: 'up' | 'restart' | 'scale' | 'down'; readonly target: string }
+  /** `to` is a release; without it, the previous one. */
+  | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
+  | { readonly kind: 'cancel' | 'expire'; readonly target: string; readonly transaction: string }
+  | { readonly kind: 'cancel-batch'; readonly batch: string; readonly target?: undefined }
+  /** A `target` of `null` is the whole fleet. */
+  | { readonly kind: 'freeze' | 'hold'; readonly verb: 'engage' | 'clear'; readonly target: string | null };
+
+export type ActionOf<Kind extends Action['kind']> = Action & { readonly kind: Kind };
+
+const LABELS = {
+  up: 'Deploy',
+  rollback: 'Roll back',
+  restart: 'Restart',
+  scale: 'Scale',
+  down: 'Take down',
+  cancel: 'Cancel',
+  expire: 'Expire',
+  'cancel-batch': 'Cancel batch',
+  freeze: 'Freeze',
+  hold: 'Hold restarts',
+};
+
+export function labelOf(action: Action): string {
+  if (!('verb' in action)) return LABELS[action.kind];
+  if (action.verb === 'clear') return `Clear ${action.target === null ? 'fleet ' : ''}${action.kind}`;
+  return LABELS[action.kind] + (action.target === null ? ' (fleet)' : '');
+}
+
+export const subjectOf = (action: Action): string => ('batch' in action ? action.batch : (action.target ?? 'the fleet'));
+
+/** Not followed by an option: the dialog would do something else than the remedy says. */
+const NAMED = /idunn (up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear) ([\w:-]+)(?![\w:-]| --)/g;
+
+/** The actions on `target` that a remedy names as commands. `transaction` is the one at work on it. */
+export function actionsIn(remedy: string, target: string, transaction?: string): Action[] {
+  const found = [...remedy.matchAll(NAMED)].flatMap(([, verb = '', word = '']): Action[] => {
+    const isOwn = word === target || word === 'TARGET';
+    if (verb === 'cancel' && word.startsWith('batch:')) return [{ kind: 'cancel-batch', batch: word }];
+    if (verb === 'cancel' || verb === 'expire') {
+      const id = word === 'TRANSACTION' || word === transaction ? transaction : /^tx-/.test(word) ? word : undefined;
+      return id === undefined ? [] : [{ kind: verb, target, transaction: id }];
+    }
+    if (verb === 'up' || verb === 'rollback' || verb === 'restart' || verb === 'down') {
+      return isOwn ? [{ kind: verb, target }] : [];
+    }
+    const kind = verb === 'hold clear' ? 'hold' : 'freeze';
+    return isOwn || word === '--fleet' ? [{ kind, verb: 'clear', target: isOwn ? target : null }] : [];
+  });
+  return [...new Map(found.map((action) => [labelOf(action), action])).values()];
+}

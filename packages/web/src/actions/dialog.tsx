@@ -1,0 +1,126 @@
+import './actions.css';
+import type { BatchAnswer, OperationReceiptAnswer, RefusalAnswer, StopChangeAnswer } from '@idunn/client';
+import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
+import { useLocation } from 'wouter';
+import { post } from '../api.ts';
+import { now } from '../clock.ts';
+import { useIsStale } from '../live/index.ts';
+import { Copy, Prose, Refusal } from '../parts/index.ts';
+import { mayOperate, useSession } from '../session.ts';
+import { type Action, labelOf, subjectOf } from './action.ts';
+import { commandLine, completed, type Order, operationIdAt } from './orders.ts';
+
+const REASON_LIMIT = 500;
+/** After these the daemon may or may not have recorded the request. */
+const UNCERTAIN = new Set(['daemon-unreachable', 'daemon-failed', 'intake-uncertain']);
+
+export interface FormProps<Of extends Action = Action> {
+  readonly action: Of;
+  readonly onClose: () => void;
+}
+
+interface DialogProps extends FormProps {
+  /** `null` while there is nothing to confirm. */
+  readonly order: Order | null;
+  readonly children: ReactNode;
+}
+
+/** What every action shares: the role, the reason, the command, one operation id, and the answer. */
+export function Dialog({ action, order, onClose, children }: DialogProps) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [, navigate] = useLocation();
+  const session = useSession();
+  const isStale = useIsStale();
+  const [operationId] = useState(() => operationIdAt(now(), crypto.getRandomValues(new Uint8Array(16))));
+  const [reason, setReason] = useState('');
+  const [isSending, setSending] = useState(false);
+  const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
+  // Only this very request may go out under the id again.
+  const [uncertain, setUncertain] = useState<Order | null>(null);
+  const [note, setNote] = useState<string | null>(null);
+  useEffect(() => dialog.current?.showModal(), []);
+
+  const target = action.target ?? undefined;
+  const isBatch = order?.path.startsWith('/v1/batches') === true;
+  const may = mayOperate(session, isBatch ? undefined : target);
+  const request = uncertain ?? (order && completed(order, operationId, reason));
+  const needsReason = 'verb' in action && action.verb === 'engage';
+
+  async function send(event: FormEvent): Promise<void> {
+    event.preventDefault();
+    if (request === null || isSending) return;
+    setSending(true);
+    const answer = await post<OperationReceiptAnswer | BatchAnswer | StopChangeAnswer>(request.path, request.body);
+    setSending(false);
+    setRefusal(answer.ok ? null : answer.refusal);
+    setUncertain(!answer.ok && UNCERTAIN.has(answer.refusal.code) ? request : null);
+    if (!answer.ok) return;
+    const { value } = answer;
+    // Whoever closed the dialog meanwhile has gone on to something else.
+    if (dialog.current === null) return;
+    if ('transaction' in value) navigate(`/services/${target}?transaction=${value.transaction}`);
+    if ('id' in value && target !== undefined) navigate(`/services/${target}?batch=${value.id}`);
+    if ('asSealed' in value) setNote(`${target} restarts as it was sealed. ${value.asSealed}`);
+    else dialog.current.close();
+  }
+
+  return (
+    <dialog ref={dialog} className="action" aria-labelledby="action-title" onClose={onClose}>
+      <h2 id="action-title">
+        {labelOf(action)}: {subjectOf(action)}
+      </h2>
+      {!may && (
+        <p className="notice warn">
+          This needs the role <code>operate</code>
+          {target !== undefined && !isBatch && <Prose text={` or \`steward:${target}\``} />}. Your session has{' '}
+          {session?.roles.join(', ') ?? 'no role'}. An operator can make you a link with <code>idunn open</code>.
+        </p>
+      )}
+      {isStale && <p className="notice warn">The page is stale: what it shows here may have changed.</p>}
+      <fieldset className="stack" disabled={isSending || uncertain !== null || note !== null}>
+        {children}
+      </fieldset>
+      <form className="stack" onSubmit={(event) => void send(event)}>
+        <label className="field">
+          <span>
+            Reason <span className="muted">{needsReason ? 'shown to whoever it stops' : 'optional, for the history'}</span>
+          </span>
+          <input
+            value={reason}
+            maxLength={REASON_LIMIT}
+            required={needsReason}
+            readOnly={!may || isSending || uncertain !== null}
+            onChange={(event) => setReason(event.target.value)}
+          />
+        </label>
+        {request && <Command text={commandLine(request.words)} />}
+        {refusal && <Refusal refusal={refusal} />}
+        {uncertain && <p>The daemon may have taken the request. Asking again is safe: it never runs twice.</p>}
+        {note && (
+          <p className="notice warn" role="status">
+            <Prose text={note} />
+          </p>
+        )}
+        <div className="row answers">
+          <button type="button" onClick={() => dialog.current?.close()}>
+            Close
+          </button>
+          <button
+            type="submit"
+            className={action.kind === 'down' || action.kind === 'expire' ? 'primary danger' : 'primary'}
+            disabled={!may || request === null || note !== null}
+          >
+            {isSending ? 'Asking…' : uncertain ? 'Ask again' : action.kind === 'cancel' ? 'Cancel it' : labelOf(action)}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}
+
+export const Command = ({ text }: { readonly text: string }) => (
+  <div className="command">
+    <code>{text}</code>
+    <Copy text={text} label="the command" />
+  </div>
+);

@@ -1,0 +1,90 @@
+import { useState } from 'react';
+import { useTarget, useTargets } from '../live/index.ts';
+import { Ago } from '../parts/index.ts';
+import type { ActionOf } from './action.ts';
+import { Dialog, type FormProps } from './dialog.tsx';
+import { plainOrder, scaleOrder, stopOrder } from './orders.ts';
+import { Ahead, Deploy, Rollback } from './planned.tsx';
+
+const REPLICAS_LIMIT = 1_000;
+
+const EFFECTS = {
+  restart:
+    'Starts a new process of the admitted commit and hands over to it. It takes the binding’s settings and the ' +
+    'secrets as they are now.',
+  down: 'Empties the route, drains and stops every process. The state is kept. It stays down until the next deployment.',
+  cancel: 'Withdraws the transaction, and what serves goes on serving. Once its handover has begun, it is too late.',
+  expire:
+    'Ends the current phase as if its deadline had passed. After the fence Idunn rolls back. If it cannot, an ' +
+    'operator is required.',
+  'cancel-batch': 'Cancels the targets that have not begun their handover. What is admitted stays admitted.',
+  freeze: {
+    engage: 'Deployments and rollbacks wait before their next irreversible step. Restarts go on.',
+    clear: 'Deployments and rollbacks that wait on this freeze go on at once.',
+  },
+  hold: {
+    engage: 'A process that dies is not started again until the hold is cleared. Deployments go on.',
+    clear: 'Idunn restarts what has died, at once.',
+  },
+};
+
+export default function ActionDialog({ action, onClose }: FormProps) {
+  const { kind } = action;
+  if (kind === 'up') return <Deploy action={{ ...action, kind }} onClose={onClose} />;
+  if (kind === 'rollback') return <Rollback action={action} onClose={onClose} />;
+  if (kind === 'scale') return <Scale action={{ ...action, kind }} onClose={onClose} />;
+  if (kind === 'freeze' || kind === 'hold') return <Stop action={action} onClose={onClose} />;
+  return (
+    <Dialog action={action} order={plainOrder(action as ActionOf<typeof kind>)} onClose={onClose}>
+      <p>{EFFECTS[kind]}</p>
+      {kind === 'down' && <Dependents target={action.target} />}
+      {(kind === 'down' || kind === 'restart') && <Ahead target={action.target} isFrozen={false} />}
+    </Dialog>
+  );
+}
+
+function Dependents({ target }: { readonly target: string }) {
+  const needing = useTargets().filter((one) => one.dependencies?.some(({ provider }) => provider === target));
+  if (needing.length === 0) return null;
+  return <p className="notice warn">It is needed by {needing.map((one) => one.target).join(', ')}.</p>;
+}
+
+function Scale({ action, onClose }: FormProps<ActionOf<'scale'>>) {
+  const wanted = useTarget(action.target)?.replicas?.wanted ?? 1;
+  const [typed, setTyped] = useState(String(wanted));
+  const replicas = Number(typed);
+  const isValid = Number.isInteger(replicas) && replicas >= 1 && replicas <= REPLICAS_LIMIT;
+  return (
+    <Dialog action={action} order={isValid ? scaleOrder(action.target, replicas) : null} onClose={onClose}>
+      <p>Nothing is built, and the replicas that stay are not touched.</p>
+      <label className="field">
+        Replicas, now {wanted}
+        <input type="number" min={1} max={REPLICAS_LIMIT} value={typed} onChange={(event) => setTyped(event.target.value)} />
+      </label>
+      <Ahead target={action.target} />
+    </Dialog>
+  );
+}
+
+function Stop({ action, onClose }: FormProps<ActionOf<'freeze' | 'hold'>>) {
+  const { kind, verb, target } = action;
+  const targets = useTargets();
+  // As it stood when the dialog opened: the daemon refuses to replace any other.
+  const [stop] = useState(() =>
+    targets
+      .flatMap(({ freezes, hold }) => [...freezes, hold])
+      .find((one) => one?.clearedBy === `idunn ${kind} clear ${target ?? '--fleet'}`),
+  );
+  return (
+    <Dialog action={action} order={stopOrder(action, stop?.since ?? null)} onClose={onClose}>
+      <p>{EFFECTS[kind][verb]}</p>
+      {stop && (
+        <p className="notice wait">
+          <span>
+            {stop.by} engaged it <Ago at={stop.since} />: {stop.reason}
+          </span>
+        </p>
+      )}
+    </Dialog>
+  );
+}

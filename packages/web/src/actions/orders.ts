@@ -1,0 +1,70 @@
+import type { BatchPlan } from '@idunn/client';
+import type { ActionOf } from './action.ts';
+
+/** One request to the daemon, and the words after `idunn` that ask for the same. */
+export interface Order {
+  readonly path: string;
+  readonly body: Readonly<Record<string, unknown>>;
+  readonly words: readonly string[];
+}
+
+const COMMANDS = '/v1/commands';
+const BATCHES = '/v1/batches';
+
+/** Names every commit that the plan showed, the providers' too, so a ref that moves meanwhile changes nothing. */
+export function upOrder(target: string, commit: string, batch: BatchPlan | null, noCache: boolean): Order {
+  const words = ['up', target, '--ref', commit, ...(noCache ? ['--no-cache'] : [])];
+  const common = { kind: 'up', ...(noCache && { noCache }) };
+  if (batch === null || batch.targets.length < 2) {
+    return { path: COMMANDS, body: { ...common, target, ref: commit }, words };
+  }
+  const targets = batch.targets.map((one) => ({ target: one.target, ref: one.commit }));
+  return { path: BATCHES, body: { ...common, title: `up ${target}`, targets }, words };
+}
+
+/** Names the release, because "the previous one" is another after each admission. */
+export const rollbackOrder = (target: string, to: string): Order => ({
+  path: COMMANDS,
+  body: { kind: 'rollback', target, to },
+  words: ['rollback', target, '--to', to.replace('sha256:', '').slice(0, 12)],
+});
+
+export const scaleOrder = (target: string, replicas: number): Order => ({
+  path: COMMANDS,
+  body: { kind: 'scale', target, replicas },
+  words: ['scale', target, String(replicas)],
+});
+
+/** `since` is that of the engaged stop which the dialog showed. */
+export const stopOrder = ({ kind, verb, target }: ActionOf<'freeze' | 'hold'>, since: string | null): Order => ({
+  path: '/v1/stops',
+  body: { kind, target, state: verb === 'engage' ? 'engaged' : 'clear', since },
+  words: [kind, verb, target ?? '--fleet'],
+});
+
+export function plainOrder(action: ActionOf<'restart' | 'down' | 'cancel' | 'expire' | 'cancel-batch'>): Order {
+  if ('batch' in action) return { path: `${BATCHES}/${action.batch}/cancel`, body: {}, words: ['cancel', action.batch] };
+  const { kind, target } = action;
+  if (!('transaction' in action)) return { path: COMMANDS, body: { kind, target }, words: [kind, target] };
+  const { transaction } = action;
+  return { path: COMMANDS, body: { kind, transaction }, words: [kind, transaction] };
+}
+
+/** The order as it is sent. A stop and the cancel of a batch take no id: repeating them changes nothing. */
+export function completed({ path, body, words }: Order, operationId: string, typed: string): Order {
+  const reason = typed.replaceAll(/\p{Cc}+/gu, ' ').trim();
+  return {
+    path,
+    body: { ...body, ...([COMMANDS, BATCHES].includes(path) && { operationId }), ...(reason !== '' && { reason }) },
+    words: reason === '' ? words : [...words, '--reason', reason],
+  };
+}
+
+export const commandLine = (words: readonly string[]): string =>
+  ['idunn', ...words].map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
+
+/** The form that the daemon asks of a session: the time, then 16 random bytes. */
+export function operationIdAt(nowMs: number, random: Uint8Array): string {
+  const digits = [...random].map((byte) => byte.toString(16).padStart(2, '0'));
+  return `op-${Math.floor(nowMs).toString(16).padStart(12, '0')}-${digits.join('')}`;
+}

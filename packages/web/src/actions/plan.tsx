@@ -1,0 +1,115 @@
+import type { AnyPlanAnswer, BatchPlan, History, TransactionResultAnswer } from '@idunn/client';
+import { useAnswer } from '../api.ts';
+import { Ago, Digest, Duration } from '../parts/index.ts';
+import { handoverOf, stateChanges } from './consequences.ts';
+
+const Value = ({ text }: { readonly text: string | null }) => {
+  if (text === null) return <span className="muted">not set</span>;
+  return /^(?:sha256:)?[0-9a-f]{40,64}$/.test(text) ? <Digest value={text} /> : <code>{text}</code>;
+};
+
+interface PlanProps {
+  readonly plan: AnyPlanAnswer;
+  readonly batch?: BatchPlan | null;
+  readonly isRollback?: boolean;
+}
+
+export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
+  const { source, steps, difference, target } = plan;
+  const service = plan.schema === 'idunn.plan/v1' ? plan : null;
+  const changes = service === null || isRollback ? [] : stateChanges(service);
+  const providers = batch?.targets.filter((one) => one.target !== target) ?? [];
+  return (
+    <>
+      <dl className="facts">
+        <dt>Commit</dt>
+        <dd>
+          <Digest value={source.commit} length={12} /> <span className="muted">from {source.origin}</span>
+        </dd>
+        <dt>Build</dt>
+        <dd>{isRollback ? 'None: the release is sealed.' : steps.map(({ id }) => id).join(', ') || 'No steps.'}</dd>
+        {providers.length > 0 && <dt>First</dt>}
+        {providers.map((one) => (
+          <dd key={one.target}>
+            Deploys <strong>{one.target}</strong> at <Digest value={one.commit} />, for {one.neededBy.join(', ')}.
+          </dd>
+        ))}
+        <dt>Handover</dt>
+        <dd>
+          {handoverOf(plan)} {service?.state && changes.length === 0 && <LastGap target={target} />}
+        </dd>
+        {service?.state && <dt>State</dt>}
+        {service?.state && changes.length === 0 && <dd>Stays as it is.</dd>}
+        {changes.map(({ text, isIrreversible }) => (
+          <dd key={text}>
+            {text} {isIrreversible && <span className="tag bad">irreversible</span>}
+          </dd>
+        ))}
+        {changes.length > 0 && <dd>This lengthens the gap. The rehearsal on a copy measures by how much.</dd>}
+      </dl>
+      {changes.some(({ isIrreversible }) => isIrreversible) && (
+        <p className="notice bad">If an irreversible migration fails, nothing serves until an operator steps in.</p>
+      )}
+      {difference === undefined ? (
+        <p className="muted">No release has served yet, so there is nothing to compare.</p>
+      ) : (
+        <Difference difference={difference} />
+      )}
+    </>
+  );
+}
+
+function Difference({ difference }: { readonly difference: NonNullable<AnyPlanAnswer['difference']> }) {
+  const { changes, changedSecrets, down } = difference;
+  const now = down ? 'Served last' : 'Now';
+  if (changes.length + changedSecrets.length === 0) {
+    return <p className="notice">No difference from the release that {down ? 'served last' : 'is admitted'}.</p>;
+  }
+  return (
+    <table className="changes">
+      <thead>
+        <tr>
+          {['What changes', now, 'Then'].map((head) => (
+            <th key={head}>{head}</th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {changes.map(({ setting, before, after }) => (
+          <tr key={setting}>
+            <td>{setting}</td>
+            <td>
+              <Value text={before} />
+            </td>
+            <td>
+              <Value text={after} />
+            </td>
+          </tr>
+        ))}
+        {changedSecrets.map((name) => (
+          <tr key={name}>
+            <td>secret.{name}</td>
+            <td colSpan={2}>has a new value</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+/** A plan has no figure for the gap. The nearest one is that of the last handover without a migration. */
+function LastGap({ target }: { readonly target: string }) {
+  const history = useAnswer<History>(`/v1/history?subject=${target}&limit=200`);
+  if (history === null) return null;
+  for (const { kind, body, at } of history.ok ? history.value.entries : []) {
+    if (kind !== 'transaction.outcome') continue;
+    const { writeGapMs, durationMs, migration } = body as unknown as TransactionResultAnswer;
+    if (writeGapMs === null || writeGapMs > durationMs || migration !== undefined) continue;
+    return (
+      <>
+        The last measured gap was <Duration ms={writeGapMs} />, <Ago at={at} />.
+      </>
+    );
+  }
+  return 'No recent handover measured the gap.';
+}

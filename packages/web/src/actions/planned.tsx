@@ -1,0 +1,133 @@
+import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
+import { useEffect, useState } from 'react';
+import { post, useAnswer } from '../api.ts';
+import { useTarget } from '../live/index.ts';
+import { Refusal } from '../parts/index.ts';
+import { mayOperate, useSession } from '../session.ts';
+import type { ActionOf } from './action.ts';
+import { Command, Dialog, type FormProps } from './dialog.tsx';
+import { rollbackOrder, upOrder } from './orders.ts';
+import { Plan } from './plan.tsx';
+
+/** The answer to exactly this body and turn, never to an earlier one; `null` until it has come. */
+function usePlan<T>(path: string, body: object | false, turn = 0): Answer<T> | null {
+  const key = JSON.stringify([body, turn]);
+  const [last, setLast] = useState<{ key: string; answer: Answer<T> } | null>(null);
+  useEffect(() => {
+    if (body === false) return undefined;
+    const asking = new AbortController();
+    void post<T>(path, body, asking.signal).then((answer) => asking.signal.aborted || setLast({ key, answer }));
+    return () => asking.abort();
+  }, [path, key]);
+  return last?.key === key ? last.answer : null;
+}
+
+const Planning = () => <p role="status">Planning… Nothing is touched yet.</p>;
+
+/** What a command meets before it can begin. */
+export function Ahead({ target, isFrozen = true }: { readonly target: string; readonly isFrozen?: boolean }) {
+  const { transaction = null, freezes = [] } = useTarget(target) ?? {};
+  const notes = [
+    ...(transaction === null ? [] : [`It queues behind the ${transaction.kind} that is in ${transaction.phase}.`]),
+    ...(isFrozen ? freezes : []).map(({ by, reason }) => `It will wait on the freeze of ${by}: ${reason}`),
+  ];
+  return notes.map((note) => (
+    <p key={note} className="notice wait">
+      {note}
+    </p>
+  ));
+}
+
+export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
+  const { target } = action;
+  const may = mayOperate(useSession(), target);
+  const [typed, setTyped] = useState('');
+  const [{ ref, turn }, setAsked] = useState({ ref: '', turn: 0 });
+  const [noCache, setNoCache] = useState(false);
+  const planned = usePlan<AnyPlanAnswer>('/v1/plan', may && { target, ref: ref || null }, turn);
+  const plan = planned?.ok ? planned.value : null;
+  const isTied = plan?.graph?.dependencies.some(({ provider }) => provider !== null) === true;
+  const ordered = usePlan<BatchPlan>('/v1/batches/plan', isTied && { targets: [{ target, ref: plan.source.commit }] }, turn);
+  const batch = ordered?.ok ? ordered.value : null;
+  const refused = [planned, ordered].find((answer) => answer?.ok === false);
+  const needsFiles = plan?.prebuilt !== undefined && !plan.source.authorization?.build;
+  const isShown = plan !== null && (!isTied || batch !== null);
+  const order = isShown && !needsFiles && typed.trim() === ref ? upOrder(target, plan.source.commit, batch, noCache) : null;
+  return (
+    <Dialog action={action} order={order} onClose={onClose}>
+      <form
+        className="row ref"
+        onSubmit={(event) => {
+          event.preventDefault();
+          setAsked({ ref: typed.trim(), turn: turn + 1 });
+        }}
+      >
+        <label htmlFor="ref">Ref</label>
+        <input
+          id="ref"
+          value={typed}
+          placeholder="the newest commit, or a full commit id"
+          spellCheck={false}
+          onChange={(event) => setTyped(event.target.value)}
+        />
+        <button type="submit" className={typed.trim() === ref ? '' : 'primary'} disabled={!may}>
+          {typed.trim() === ref ? 'Plan again' : 'Plan'}
+        </button>
+      </form>
+      {refused ? <Refusal refusal={refused.refusal} /> : isShown ? <Plan plan={plan} batch={batch} /> : may && <Planning />}
+      {needsFiles && (
+        <div className="notice warn">
+          This target takes prebuilt artifacts, which only the command can bring.
+          <Command text={`idunn up ${target} ${plan.artifacts.map(({ id }) => `--artifact ${id}=FILE`).join(' ')}`} />
+        </div>
+      )}
+      {plan?.steps.some(({ cache }) => cache !== undefined) && (
+        <label>
+          <input type="checkbox" checked={noCache} onChange={(event) => setNoCache(event.target.checked)} /> Run cached
+          steps again
+        </label>
+      )}
+      <Ahead target={target} />
+    </Dialog>
+  );
+}
+
+export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
+  const { target } = action;
+  const may = mayOperate(useSession(), target);
+  const running = useTarget(target)?.transaction?.kind;
+  // As on the command line: while a deployment runs, "previous" could mean either of two releases.
+  const [mustChoose] = useState(running === 'deploy' || running === 'rollback');
+  const listed = useAnswer<Releases>(`/v1/targets/${target}/releases`);
+  const releases = listed?.ok ? listed.value.releases : [];
+  const [chosen, choose] = useState(action.to);
+  const to = chosen ?? (mustChoose ? undefined : releases.find(({ role }) => role === 'previous')?.release);
+  const planned = usePlan<AnyPlanAnswer>('/v1/plan/rollback', may && to !== undefined && { target, to });
+  const refused = [listed, planned].find((answer) => answer?.ok === false);
+  const why = mustChoose ? 'A deployment is under way, so choose the release.' : `${target} has no earlier release.`;
+  return (
+    <Dialog action={action} order={planned?.ok && to !== undefined ? rollbackOrder(target, to) : null} onClose={onClose}>
+      <label className="field">
+        Release
+        <select value={to ?? ''} onChange={(event) => choose(event.target.value)}>
+          {to === undefined && <option value="">Choose one</option>}
+          {releases.map(({ release, commit, role, admittedAt, reason }) => (
+            <option key={release} value={release}>
+              {[commit.slice(0, 8), role, new Date(admittedAt).toLocaleString(), reason].filter(Boolean).join(' · ')}
+            </option>
+          ))}
+        </select>
+      </label>
+      {refused && <Refusal refusal={refused.refusal} />}
+      {listed?.ok && to === undefined && <p className="notice">{why}</p>}
+      {may && !refused && planned === null && (listed === null || to !== undefined) && <Planning />}
+      {planned?.ok && (
+        <>
+          <Plan plan={planned.value} isRollback />
+          <p className="muted">The next deployment takes the newest commit again, so revert or fix the cause first.</p>
+        </>
+      )}
+      <Ahead target={target} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,59 @@
+import type { ReactNode } from 'react';
+
+export const serviceLink = (target: string, query: Readonly<Record<string, string>> = {}): string =>
+  `/services/${target}${Object.keys(query).length === 0 ? '' : `?${new URLSearchParams(query).toString()}`}`;
+
+export const Tag = ({ tone = '', children }: { readonly tone?: string; readonly children: ReactNode }) => (
+  <span className={`tag ${tone}`}>{children}</span>
+);
+
+/** A name and its value. Those whose value is `null`, `undefined` or `false` are left out. */
+export const Facts = ({ of }: { readonly of: Readonly<Record<string, ReactNode>> }) => (
+  <dl className="facts">
+    {Object.entries(of).flatMap(([name, value]) =>
+      value === null || value === undefined || value === false
+        ? []
+        : [<dt key={name}>{name}</dt>, <dd key={`${name}:`}>{value}</dd>],
+    )}
+  </dl>
+);
+
+interface TableProps<Row> {
+  readonly title: string;
+  readonly rows: readonly Row[] | undefined;
+  /** By its heading, what a column shows of a row. */
+  readonly columns: Readonly<Record<string, (row: Row) => ReactNode>>;
+}
+
+/** A card with a table; nothing where there are no rows. */
+export function Table<Row>({ title, rows = [], columns }: TableProps<Row>) {
+  if (rows.length === 0) return null;
+  const cells = Object.entries(columns);
+  return (
+    <section className="card scroll listing" aria-label={title} tabIndex={0}>
+      <h2>{title}</h2>
+      <table>
+        <thead>
+          <tr>
+            {cells.map(([head]) => (
+              <th key={head}>{head}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row, index) => (
+            <tr key={index}>
+              {cells.map(([head, cell]) => (
+                <td key={head}>{cell(row)}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+/** Its parts with a space between them; those that are not there are left out. */
+export const words = (...parts: readonly ReactNode[]): ReactNode =>
+  parts.filter(Boolean).map((part, index) => <span key={index}>{part} </span>);

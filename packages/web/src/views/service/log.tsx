@@ -1,0 +1,92 @@
+import type { TargetStatus } from '@idunn/client';
+import { memo, useLayoutEffect, useRef, useState } from 'react';
+import { useFleet, useIsStale } from '../../live/index.ts';
+import { Refusal } from '../../parts/index.ts';
+import { mayOperate, useSession } from '../../session.ts';
+import { LINES_LIMIT, type Line, useLog } from './follow.ts';
+
+const NEAR_END_PX = 24;
+const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
+
+const Row = memo(({ line: { at, source, text } }: { readonly line: Line }) => (
+  <div>
+    <span className="muted">
+      {TIME.format(new Date(at))} {source.padEnd(7)}
+    </span>{' '}
+    {text}
+  </div>
+));
+
+/** Stays at its end while the reader does. */
+export function Lines({ lines, label }: { readonly lines: readonly Line[]; readonly label: string }) {
+  const box = useRef<HTMLDivElement>(null);
+  const isAtEnd = useRef(true);
+  useLayoutEffect(() => {
+    if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
+  }, [lines]);
+  return (
+    <div
+      ref={box}
+      className="lines mono"
+      role="log"
+      aria-live="off"
+      aria-label={label}
+      tabIndex={0}
+      onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
+        isAtEnd.current = scrollHeight - scrollTop - clientHeight < NEAR_END_PX;
+      }}
+    >
+      {lines.map((line) => (
+        <Row key={line.key} line={line} />
+      ))}
+    </div>
+  );
+}
+
+export function Log({ status }: { readonly status: TargetStatus }) {
+  if (mayOperate(useSession(), status.target)) return <FollowedLog status={status} />;
+  return <p className="notice">A log needs the role operate or steward:{status.target}.</p>;
+}
+
+function FollowedLog({ status: { target, incarnations } }: { readonly status: TargetStatus }) {
+  const [filter, setFilter] = useState('');
+  const [previous, setPrevious] = useState(false);
+  const [paused, setPaused] = useState<readonly Line[] | null>(null);
+  const [tries, setTries] = useState(0);
+  const hasRun = incarnations.some(({ activation }) => activation !== null);
+  const turn = [useFleet()?.daemon.startedAt, useIsStale(), hasRun, tries].join();
+  const { lines, ended } = useLog(target, previous, turn);
+  const wanted = filter.toLowerCase();
+  const all = paused ?? lines ?? [];
+  const shown = wanted === '' ? all : all.filter(({ source, text }) => `${source} ${text}`.toLowerCase().includes(wanted));
+  return (
+    <section className="card log">
+      <div className="row">
+        <input type="search" aria-label="Filter" placeholder="Filter" onChange={(event) => setFilter(event.target.value)} />
+        <button type="button" onClick={() => setPaused(paused === null ? all : null)}>
+          {paused === null ? 'Pause' : 'Resume'}
+        </button>
+        <label>
+          <input
+            type="checkbox"
+            onChange={(event) => {
+              setPrevious(event.target.checked);
+              setPaused(null);
+            }}
+          />{' '}
+          Previous launch
+        </label>
+        <span className="muted">
+          {lines === null ? 'Nothing read yet' : `${shown.length} of ${all.length} lines; the last ${LINES_LIMIT} are kept`}
+          {paused !== null && ', paused'}
+        </span>
+        {ended !== false && (
+          <button type="button" onClick={() => setTries(tries + 1)}>
+            Not following: try again
+          </button>
+        )}
+      </div>
+      {typeof ended === 'object' ? <Refusal refusal={ended} /> : <Lines lines={shown} label={`Log of ${target}`} />}
+    </section>
+  );
+}

@@ -1,0 +1,116 @@
+import type { DossierAnswer, Inspect, Releases as Listed, SealedReleaseAnswer } from '@idunn/client';
+import { Link } from 'wouter';
+import { ActionButton } from '../../actions/action-button.tsx';
+import { useAnswer } from '../../api.ts';
+import { Ago, Digest, Refusal } from '../../parts/index.ts';
+import { Facts, serviceLink, Table, Tag, words } from './bits.tsx';
+
+interface ReleasesProps {
+  readonly target: string;
+  readonly chosen: string | null;
+  readonly version: string;
+}
+
+export function Releases({ target, chosen, version }: ReleasesProps) {
+  const listed = useAnswer<Listed>(`/v1/targets/${target}/releases`, version);
+  if (listed === null) return <p className="muted">Checking the releases against their seals…</p>;
+  if (!listed.ok) return <Refusal refusal={listed.refusal} />;
+  const { releases } = listed.value;
+  const shown = chosen ?? releases[0]?.release;
+  if (shown === undefined) return <p className="empty">{target} has no release yet.</p>;
+  return (
+    <>
+      <Table
+        title="Retained releases"
+        rows={releases}
+        columns={{
+          Release: ({ release }) => (
+            <Link href={serviceLink(target, { tab: 'releases', release })} aria-current={release === shown}>
+              <Digest value={release} />
+            </Link>
+          ),
+          Commit: ({ commit }) => <Digest value={commit} />,
+          Role: ({ role }) => <Tag tone={role === 'admitted' ? 'good' : ''}>{role}</Tag>,
+          Admitted: ({ admittedAt, transaction }) => (
+            <Link href={serviceLink(target, { transaction })}>
+              <Ago at={admittedAt} />
+            </Link>
+          ),
+          By: ({ actor, reason }) => `${actor ?? 'unknown'}${reason === null ? '' : `: ${reason}`}`,
+          'Way back': ({ role, release, refusal }) =>
+            refusal
+              ? words(<Tag tone="bad">{refusal.code}</Tag>, refusal.reason, refusal.remedy)
+              : role !== 'admitted' && <ActionButton action={{ kind: 'rollback', target, to: release }} small />,
+        }}
+      />
+      <Release id={shown} />
+    </>
+  );
+}
+
+const code = (text: string | undefined) => text && <code>{text}</code>;
+
+function Release({ id }: { readonly id: string }) {
+  const found = useAnswer<Inspect>(`/v1/inspect/${encodeURIComponent(id)}`);
+  if (found === null) return null;
+  if (!found.ok) return <Refusal refusal={found.refusal} />;
+  if (found.value.kind !== 'release') return <p className="notice bad">{id} is not a release.</p>;
+  const sealed = found.value.value as SealedReleaseAnswer;
+  const dossier: Partial<DossierAnswer> = found.value.dossier ?? {};
+  const { source, steps, prebuilt, signer } = dossier.plan ?? {};
+  const authorization = source?.authorization;
+  return (
+    <>
+      <div className="columns">
+        <section className="card">
+          <h2>
+            Source of <Digest value={sealed.release} />
+          </h2>
+          <Facts
+            of={{
+              Commit: code(sealed.revision),
+              Origin: source && `${source.origin} ${source.ref} (${source.selection})`,
+              Tree: code(source?.tree),
+              Recipe: source && words(source.recipePath, <Digest value={source.recipeDigest} />),
+              Submodules: source?.gitlinks.map(({ path, commit }) => `${path} at ${commit}`).join(', ') || null,
+              Build: code(sealed.build),
+              Release: code(sealed.release),
+              Installed: code(dossier.directory),
+            }}
+          />
+        </section>
+        <section className="card">
+          <h2>Signatures</h2>
+          <Facts
+            of={{
+              Sealed: words(dossier.sealedAt && <Ago at={dossier.sealedAt} />, 'by the key', code(sealed.sealedBy)),
+              Provenance: code(sealed.provenance),
+              Authorized: authorization && words('by the key', code(authorization.keyId), `until ${authorization.notAfter}`),
+              'Service key': code(signer?.keyId),
+              'Ready receipt': code(dossier.receipt ?? undefined),
+              Prebuilt: prebuilt?.artifacts.map((one) => `${one.id}, brought by ${one.broughtBy}`).join('; '),
+            }}
+          />
+          <p className="muted">
+            These are the records. <code>idunn verify {sealed.target}</code> checks the admitted release against them.
+          </p>
+        </section>
+      </div>
+      <Table
+        title="Steps"
+        rows={steps}
+        columns={{ Step: (step) => step.id, Stage: (step) => step.stage, Runner: (step) => step.profile, Command: ({ argv }) => code(argv.join(' ')) }}
+      />
+      <Table
+        title="Artifacts"
+        rows={sealed.artifacts}
+        columns={{
+          Artifact: (one) => one.id,
+          Files: ({ files }) => files.length.toLocaleString(),
+          Bytes: ({ files }) => files.reduce((sum, { bytes }) => sum + bytes, 0).toLocaleString(),
+          Digest: ({ digest }) => code(digest),
+        }}
+      />
+    </>
+  );
+}

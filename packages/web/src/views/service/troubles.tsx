@@ -1,0 +1,60 @@
+import type { TargetStatus } from '@idunn/client';
+import { actionsIn } from '../../actions/action.ts';
+import { RemedyButtons } from '../../actions/action-button.tsx';
+import { Ago, Copy, Prose, Refusal } from '../../parts/index.ts';
+
+/** What stops the target or needs a person, each with what ends it. */
+export function Troubles({ status }: { readonly status: TargetStatus }) {
+  const { target, incidents, freezes, hold, down, away, adoption, continuity } = status;
+  const stops = [...freezes.map((one) => ({ ...one, what: 'Frozen' })), ...(hold ? [{ ...hold, what: 'Restarts held' }] : [])];
+  return (
+    <>
+      {incidents.map(({ code, since, detail, remedy }) => (
+        <div key={code + detail} className="notice bad">
+          <p>
+            <strong>{code}</strong>, opened <Ago at={since} />: <Prose text={detail} />
+          </p>
+          <p>
+            <Prose text={remedy.replaceAll('TARGET', target)} /> <RemedyButtons remedy={remedy} target={target} />
+          </p>
+        </div>
+      ))}
+      {away && <Refusal refusal={away} />}
+      {stops.map(({ what, by, reason, since, clearedBy }) => (
+        <div key={clearedBy} className="notice wait">
+          <p>
+            <strong>{what}</strong> by {by} <Ago at={since} />: {reason} <RemedyButtons remedy={clearedBy} target={target} />
+          </p>
+          {actionsIn(clearedBy, target).length === 0 && (
+            <p>
+              Only the steward can clear it, <code>{clearedBy}</code>
+              <Copy text={clearedBy.replace(/^as \S+: /, '')} label="the command" />
+            </p>
+          )}
+        </div>
+      ))}
+      {continuity.nextAttemptAt && (
+        <div className="notice warn">
+          <p>
+            <strong>Restarting</strong>, after {continuity.streak} in a row. The next attempt is due <Ago at={continuity.nextAttemptAt} />.
+          </p>
+        </div>
+      )}
+      {down && (
+        <div className="notice">
+          <p>
+            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${down.actor}`}</strong> <Ago at={down.since} />
+            {down.reason && `: ${down.reason}`}
+          </p>
+        </div>
+      )}
+      {adoption && (
+        <div className="notice warn">
+          <p>
+            The adoption of {adoption.unit} is in {adoption.phase}. <Prose text={adoption.next} />
+          </p>
+        </div>
+      )}
+    </>
+  );
+}
