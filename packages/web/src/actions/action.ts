@@ -28,7 +28,8 @@ export function labelOf(action: Action): string {
   return LABELS[action.kind] + (action.target === null ? ' (fleet)' : '');
 }
 
-export const subjectOf = (action: Action): string => ('batch' in action ? action.batch : (action.target ?? 'the fleet'));
+export const subjectOf = (action: Action): string =>
+  'batch' in action ? action.batch : (action.target ?? 'the fleet');
 
 /** Not followed by an option: the dialog would do something else than the remedy says. */
 const NAMED = /idunn (up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear) ([\w:-]+)(?![\w:-]| --)/g;

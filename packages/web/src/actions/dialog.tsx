@@ -83,7 +83,8 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
       <form className="stack" onSubmit={(event) => void send(event)}>
         <label className="field">
           <span>
-            Reason <span className="muted">{needsReason ? 'shown to whoever it stops' : 'optional, for the history'}</span>
+            Reason{' '}
+            <span className="muted">{needsReason ? 'shown to whoever it stops' : 'optional, for the history'}</span>
           </span>
           <input
             value={reason}

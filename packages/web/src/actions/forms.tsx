@@ -59,7 +59,13 @@ function Scale({ action, onClose }: FormProps<ActionOf<'scale'>>) {
       <p>Nothing is built, and the replicas that stay are not touched.</p>
       <label className="field">
         Replicas, now {wanted}
-        <input type="number" min={1} max={REPLICAS_LIMIT} value={typed} onChange={(event) => setTyped(event.target.value)} />
+        <input
+          type="number"
+          min={1}
+          max={REPLICAS_LIMIT}
+          value={typed}
+          onChange={(event) => setTyped(event.target.value)}
+        />
       </label>
       <Ahead target={action.target} />
     </Dialog>

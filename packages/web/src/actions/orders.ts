@@ -43,7 +43,8 @@ export const stopOrder = ({ kind, verb, target }: ActionOf<'freeze' | 'hold'>, s
 });
 
 export function plainOrder(action: ActionOf<'restart' | 'down' | 'cancel' | 'expire' | 'cancel-batch'>): Order {
-  if ('batch' in action) return { path: `${BATCHES}/${action.batch}/cancel`, body: {}, words: ['cancel', action.batch] };
+  if ('batch' in action)
+    return { path: `${BATCHES}/${action.batch}/cancel`, body: {}, words: ['cancel', action.batch] };
   const { kind, target } = action;
   if (!('transaction' in action)) return { path: COMMANDS, body: { kind, target }, words: [kind, target] };
   const { transaction } = action;
@@ -61,7 +62,9 @@ export function completed({ path, body, words }: Order, operationId: string, typ
 }
 
 export const commandLine = (words: readonly string[]): string =>
-  ['idunn', ...words].map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
+  ['idunn', ...words]
+    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
+    .join(' ');
 
 /** The form that the daemon asks of a session: the time, then 16 random bytes. */
 export function operationIdAt(nowMs: number, random: Uint8Array): string {

@@ -46,13 +46,19 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const [noCache, setNoCache] = useState(false);
   const planned = usePlan<AnyPlanAnswer>('/v1/plan', may && { target, ref: ref || null }, turn);
   const plan = planned?.ok ? planned.value : null;
-  const isTied = plan?.graph?.dependencies.some(({ provider }) => provider !== null) === true;
-  const ordered = usePlan<BatchPlan>('/v1/batches/plan', isTied && { targets: [{ target, ref: plan.source.commit }] }, turn);
+  const isTied =
+    plan?.schema === 'idunn.plan/v1' && plan.graph?.dependencies.some(({ provider }) => provider !== null) === true;
+  const ordered = usePlan<BatchPlan>(
+    '/v1/batches/plan',
+    isTied && { targets: [{ target, ref: plan.source.commit }] },
+    turn,
+  );
   const batch = ordered?.ok ? ordered.value : null;
   const refused = [planned, ordered].find((answer) => answer?.ok === false);
   const needsFiles = plan?.prebuilt !== undefined && !plan.source.authorization?.build;
   const isShown = plan !== null && (!isTied || batch !== null);
-  const order = isShown && !needsFiles && typed.trim() === ref ? upOrder(target, plan.source.commit, batch, noCache) : null;
+  const order =
+    isShown && !needsFiles && typed.trim() === ref ? upOrder(target, plan.source.commit, batch, noCache) : null;
   return (
     <Dialog action={action} order={order} onClose={onClose}>
       <form
@@ -74,7 +80,13 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
           {typed.trim() === ref ? 'Plan again' : 'Plan'}
         </button>
       </form>
-      {refused ? <Refusal refusal={refused.refusal} /> : isShown ? <Plan plan={plan} batch={batch} /> : may && <Planning />}
+      {refused ? (
+        <Refusal refusal={refused.refusal} />
+      ) : isShown ? (
+        <Plan plan={plan} batch={batch} />
+      ) : (
+        may && <Planning />
+      )}
       {needsFiles && (
         <div className="notice warn">
           This target takes prebuilt artifacts, which only the command can bring.
@@ -106,7 +118,11 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const refused = [listed, planned].find((answer) => answer?.ok === false);
   const why = mustChoose ? 'A deployment is under way, so choose the release.' : `${target} has no earlier release.`;
   return (
-    <Dialog action={action} order={planned?.ok && to !== undefined ? rollbackOrder(target, to) : null} onClose={onClose}>
+    <Dialog
+      action={action}
+      order={planned?.ok && to !== undefined ? rollbackOrder(target, to) : null}
+      onClose={onClose}
+    >
       <label className="field">
         Release
         <select value={to ?? ''} onChange={(event) => choose(event.target.value)}>

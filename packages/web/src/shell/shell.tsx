@@ -1,6 +1,7 @@
 import './shell.css';
 import { lazy, type ReactNode, Suspense, useEffect, useRef } from 'react';
 import { Link, Route, Switch, useLocation, useRoute } from 'wouter';
+import { ActionHost } from '../actions/action-button.tsx';
 import { followFleet, useConnection, useFleet, useLive } from '../live/index.ts';
 import { Ago, Prose } from '../parts/index.ts';
 import { Boundary } from './boundary.tsx';
@@ -75,6 +76,7 @@ export function Shell({ account }: { readonly account?: ReactNode }) {
           <Suspense>{fleet === null ? <h1 className="empty">Waiting for the daemon…</h1> : <Views />}</Suspense>
         </Boundary>
       </main>
+      <ActionHost />
     </>
   );
 }

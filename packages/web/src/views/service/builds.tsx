@@ -11,7 +11,9 @@ const UNKNOWN = <Tag tone="warn">unknown</Tag>;
 export function Builds({ status }: { readonly status: TargetStatus }) {
   const { incarnations, target } = status;
   const unsettled = incarnations.filter((one) => one.role !== 'admitted' || one.disagreements.length > 0);
-  const shown = incarnations.filter(({ replica = 1 }) => replica === 1 || unsettled.some((one) => one.replica === replica));
+  const shown = incarnations.filter(
+    ({ replica = 1 }) => replica === 1 || unsettled.some((one) => one.replica === replica),
+  );
   if (status.static !== null) return <Site site={status.static} target={target} />;
   if (shown.length === 0) return <p className="card muted">No build of {target} is expected to run.</p>;
   return (
@@ -49,7 +51,11 @@ function Build({ build, status }: { readonly build: IncarnationStatus; readonly 
           Present: present
             ? words(state, present.fresh ? 'reported' : `was ${present.state}`, <Ago at={present.observedAt} />)
             : words(<Tag>no report</Tag>, activation === null && 'not started'),
-          Ready: ready ? words(<Tag tone="good">ready</Tag>, 'signed', <Ago at={ready.observedAt} />) : <Tag>not proven</Tag>,
+          Ready: ready ? (
+            words(<Tag tone="good">ready</Tag>, 'signed', <Ago at={ready.observedAt} />)
+          ) : (
+            <Tag>not proven</Tag>
+          ),
           Lease: leaseOf(build, status),
           Route: routeOf(build, status),
           'Last probe':
@@ -64,7 +70,10 @@ function Build({ build, status }: { readonly build: IncarnationStatus; readonly 
                 ),
           Process:
             admitted?.activation === activation &&
-            words(`pid ${admitted.processes.map(({ pid }) => pid).join(', ')}, admitted`, <Ago at={admitted.admittedAt} />),
+            words(
+              `pid ${admitted.processes.map(({ pid }) => pid).join(', ')}, admitted`,
+              <Ago at={admitted.admittedAt} />,
+            ),
         }}
       />
       {reading?.good === false && reading.body && <pre>{reading.body}</pre>}
@@ -94,10 +103,13 @@ function routeOf({ incarnation, role, replica }: IncarnationStatus, status: Targ
   if (route === null) return <span className="muted">none</span>;
   const members = route.members.filter((one) => one.incarnation === incarnation);
   const absent = route.absent?.find((one) => one.incarnation === incarnation);
-  if (members.length === 0) return absent ? words(<Tag tone="bad">no requests</Tag>, absent.because) : <Tag>not in it</Tag>;
+  if (members.length === 0)
+    return absent ? words(<Tag tone="bad">no requests</Tag>, absent.because) : <Tag>not in it</Tag>;
   const backends = <code>{members.map(({ backend }) => backend).join(' ')}</code>;
   // The route names builds, not processes: in a restart, and among replicas, it cannot tell them apart.
-  const isShared = incarnations.some((one) => one.incarnation === incarnation && (one.role !== role || one.replica !== replica));
+  const isShared = incarnations.some(
+    (one) => one.incarnation === incarnation && (one.role !== role || one.replica !== replica),
+  );
   return words(isShared ? 'this build serves at' : <Tag tone="good">serves</Tag>, backends);
 }
 

@@ -20,7 +20,9 @@ export function Details({ status }: { readonly status: TargetStatus }) {
         title="Queued"
         rows={queued}
         columns={{
-          Transaction: ({ transaction }) => <Link href={serviceLink(target, { transaction })}>{transaction.slice(0, 11)}</Link>,
+          Transaction: ({ transaction }) => (
+            <Link href={serviceLink(target, { transaction })}>{transaction.slice(0, 11)}</Link>
+          ),
           Asked: ({ actor, since }) => words(actor, <Ago at={since} />),
           Action: ({ transaction }) => <ActionButton action={{ kind: 'cancel', target, transaction }} small />,
         }}
@@ -50,7 +52,8 @@ export function Details({ status }: { readonly status: TargetStatus }) {
         columns={{
           Job: (one) => one.job,
           Schedule: ({ schedule, timeZone }) => words(<code>{schedule}</code>, timeZone),
-          Next: ({ current, nextAt }) => (current ? <Tag tone="info">{current.state}</Tag> : nextAt && <Ago at={nextAt} />),
+          Next: ({ current, nextAt }) =>
+            current ? <Tag tone="info">{current.state}</Tag> : nextAt && <Ago at={nextAt} />,
           'Last run': ({ recent: [last] }) =>
             last === undefined
               ? 'never'
@@ -68,7 +71,11 @@ export function Details({ status }: { readonly status: TargetStatus }) {
         columns={{
           Needs: ({ schema, kind }) => words(schema, <Tag>{kind}</Tag>),
           From: ({ provider, address }) =>
-            provider === null ? address && `${address.host}:${address.port}` : <Link href={serviceLink(provider)}>{provider}</Link>,
+            provider === null ? (
+              address && `${address.host}:${address.port}`
+            ) : (
+              <Link href={serviceLink(provider)}>{provider}</Link>
+            ),
           State: ({ ready, because }) => words(<State is={ready ? 'ready' : 'not ready'} good="ready" />, because),
         }}
       />
@@ -97,10 +104,16 @@ export function Batches({ target, linked }: { readonly target: string; readonly 
         title={`Batch “${title}” of ${actor}: ${state}`}
         rows={targets}
         columns={{
-          Target: ({ target: name, transaction }) => <Link href={serviceLink(name, transaction ? { transaction } : {})}>{name}</Link>,
+          Target: ({ target: name, transaction }) => (
+            <Link href={serviceLink(name, transaction ? { transaction } : {})}>{name}</Link>
+          ),
           After: ({ after }) => after.join(', '),
           State: ({ state: is, outcome, refusal }) =>
-            words(outcome ? <Outcome outcome={outcome} /> : <Tag tone="info">{is}</Tag>, refusal?.reason, refusal?.remedy),
+            words(
+              outcome ? <Outcome outcome={outcome} /> : <Tag tone="info">{is}</Tag>,
+              refusal?.reason,
+              refusal?.remedy,
+            ),
         }}
       />
       {state !== 'ended' && (

@@ -12,7 +12,9 @@ export interface Happening {
   revision?: string;
 }
 
-type Body = Partial<Record<'transaction' | 'reason' | 'cause' | 'by' | 'code' | 'job' | 'title' | 'outcome' | 'revision', string>> & {
+type Body = Partial<
+  Record<'transaction' | 'reason' | 'cause' | 'by' | 'code' | 'job' | 'title' | 'outcome' | 'revision', string>
+> & {
   readonly replica?: number;
   readonly request?: { readonly kind: string; readonly transaction?: string };
   readonly refusal?: { readonly code: string } | null;

@@ -27,9 +27,14 @@ export function History({ target, version }: { readonly target: string; readonly
         columns={{
           When: ({ at }) => <Ago at={at} />,
           What: ({ what, transaction, revision }) =>
-            words(transaction ? <Link href={serviceLink(target, { transaction })}>{what}</Link> : what, revision && <Digest value={revision} />),
+            words(
+              transaction ? <Link href={serviceLink(target, { transaction })}>{what}</Link> : what,
+              revision && <Digest value={revision} />,
+            ),
           Outcome: ({ transaction, outcome, code }) =>
-            outcome ? words(<Outcome outcome={outcome} />, code) : transaction && <Tag>{before ? 'on a newer page' : 'open'}</Tag>,
+            outcome
+              ? words(<Outcome outcome={outcome} />, code)
+              : transaction && <Tag>{before ? 'on a newer page' : 'open'}</Tag>,
           Who: ({ who }) => who,
           Why: ({ why }) => why,
         }}

@@ -58,11 +58,17 @@ function FollowedLog({ status: { target, incarnations } }: { readonly status: Ta
   const { lines, ended } = useLog(target, previous, turn);
   const wanted = filter.toLowerCase();
   const all = paused ?? lines ?? [];
-  const shown = wanted === '' ? all : all.filter(({ source, text }) => `${source} ${text}`.toLowerCase().includes(wanted));
+  const shown =
+    wanted === '' ? all : all.filter(({ source, text }) => `${source} ${text}`.toLowerCase().includes(wanted));
   return (
     <section className="card log">
       <div className="row">
-        <input type="search" aria-label="Filter" placeholder="Filter" onChange={(event) => setFilter(event.target.value)} />
+        <input
+          type="search"
+          aria-label="Filter"
+          placeholder="Filter"
+          onChange={(event) => setFilter(event.target.value)}
+        />
         <button type="button" onClick={() => setPaused(paused === null ? all : null)}>
           {paused === null ? 'Pause' : 'Resume'}
         </button>
@@ -77,7 +83,9 @@ function FollowedLog({ status: { target, incarnations } }: { readonly status: Ta
           Previous launch
         </label>
         <span className="muted">
-          {lines === null ? 'Nothing read yet' : `${shown.length} of ${all.length} lines; the last ${LINES_LIMIT} are kept`}
+          {lines === null
+            ? 'Nothing read yet'
+            : `${shown.length} of ${all.length} lines; the last ${LINES_LIMIT} are kept`}
           {paused !== null && ', paused'}
         </span>
         {ended !== false && (

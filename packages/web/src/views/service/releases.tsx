@@ -85,7 +85,8 @@ function Release({ id }: { readonly id: string }) {
             of={{
               Sealed: words(dossier.sealedAt && <Ago at={dossier.sealedAt} />, 'by the key', code(sealed.sealedBy)),
               Provenance: code(sealed.provenance),
-              Authorized: authorization && words('by the key', code(authorization.keyId), `until ${authorization.notAfter}`),
+              Authorized:
+                authorization && words('by the key', code(authorization.keyId), `until ${authorization.notAfter}`),
               'Service key': code(signer?.keyId),
               'Ready receipt': code(dossier.receipt ?? undefined),
               Prebuilt: prebuilt?.artifacts.map((one) => `${one.id}, brought by ${one.broughtBy}`).join('; '),
@@ -99,7 +100,12 @@ function Release({ id }: { readonly id: string }) {
       <Table
         title="Steps"
         rows={steps}
-        columns={{ Step: (step) => step.id, Stage: (step) => step.stage, Runner: (step) => step.profile, Command: ({ argv }) => code(argv.join(' ')) }}
+        columns={{
+          Step: (step) => step.id,
+          Stage: (step) => step.stage,
+          Runner: (step) => step.profile,
+          Command: ({ argv }) => code(argv.join(' ')),
+        }}
       />
       <Table
         title="Artifacts"

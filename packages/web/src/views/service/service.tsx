@@ -47,19 +47,27 @@ function Known({ status }: { readonly status: TargetStatus }) {
         <Actions status={status} />
       </div>
       {!mayOperate(useSession(), target) && (
-        <p className="muted">You can look at {target}. To change it you need the role operate or steward:{target}.</p>
+        <p className="muted">
+          You can look at {target}. To change it you need the role operate or steward:{target}.
+        </p>
       )}
       <Troubles status={status} />
       <nav className="tabs" aria-label={target}>
         {tabs.map((name) => (
-          <Link key={name} href={serviceLink(target, name === 'overview' ? {} : { tab: name })} aria-current={name === tab && 'page'}>
+          <Link
+            key={name}
+            href={serviceLink(target, name === 'overview' ? {} : { tab: name })}
+            aria-current={name === tab && 'page'}
+          >
             {name}
           </Link>
         ))}
       </nav>
       {tab === 'overview' && <Overview status={status} version={version} />}
       {tab === 'log' && <Log status={status} />}
-      {tab === 'history' && <History target={target} version={version + JSON.stringify([freezes, hold, incidents.length, jobs])} />}
+      {tab === 'history' && (
+        <History target={target} version={version + JSON.stringify([freezes, hold, incidents.length, jobs])} />
+      )}
       {tab === 'releases' && <Releases target={target} chosen={query.get('release')} version={version} />}
     </div>
   );
@@ -68,7 +76,8 @@ function Known({ status }: { readonly status: TargetStatus }) {
 function Actions({ status }: { readonly status: TargetStatus }) {
   const { target, admitted, lease, static: site, down, freezes, hold } = status;
   const isUp = admitted !== null || site !== null;
-  const isEngaged = (kind: string) => [...freezes, hold].some((one) => one?.clearedBy === `idunn ${kind} clear ${target}`);
+  const isEngaged = (kind: string) =>
+    [...freezes, hold].some((one) => one?.clearedBy === `idunn ${kind} clear ${target}`);
   return (
     <div className="row actions">
       <ActionButton action={{ kind: 'up', target }} primary />
@@ -90,9 +99,12 @@ function Overview({ status, version }: { readonly status: TargetStatus; readonly
   const history = useAnswer<Entries>(linked ? null : `/v1/history?subject=${target}&limit=200`, version);
   // Keeps the one that has just ended on the screen until the history has been read again.
   const [seen, setSeen] = useState<{ id: string; history: unknown } | null>(null);
-  if (transaction !== null && (seen?.id !== transaction.id || seen.history !== history)) setSeen({ id: transaction.id, history });
+  if (transaction !== null && (seen?.id !== transaction.id || seen.history !== history))
+    setSeen({ id: transaction.id, history });
   const outcomes = (history?.ok ? history.value.entries : []).filter(({ kind }) => kind === 'transaction.outcome');
-  const latest = outcomes.map(({ body }) => body as { transaction: string; replica?: number }).find((one) => !one.replica);
+  const latest = outcomes
+    .map(({ body }) => body as { transaction: string; replica?: number })
+    .find((one) => !one.replica);
   const id = linked ?? (seen?.history === history ? seen.id : latest?.transaction);
   return (
     <>

@@ -13,7 +13,9 @@ import { barsOf, wentWell, withdrawalsOf } from './progress.ts';
 const SHAPES = { reached: 'healthy', stopped: 'unhealthy', running: 'deploying', waiting: 'waiting' } as const;
 
 export const Outcome = ({ outcome }: { readonly outcome: string }) => (
-  <Tag tone={wentWell(outcome) ? 'good' : outcome === 'cancelled' || outcome === 'skipped' ? 'warn' : 'bad'}>{outcome}</Tag>
+  <Tag tone={wentWell(outcome) ? 'good' : outcome === 'cancelled' || outcome === 'skipped' ? 'warn' : 'bad'}>
+    {outcome}
+  </Tag>
 );
 
 export function Transaction({ id, status }: { readonly id: string; readonly status: TargetStatus }) {
@@ -58,7 +60,13 @@ export function Transaction({ id, status }: { readonly id: string; readonly stat
   );
 }
 
-function Wait({ wait: { what, since, until, remedy }, target }: { readonly wait: WaitNoteAnswer; readonly target: string }) {
+function Wait({
+  wait: { what, since, until, remedy },
+  target,
+}: {
+  readonly wait: WaitNoteAnswer;
+  readonly target: string;
+}) {
   return (
     <div className="notice wait">
       <Facts
@@ -134,7 +142,9 @@ function Timeline({ tx }: { readonly tx: TransactionAnswer }) {
           <span className={`track is-${SHAPES[state]}`}>
             <span style={{ left: `${start * 100}%`, width: `${length * 100}%` }} />
           </span>
-          {note && <span className="note muted">{/^\S*[0-9a-f]{40}$/.test(note) ? <Digest value={note} /> : note}</span>}
+          {note && (
+            <span className="note muted">{/^\S*[0-9a-f]{40}$/.test(note) ? <Digest value={note} /> : note}</span>
+          )}
         </li>
       ))}
     </ol>

@@ -6,7 +6,10 @@ import { Ago, Copy, Prose, Refusal } from '../../parts/index.ts';
 /** What stops the target or needs a person, each with what ends it. */
 export function Troubles({ status }: { readonly status: TargetStatus }) {
   const { target, incidents, freezes, hold, down, away, adoption, continuity } = status;
-  const stops = [...freezes.map((one) => ({ ...one, what: 'Frozen' })), ...(hold ? [{ ...hold, what: 'Restarts held' }] : [])];
+  const stops = [
+    ...freezes.map((one) => ({ ...one, what: 'Frozen' })),
+    ...(hold ? [{ ...hold, what: 'Restarts held' }] : []),
+  ];
   return (
     <>
       {incidents.map(({ code, since, detail, remedy }) => (
@@ -23,7 +26,8 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {stops.map(({ what, by, reason, since, clearedBy }) => (
         <div key={clearedBy} className="notice wait">
           <p>
-            <strong>{what}</strong> by {by} <Ago at={since} />: {reason} <RemedyButtons remedy={clearedBy} target={target} />
+            <strong>{what}</strong> by {by} <Ago at={since} />: {reason}{' '}
+            <RemedyButtons remedy={clearedBy} target={target} />
           </p>
           {actionsIn(clearedBy, target).length === 0 && (
             <p>
@@ -36,14 +40,16 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {continuity.nextAttemptAt && (
         <div className="notice warn">
           <p>
-            <strong>Restarting</strong>, after {continuity.streak} in a row. The next attempt is due <Ago at={continuity.nextAttemptAt} />.
+            <strong>Restarting</strong>, after {continuity.streak} in a row. The next attempt is due{' '}
+            <Ago at={continuity.nextAttemptAt} />.
           </p>
         </div>
       )}
       {down && (
         <div className="notice">
           <p>
-            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${down.actor}`}</strong> <Ago at={down.since} />
+            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${down.actor}`}</strong>{' '}
+            <Ago at={down.since} />
             {down.reason && `: ${down.reason}`}
           </p>
         </div>
