@@ -40,7 +40,8 @@ export function actionsIn(remedy: string, target: string, transaction?: string):
     const isOwn = word === target || word === 'TARGET';
     if (verb === 'cancel' && word.startsWith('batch:')) return [{ kind: 'cancel-batch', batch: word }];
     if (verb === 'cancel' || verb === 'expire') {
-      const id = word === 'TRANSACTION' || word === transaction ? transaction : /^tx-/.test(word) ? word : undefined;
+      const id =
+        word === 'TRANSACTION' || word === transaction ? transaction : word.startsWith('tx-') ? word : undefined;
       return id === undefined ? [] : [{ kind: verb, target, transaction: id }];
     }
     if (verb === 'up' || verb === 'rollback' || verb === 'restart' || verb === 'down') {

@@ -51,7 +51,8 @@ export function useTransaction(id: string) {
   const [tx, setTx] = useState<TransactionAnswer | null>(null);
   const [output, setOutput] = useState<readonly Line[]>([]);
   const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
-  const isOver = tx?.result != null && tx.result.outcome !== 'operator-required' && tx.phase !== 'draining';
+  const isOver =
+    tx !== null && tx.result !== null && tx.result.outcome !== 'operator-required' && tx.phase !== 'draining';
   const follows = useIsVisible() && !isOver;
   useEffect(() => {
     if (!follows) return undefined;

@@ -47,5 +47,5 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): Happening[
       lines.push({ ...line, what: [kind.replace('.', ' '), ...about].join(' · ') });
     }
   }
-  return lines.reverse();
+  return lines.toReversed();
 }
