@@ -12,7 +12,7 @@ export function handoverOf(plan: AnyPlanAnswer): string {
     : 'Writes pause from the old process’s exit until the new one has started.';
 }
 
-export interface StateChange {
+export interface StateEffect {
   readonly text: string;
   readonly isIrreversible: boolean;
 }
@@ -21,7 +21,7 @@ export interface StateChange {
  * What a deployment would do to the state, judged by the schema of the release that served last. The daemon decides by
  * the lease row. Without such a release the schema is unknown, so every migration is named.
  */
-export function stateChanges({ state, transition, difference }: PlanAnswer): StateChange[] {
+export function stateChanges({ state, transition, difference }: PlanAnswer): StateEffect[] {
   if (state === null || transition === undefined) return [];
   const { kind, migrations, everyRelease, permitsIrreversible } = transition;
   const found = difference?.changes.find(({ setting }) => setting === 'state.schema')?.before ?? state.schema;

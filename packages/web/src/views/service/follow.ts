@@ -7,8 +7,9 @@ import { withEvent } from './progress.ts';
 export const LINES_LIMIT = 2_000;
 const FIRST_LINES = 200;
 const DRAW_EVERY_MS = 100;
+const COLOURS = /\p{Cc}\[[0-9;?]*[A-Za-z]/gu;
 
-export interface Line {
+export interface ShownLine {
   readonly key: number;
   readonly at: string;
   readonly source: string;
@@ -16,15 +17,18 @@ export interface Line {
 }
 
 let lastKey = 0;
-const lineOf = (at: string, source: string, text: string): Line =>
-  // oxlint-disable-next-line no-control-regex -- the colours of a terminal
-  ({ key: ++lastKey, at, source, text: text.replaceAll(/\u001b\[[0-9;?]*[A-Za-z]/g, '') });
+const lineOf = (at: string, source: string, text: string): ShownLine => ({
+  key: ++lastKey,
+  at,
+  source,
+  text: text.replaceAll(COLOURS, ''),
+});
 
 /** Keeps the newest lines, and has them drawn at most ten times a second however fast they come. */
-function lineBuffer(draw: (lines: readonly Line[]) => void, signal: AbortSignal) {
-  let lines: readonly Line[] = [];
+function lineBuffer(draw: (lines: readonly ShownLine[]) => void, signal: AbortSignal) {
+  let lines: readonly ShownLine[] = [];
   let isDue = false;
-  return (more: readonly Line[], { replace = false } = {}): void => {
+  return (more: readonly ShownLine[], { replace = false } = {}): void => {
     lines = (replace ? more : lines.concat(more)).slice(-LINES_LIMIT);
     if (isDue) return;
     isDue = true;
@@ -43,13 +47,13 @@ function onVisibility(tell: () => void): () => void {
 /** A browser has six connections for all its tabs, so a hidden tab follows nothing. */
 const useIsVisible = (): boolean => useSyncExternalStore(onVisibility, () => !document.hidden);
 
-const outputOf = (events: readonly EventAnswer[]): Line[] =>
+const outputOf = (events: readonly EventAnswer[]): ShownLine[] =>
   events.flatMap((event) => (event.event === 'progress' ? lineOf(event.at, event.step, event.text) : []));
 
 /** Follows one transaction to its end. */
 export function useTransaction(id: string) {
   const [tx, setTx] = useState<TransactionAnswer | null>(null);
-  const [output, setOutput] = useState<readonly Line[]>([]);
+  const [output, setOutput] = useState<readonly ShownLine[]>([]);
   const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
   const isOver =
     tx !== null && tx.result !== null && tx.result.outcome !== 'operator-required' && tx.phase !== 'draining';
@@ -75,7 +79,7 @@ export function useTransaction(id: string) {
 
 /** Follows the log of every process. A new `turn` begins again. `ended` is `true` where the stream broke off. */
 export function useLog(target: string, previous: boolean, turn: string) {
-  const [lines, setLines] = useState<readonly Line[] | null>(null);
+  const [lines, setLines] = useState<readonly ShownLine[] | null>(null);
   const [ended, setEnded] = useState<RefusalAnswer | boolean>(false);
   const isVisible = useIsVisible();
   useEffect(() => {
@@ -103,7 +107,7 @@ export function useLog(target: string, previous: boolean, turn: string) {
   return { lines, ended };
 }
 
-function entryOf(entry: LogLine | LogEnd): Line[] {
+function entryOf(entry: LogLine | LogEnd): ShownLine[] {
   if (!('line' in entry)) return [];
   const { writtenBefore, process, replica, line } = entry;
   return [lineOf(writtenBefore, replica === undefined ? process : `${process} ${replica}`, line)];

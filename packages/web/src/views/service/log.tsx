@@ -3,12 +3,12 @@ import { memo, useLayoutEffect, useRef, useState } from 'react';
 import { useFleet, useIsStale } from '../../live/index.ts';
 import { Refusal } from '../../parts/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
-import { LINES_LIMIT, type Line, useLog } from './follow.ts';
+import { LINES_LIMIT, type ShownLine, useLog } from './follow.ts';
 
 const NEAR_END_PX = 24;
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
 
-const Row = memo(({ line: { at, source, text } }: { readonly line: Line }) => (
+const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) => (
   <div>
     <span className="muted">
       {TIME.format(new Date(at))} {source.padEnd(7)}
@@ -18,7 +18,7 @@ const Row = memo(({ line: { at, source, text } }: { readonly line: Line }) => (
 ));
 
 /** Stays at its end while the reader does. */
-export function Lines({ lines, label }: { readonly lines: readonly Line[]; readonly label: string }) {
+export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; readonly label: string }) {
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {
@@ -51,7 +51,7 @@ export function Log({ status }: { readonly status: TargetStatus }) {
 function FollowedLog({ status: { target, incarnations } }: { readonly status: TargetStatus }) {
   const [filter, setFilter] = useState('');
   const [previous, setPrevious] = useState(false);
-  const [paused, setPaused] = useState<readonly Line[] | null>(null);
+  const [paused, setPaused] = useState<readonly ShownLine[] | null>(null);
   const [tries, setTries] = useState(0);
   const hasRun = incarnations.some(({ activation }) => activation !== null);
   const turn = [useFleet()?.daemon.startedAt, useIsStale(), hasRun, tries].join();

@@ -32,7 +32,7 @@ export function withEvent(tx: TransactionAnswer, event: EventAnswer): Transactio
   return { ...tx, phases: tx.phases.with(known, line) };
 }
 
-export interface Bar {
+export interface PhaseBar {
   readonly phase: string;
   readonly note: string | null;
   readonly tookMs: number;
@@ -44,7 +44,7 @@ export interface Bar {
 }
 
 /** Lays the phases end to end. Durations are the daemon's; times fill in only where it has said none (F29). */
-export function barsOf(tx: TransactionAnswer, nowMs: number): Bar[] {
+export function barsOf(tx: TransactionAnswer, nowMs: number): PhaseBar[] {
   const { phases, result, waitingOn } = tx;
   // A transaction that needs an operator has an outcome, and goes on trying.
   const isOpen = result === null || result.outcome === 'operator-required';
@@ -55,7 +55,7 @@ export function barsOf(tx: TransactionAnswer, nowMs: number): Bar[] {
     const going = waitingOn === null ? 'running' : 'waiting';
     const over = hasTurned || TURNING.has(phase) ? 'stopped' : 'reached';
     const untilMs = next === undefined ? endMs : Date.parse(next.at);
-    const state: Bar['state'] = next === undefined && result === null ? going : over;
+    const state: PhaseBar['state'] = next === undefined && result === null ? going : over;
     return { phase, note, state, tookMs: tookMs ?? Math.max(0, untilMs - Date.parse(at)) };
   });
   const wholeMs = lines.reduce((sum, { tookMs }) => sum + tookMs, 0) || 1;

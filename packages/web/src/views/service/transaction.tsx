@@ -12,10 +12,10 @@ import { barsOf, wentWell, withdrawalsOf } from './progress.ts';
 
 const SHAPES = { reached: 'healthy', stopped: 'unhealthy', running: 'deploying', waiting: 'waiting' } as const;
 
+const FAILED = /^(?:rejected|aborted|expired|rolled-back|operator-required|failed|timed-out|skipped|open$)/;
+
 export const Outcome = ({ outcome }: { readonly outcome: string }) => (
-  <Tag tone={wentWell(outcome) ? 'good' : outcome === 'cancelled' || outcome === 'skipped' ? 'warn' : 'bad'}>
-    {outcome}
-  </Tag>
+  <Tag tone={wentWell(outcome) ? 'good' : FAILED.test(outcome) ? 'bad' : ''}>{outcome}</Tag>
 );
 
 export function Transaction({ id, status }: { readonly id: string; readonly status: TargetStatus }) {
