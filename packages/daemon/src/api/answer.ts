@@ -28,3 +28,11 @@ export function readBody<T>(schema: z.ZodType<T>, body: unknown): Outcome<T> {
   const faults = parsed.error.issues.map((issue) => `${issue.path.join('.') || 'body'}: ${issue.message}`);
   return { ok: false, refusal: refusal('request-invalid', faults.join('; '), { detail: faults }) };
 }
+
+/** The same for the parameters of a URL. Each message of the schema says what its parameter is. */
+export function readQuery<T>(schema: z.ZodType<T>, query: unknown): Outcome<T> {
+  const parsed = schema.safeParse(query);
+  if (parsed.success) return { ok: true, value: parsed.data };
+  const faults = new Set(parsed.error.issues.map(({ path, message }) => `${path.join('.')} is ${message}`));
+  return refused(refusal('request-invalid', [...faults].join('; ')));
+}

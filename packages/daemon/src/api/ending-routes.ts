@@ -3,8 +3,9 @@ import { fleetEndRequest } from '@idunn/client/schemas';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { OBSERVER_TARGET } from '../ground.ts';
-import { invalid, readBody, send } from './answer.ts';
+import { readBody, readQuery, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
+import { removalQuery } from './queries.ts';
 import { whoAsks } from './requester.ts';
 
 type Knows = (target: string) => Promise<Outcome<'known'>>;
@@ -36,17 +37,14 @@ export async function checkCommand(
 
 /** `GET /v1/targets/:target/removal` and `POST /v1/fleet/end`. */
 export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: Knows): void {
-  server.get<{ Params: { target: string }; Querystring: { deleteState?: string } }>(
-    '/v1/targets/:target/removal',
-    async (request, reply) => {
-      const { target } = request.params;
-      const { deleteState = 'false' } = request.query;
-      if (deleteState !== 'true' && deleteState !== 'false') return invalid(reply, 'deleteState is true or false');
-      const known = target === OBSERVER_TARGET ? observerNeeded() : await knows(target);
-      const free = known.ok ? (parts.adoptions?.admit({ kind: 'remove', target }) ?? known) : known;
-      return send(reply, free.ok ? await parts.ending.removal({ target, deleteState: deleteState === 'true' }) : free);
-    },
-  );
+  server.get<{ Params: { target: string } }>('/v1/targets/:target/removal', async (request, reply) => {
+    const { target } = request.params;
+    const query = readQuery(removalQuery, request.query);
+    if (!query.ok) return send(reply, query);
+    const known = target === OBSERVER_TARGET ? observerNeeded() : await knows(target);
+    const free = known.ok ? (parts.adoptions?.admit({ kind: 'remove', target }) ?? known) : known;
+    return send(reply, free.ok ? await parts.ending.removal({ target, ...query.value }) : free);
+  });
   server.post('/v1/fleet/end', async (request, reply) => {
     const body = readBody(fleetEndRequest, request.body);
     if (!body.ok) return send(reply, body);

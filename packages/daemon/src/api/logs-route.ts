@@ -1,29 +1,14 @@
 import { once } from 'node:events';
 import { API_HEADER, API_VERSION, type LogEnd, type LogLine, type LogLines } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok } from '@idunn/kernel';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { chooseLogs, type LogChoice } from '../logs/choose-logs.ts';
-import { send } from './answer.ts';
+import { readQuery, send } from './answer.ts';
 import type { ApiParts, LogRequest, TimedLine } from './parts.ts';
+import { logsQuery, mainLogQuery } from './queries.ts';
 
-const LINES_LIMIT = 10_000;
 const LINES_DEFAULT = 100;
-const LINES = `a whole number from 0 to ${LINES_LIMIT}`;
-/** The form of every activation id: a word that names one file and nothing above it. */
-const ACTIVATION = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
-
-const ofMain = z.object({
-  lines: z.coerce.number(LINES).int(LINES).min(0, LINES).max(LINES_LIMIT, LINES).optional(),
-  activation: z.string().regex(ACTIVATION, 'the id of one launch, as idunn status shows it').optional(),
-});
-const ofAny = ofMain.extend({
-  previous: z.stringbool('true or false').optional(),
-  process: z.string().optional(),
-  replica: z.coerce.number('a number from 1 on').int().min(1).optional(),
-  since: z.iso.datetime({ offset: true, error: 'a time in ISO 8601' }).transform(Date.parse).optional(),
-  follow: z.stringbool('true or false').optional(),
-});
 
 interface LogsRoute<Query extends z.ZodObject> {
   Params: { target: string };
@@ -46,16 +31,13 @@ export function logsRoutes(
   ): Promise<ReturnType<typeof chooseLogs>> {
     const known = await knows(target);
     if (!known.ok) return known;
-    const asked = schema.safeParse(query);
-    if (asked.success) {
-      const choice = { ...defaults, ...asked.data };
-      const chosen = chooseLogs(target, await parts.logs.list(target), choice);
-      // An earlier home shows what it has, but nothing would follow there.
-      const here = chosen.ok && choice.follow !== true ? known : await knowsAtHome(target);
-      return here.ok ? chosen : here;
-    }
-    const faults = asked.error.issues.map(({ path, message }) => `${path.join('.')} is ${message}`);
-    return refused(refusal('request-invalid', faults.join('; ')));
+    const asked = readQuery(schema, query);
+    if (!asked.ok) return asked;
+    const choice = { ...defaults, ...asked.value };
+    const chosen = chooseLogs(target, await parts.logs.list(target), choice);
+    // An earlier home shows what it has, but nothing would follow there.
+    const here = chosen.ok && choice.follow !== true ? known : await knowsAtHome(target);
+    return here.ok ? chosen : here;
   }
 
   async function stream(
@@ -83,24 +65,24 @@ export function logsRoutes(
     return reply;
   }
 
-  server.get<LogsRoute<typeof ofMain>>('/v1/targets/:target/logs', async (request, reply) => {
+  server.get<LogsRoute<typeof mainLogQuery>>('/v1/targets/:target/logs', async (request, reply) => {
     const { target } = request.params;
-    const chosen = await choose(request, ofMain, { process: 'main' });
+    const chosen = await choose(request, mainLogQuery, { process: 'main' });
     if (!chosen.ok) return send(reply, chosen);
     const { activation, lines } = chosen.value;
     const tail = await parts.logs.tail(target, activation, lines ?? LINES_DEFAULT);
     const answer: LogLines = { schema: 'idunn.log/v1', target, activation, lines: [...tail] };
     return send(reply, ok(answer));
   });
-  server.get<LogsRoute<typeof ofMain>>('/v1/targets/:target/logs/follow', async (request, reply) => {
-    const chosen = await choose(request, ofMain, { process: 'main', lines: LINES_DEFAULT, follow: true });
+  server.get<LogsRoute<typeof mainLogQuery>>('/v1/targets/:target/logs/follow', async (request, reply) => {
+    const chosen = await choose(request, mainLogQuery, { process: 'main', lines: LINES_DEFAULT, follow: true });
     if (!chosen.ok) return send(reply, chosen);
     const answer = { asked: chosen.value, type: 'text/plain' };
     return stream(request, reply, answer, (read) => (read === 'end' ? '' : `${read.line}\n`));
   });
-  server.get<LogsRoute<typeof ofAny>>('/v1/targets/:target/logs/entries', async (request, reply) => {
+  server.get<LogsRoute<typeof logsQuery>>('/v1/targets/:target/logs/entries', async (request, reply) => {
     const { target } = request.params;
-    const chosen = await choose(request, ofAny);
+    const chosen = await choose(request, logsQuery);
     if (!chosen.ok) return send(reply, chosen);
     const end: LogEnd = { schema: 'idunn.log-end/v1', target, activation: chosen.value.activation };
     const answer = { asked: chosen.value, type: 'application/x-ndjson' };

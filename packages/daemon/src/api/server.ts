@@ -12,7 +12,7 @@ import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fast
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
 import { adoptionRoute } from './adoption-route.ts';
-import { invalid, readBody, send } from './answer.ts';
+import { invalid, readBody, readQuery, send } from './answer.ts';
 import { artifactsRoute } from './artifacts-route.ts';
 import { backupRoutes } from './backup-routes.ts';
 import { certificateRoutes } from './certificate-routes.ts';
@@ -27,6 +27,7 @@ import { logsRoutes } from './logs-route.ts';
 import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
+import { historyQuery, incidentsQuery, verifyQuery } from './queries.ts';
 import { atHome, regionRoutes, whereElse } from './region-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
@@ -36,8 +37,6 @@ import { stopsRoute } from './stops-route.ts';
 import { historyOf, receiptAnswerOf, transactionAnswerOf } from './views.ts';
 
 const BODY_LIMIT_BYTES = 64 * 1024;
-const HISTORY_LIMIT = 1_000;
-const HISTORY_DEFAULT = 50;
 
 /** The API over one role's socket. It decides nothing: it checks, asks and answers. */
 export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBaseLogger): FastifyInstance {
@@ -78,6 +77,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   const requesterOf = (request: FastifyRequest): Promise<Requester> => whoAsks(parts, request);
 
   server.get('/v1/version', async (_request, reply) => send(reply, ok(await parts.version())));
+  server.get('/v1/openapi.json', async (_request, reply) => {
+    const { openApiDocument } = await import('./openapi/document.ts');
+    return send(reply, ok(openApiDocument()));
+  });
   server.get('/v1/fleet', async (_request, reply) => send(reply, await parts.fleet()));
   server.get('/v1/status', async (_request, reply) => send(reply, ok(await readStatus(parts))));
   server.post('/v1/commands', async (request, reply) => {
@@ -109,17 +112,9 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   server.get<{ Querystring: { subject?: string; limit?: string; before?: string } }>(
     '/v1/history',
     async (request, reply) => {
-      const limit = request.query.limit === undefined ? HISTORY_DEFAULT : Number(request.query.limit);
-      if (!Number.isInteger(limit) || limit < 1 || limit > HISTORY_LIMIT) {
-        return invalid(reply, `limit is a whole number from 1 to ${HISTORY_LIMIT}`);
-      }
-      const { subject, before } = request.query;
-      if (before !== undefined && !/^[1-9]\d{0,14}$/.test(before)) return invalid(reply, 'before is a sequence');
-      const entries = await parts.history({
-        limit,
-        ...(subject === undefined ? {} : { subject }),
-        ...(before === undefined ? {} : { before: Number(before) }),
-      });
+      const query = readQuery(historyQuery, request.query);
+      if (!query.ok) return send(reply, query);
+      const entries = await parts.history(query.value);
       return send(reply, ok(historyOf((await parts.version()).fleet, entries)));
     },
   );
@@ -130,25 +125,26 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     '/v1/verify/:target',
     async (request, reply) => {
       const { target } = request.params;
-      const { source = 'false' } = request.query;
-      if (source !== 'true' && source !== 'false') return invalid(reply, 'source is true or false');
+      const query = readQuery(verifyQuery, request.query);
+      if (!query.ok) return send(reply, query);
       const known = await knows(target);
       if (!known.ok) return send(reply, known);
       const gone = new AbortController();
       reply.raw.on('close', () => gone.abort());
-      return send(reply, await parts.verify(target, { source: source === 'true' }, gone.signal));
+      return send(reply, await parts.verify(target, query.value, gone.signal));
     },
   );
   server.get<{ Querystring: { subject?: string; all?: string } }>('/v1/incidents', async (request, reply) => {
-    const { subject, all = 'false' } = request.query;
-    if (all !== 'true' && all !== 'false') return invalid(reply, 'all is true or false');
+    const query = readQuery(incidentsQuery, request.query);
+    if (!query.ok) return send(reply, query);
+    const { subject } = query.value;
     // The stops on the whole fleet are nobody's own, and may be unreadable.
     const isKnown = subject === undefined || subject === WHOLE_FLEET || whereElse(parts, subject) !== null;
     const known = isKnown ? ok('known') : await knows(subject);
     if (!known.ok) return send(reply, known);
     const { fleet } = await parts.version();
-    const asked = { all: all === 'true', ...(subject === undefined ? {} : { subject }) };
-    return send(reply, ok<Incidents>({ schema: 'idunn.incidents/v1', fleet, incidents: await parts.incidents(asked) }));
+    const incidents = await parts.incidents(query.value);
+    return send(reply, ok<Incidents>({ schema: 'idunn.incidents/v1', fleet, incidents }));
   });
   server.get('/v1/doctor', async (_request, reply) =>
     send(

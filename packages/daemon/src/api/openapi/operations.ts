@@ -1,0 +1,176 @@
+import * as s from '@idunn/client/schemas';
+import { z } from 'zod';
+import { historyQuery, incidentsQuery, logsQuery, mainLogQuery, removalQuery, verifyQuery } from '../queries.ts';
+
+export interface ApiOperation {
+  /** The method and the path, as Fastify has them. */
+  readonly route: `${'GET' | 'POST'} /${string}`;
+  readonly summary: string;
+  readonly query?: z.ZodObject;
+  /** `bytes`: a file as `application/octet-stream`. */
+  readonly body?: z.ZodType | 'bytes';
+  /** Of a stream: each of its messages or lines. */
+  readonly answer: z.ZodType;
+  readonly as?: 'text/event-stream' | 'application/x-ndjson' | 'text/plain';
+}
+
+type More = Pick<ApiOperation, 'query' | 'as'>;
+
+function get(path: `/${string}`, summary: string, answer: z.ZodType, more: More = {}): ApiOperation {
+  return { route: `GET ${path}`, summary, answer, ...more };
+}
+
+function post(
+  path: `/${string}`,
+  summary: string,
+  body: z.ZodType | 'bytes' | null,
+  answer: z.ZodType,
+  more: More = {},
+): ApiOperation {
+  return { route: `POST ${path}`, summary, answer, ...(body !== null && { body }), ...more };
+}
+
+/** Parameters that take any text. */
+const texts = (...names: string[]): z.ZodObject =>
+  z.object(Object.fromEntries(names.map((name) => [name, z.string().optional()])));
+
+const anyPlan = z.union([s.plan, s.staticPlan]);
+const adopted = z.union([
+  s.adoptionPlan,
+  s.adoptionRehearsal,
+  z.object({ file: z.string() }),
+  z.object({ keptIn: z.array(z.string()) }),
+  z.strictObject({}),
+]);
+const regionResult = z.union([
+  s.regionJoined,
+  s.regionCode,
+  s.regionMoves,
+  s.regionDone,
+  s.regionEndFacts,
+  s.regionRekeyed,
+  s.regionBackup,
+]);
+
+/** Every route of the API, by the name that a generated client gives it. A test holds it against the server. */
+export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOperation>>>> = {
+  Status: {
+    getVersion: get('/v1/version', 'The daemon and its helpers', s.version),
+    getFleet: get('/v1/fleet', 'The fleet as its files stand now', s.fleet),
+    getStatus: get('/v1/status', 'Every target, read now', s.status),
+    followStatus: get('/v1/live', 'The status, and then what changes', s.liveMessage, { as: 'text/event-stream' }),
+    followEvents: get(
+      '/v1/events',
+      'What happens, as it happens',
+      z.union([s.engineEvent, s.regionEvent, s.transactionAnswer, z.array(s.engineEvent)]),
+      { query: texts('transaction', 'target', 'region', 'output'), as: 'text/event-stream' },
+    ),
+    getGraph: get('/v1/graph', 'What targets need of each other', s.graph, { query: texts('subject') }),
+    listIncidents: get('/v1/incidents', 'Open incidents, and with all those that are over', s.incidents, {
+      query: incidentsQuery,
+    }),
+    getHistory: get('/v1/history', 'The chained history', s.history, { query: historyQuery }),
+    inspect: get('/v1/inspect/:id', 'What is on record under an id', s.inspect),
+    verify: get('/v1/verify/:target', 'Check what is admitted, from its bytes', s.verify, { query: verifyQuery }),
+    getDoctor: get('/v1/doctor', 'Check the machine and the fleet', s.doctor),
+    getMetrics: get('/metrics', 'Metrics for Prometheus', z.string(), { as: 'text/plain' }),
+    getOpenApi: get('/v1/openapi.json', 'This document', z.looseObject({})),
+  },
+  Deployments: {
+    plan: post('/v1/plan', 'Plan a deployment', s.planRequest, anyPlan),
+    planRollback: post('/v1/plan/rollback', 'Plan a rollback', s.rollbackPlanRequest, anyPlan),
+    command: post('/v1/commands', 'Begin a transaction, or end one', s.commandRequest, s.operationReceipt),
+    getTransaction: get('/v1/transactions/:id', 'One transaction', s.transactionAnswer),
+    listReleases: get('/v1/targets/:target/releases', 'What a rollback can go to', s.releases),
+    previewRemoval: get('/v1/targets/:target/removal', 'What a removal would leave', s.removal, {
+      query: removalQuery,
+    }),
+    planBatch: post('/v1/batches/plan', 'Order several targets', s.batchPlanRequest, s.batchPlan),
+    submitBatch: post('/v1/batches', 'Begin one command over several targets', s.batchRequest, s.batchAnswer),
+    getBatch: get('/v1/batches/:id', 'One batch; with after, once its version has changed', s.batchAnswer, {
+      query: texts('after'),
+    }),
+    cancelBatch: post('/v1/batches/:id/cancel', 'Cancel a batch', s.batchCancelRequest, s.batchAnswer),
+    setStop: post('/v1/stops', 'Engage or clear a freeze or a hold', s.stopRequest, s.stopChange),
+    adopt: post('/v1/adoptions', 'One action of an adoption', s.adoptionRequest, adopted),
+  },
+  Builds: {
+    listPushes: get('/v1/targets/:target/pushes', 'Commits that a push may leave out', s.pushes),
+    push: post('/v1/targets/:target/pushes', 'Send a Git pack', 'bytes', s.push, { query: s.pushQuery }),
+    uploadArtifact: post('/v1/targets/:target/artifacts', 'Send a prebuilt artifact', 'bytes', s.artifactUploaded, {
+      query: texts('bytes'),
+    }),
+    getBuild: get('/v1/builds/:build', 'One sealed build', s.build),
+    exportBuild: post('/v1/builds/:build/export', 'Copy a build out', null, s.exportedBuild),
+    takeBuild: post('/v1/builds', 'Take an exported build in', s.takeBuildRequest, s.build),
+    listAuthorizations: get('/v1/targets/:target/authorizations', 'Signed release authorizations', s.authorizations),
+    authorize: post(
+      '/v1/authorizations',
+      'Submit a signed release authorization',
+      s.authorizationRequest,
+      s.authorization,
+    ),
+  },
+  Processes: {
+    getLog: get('/v1/targets/:target/logs', 'The last lines of the main process', s.logLines, { query: mainLogQuery }),
+    followLog: get('/v1/targets/:target/logs/follow', 'Follow the main process', z.string(), {
+      query: mainLogQuery,
+      as: 'text/plain',
+    }),
+    readLogs: get(
+      '/v1/targets/:target/logs/entries',
+      'Lines with their process and time',
+      z.union([s.logLine, s.logEnd]),
+      { query: logsQuery, as: 'application/x-ndjson' },
+    ),
+    exec: post('/v1/execs', 'Run a command beside a service', s.execRequest, s.execEvent, {
+      as: 'application/x-ndjson',
+    }),
+    sendExecInput: post(
+      '/v1/execs/:run',
+      'Send input to such a command',
+      s.execInput,
+      z.object({ taken: z.boolean() }),
+    ),
+    listJobs: get('/v1/targets/:target/jobs', 'Scheduled jobs', s.jobs),
+    runJob: post('/v1/job-runs', 'Run a job now', s.jobRunRequest, s.jobRun),
+  },
+  Backups: {
+    listBackups: get('/v1/targets/:target/backups', 'Kept backups', s.backups),
+    backUp: post('/v1/backups', 'Take a backup', s.backupRequest, s.backup),
+    verifyBackup: post('/v1/backups/verify', 'Check a file as a restore would', s.checkBackupRequest, s.backup),
+  },
+  'Secrets and keys': {
+    listSecrets: get('/v1/secrets', 'Names of secrets, never a value', s.secretList, { query: texts('target') }),
+    setSecrets: post('/v1/targets/:target/secrets', 'Store secrets', s.setSecretsRequest, s.secretChanges),
+    removeSecret: post('/v1/targets/:target/secrets/remove', 'Remove a secret', s.removeSecretRequest, s.secretChanges),
+    rotateSecretKey: post(
+      '/v1/secrets/rotate-key',
+      'Replace the key that encrypts them',
+      s.rotateSecretKeyRequest,
+      s.secretKeyRotated,
+    ),
+    listKeys: get('/v1/keys', 'Public keys', s.keys),
+    createKey: post('/v1/keys', 'Make a service signer', s.keyRequest, s.key),
+    rotateKey: post('/v1/keys/rotate', 'Make the signer of the next deployment', s.rotateKeyRequest, s.key),
+    listCertificates: get('/v1/certificates', 'Certificates by ACME', s.certificates),
+    listTargetCertificates: get('/v1/targets/:target/certificates', 'Those of one target', s.certificates),
+    renewCertificate: post(
+      '/v1/certificates/renew',
+      'Order a certificate now',
+      s.renewCertificateRequest,
+      s.certificateAnswer,
+    ),
+  },
+  'Fleet and region': {
+    endFleet: post('/v1/fleet/end', 'End the helpers and the daemon', s.fleetEndRequest, s.fleetEnding),
+    recordMaintenance: post(
+      '/v1/fleet/maintenance',
+      'Enter an upgrade or a backup in the history',
+      s.maintenanceRequest,
+      z.object({ recorded: z.literal(true) }),
+    ),
+    getRegion: get('/v1/region', 'The region, read now', s.regionAnswer),
+    askRegion: post('/v1/region', 'One action on the region', s.regionRequest, regionResult),
+  },
+};

@@ -1,0 +1,49 @@
+import { z } from 'zod';
+
+const HISTORY_LIMIT = 1_000;
+const HISTORY_DEFAULT = 50;
+const LINES_LIMIT = 10_000;
+/** The form of every activation id: a word that names one file and nothing above it. */
+const ACTIVATION = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
+
+function whole(least: number, most: number): z.ZodType<number> {
+  const what = `a whole number from ${least} to ${most}`;
+  return z.coerce.number(what).int(what).min(least, what).max(most, what);
+}
+
+const flag = z
+  .enum(['true', 'false'], 'true or false')
+  .default('false')
+  .transform((word) => word === 'true');
+
+const subject = z.exactOptional(z.string());
+
+export const historyQuery = z.object({
+  subject,
+  limit: whole(1, HISTORY_LIMIT).default(HISTORY_DEFAULT),
+  before: z.exactOptional(
+    z
+      .string()
+      .regex(/^[1-9]\d{0,14}$/, 'a sequence')
+      .transform(Number),
+  ),
+});
+
+export const incidentsQuery = z.object({ subject, all: flag });
+
+export const verifyQuery = z.object({ source: flag });
+
+export const removalQuery = z.object({ deleteState: flag });
+
+export const mainLogQuery = z.object({
+  lines: whole(0, LINES_LIMIT).optional(),
+  activation: z.string().regex(ACTIVATION, 'the id of one launch, as idunn status shows it').optional(),
+});
+
+export const logsQuery = mainLogQuery.extend({
+  previous: z.stringbool('true or false').optional(),
+  process: z.string().optional(),
+  replica: z.coerce.number('a number from 1 on').int().min(1).optional(),
+  since: z.iso.datetime({ offset: true, error: 'a time in ISO 8601' }).transform(Date.parse).optional(),
+  follow: z.stringbool('true or false').optional(),
+});
