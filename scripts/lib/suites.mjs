@@ -71,6 +71,7 @@ export const SUITES = [
       ['biome', 'check', '.'],
     ],
   },
+  { name: 'docs', budgetS: 60, programs: [['node', 'scripts/docs.mjs']] },
   { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', job: 'one-process' }] },
   // Packs and installs Idunn as its users do, and runs the quickstart as on other machines.
   { name: 'package', budgetS: 360, tests: [{ folder: 'tests/package', job: 'file', only: ['everywhere', 'install'] }] },
@@ -169,5 +170,6 @@ export const DEBIAN_PACKAGES = [
   { package: 'libpam-systemd', program: 'loginctl', because: 'a user of a booted server has a systemd of its own' },
   { package: 'python3-pip', program: '/usr/bin/pip', because: 'a published app is installed from PyPI' },
   { package: 'chromium', program: 'chromium', because: 'the page is used in a real browser' },
+  { package: 'sqlite3', program: 'sqlite3', because: 'the manual dumps a database with it' },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { existsSync, globSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT, readRepository } from './lib/repository.ts';
 
@@ -43,22 +43,4 @@ test('no comment cites a document outside the repository, public standards apart
   assert.ok(['(section 6)', '(design, "The house")', 'as seed A says'].every(citesPrivateDocument));
   const lines = sources.flatMap(({ path, comments }) => comments.split('\n').map((line) => `${path}: ${line.trim()}`));
   assert.deepEqual(lines.filter(citesPrivateDocument), []);
-});
-
-const anchorsOf = (text: string): readonly string[] =>
-  (text.toLowerCase().match(/(?<=^#+ ).+/gm) ?? []).map((title) => title.replace(/[^\w -]/g, '').replaceAll(' ', '-'));
-
-test('every relative link of a page leads to a file and heading that exist', () => {
-  const links = pages.flatMap(({ path, text }) =>
-    [...text.matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, file = '', anchor]) => ({
-      path,
-      to: file === '' ? path : join(dirname(path), file),
-      anchor,
-    })),
-  );
-  assert.ok(links.length > 100);
-  const broken = links.filter(
-    ({ to, anchor }) => !existsSync(join(ROOT, to)) || (anchor !== undefined && !anchorsOf(read(to)).includes(anchor)),
-  );
-  assert.deepEqual(broken, []);
 });

@@ -48,7 +48,7 @@ export async function run(environment: Environment): Promise<number> {
 const unusable = ({ message }: Error) => refusal('files-unusable', message);
 
 /** `--fleet` names a directory; for a stop, a backup or a restore, with nothing after it, it means the whole fleet. */
-function wholeFleet(argv: readonly string[]): readonly string[] {
+export function wholeFleet(argv: readonly string[]): readonly string[] {
   const isStop = argv.some((word, index) => (word === 'freeze' || word === 'hold') && VERBS.has(argv[index + 1] ?? ''));
   const isBackup = argv.some((word) => word === 'backup' || word === 'restore') && !argv.includes('--');
   if (!isStop && !isBackup) return argv;

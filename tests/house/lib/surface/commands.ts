@@ -1,43 +1,20 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { Command, Option } from 'commander';
 import { ROOT } from '../repository.ts';
 import { type Entries, oneOf, type Tree } from './tree.ts';
 
-/** As much of a command of commander as we read. */
-interface Command {
-  name(): string;
-  aliases(): readonly string[];
-  readonly commands: readonly Command[];
-  readonly options: readonly Option[];
-  readonly registeredArguments: readonly Argument[];
-}
-interface Option {
-  readonly long?: string;
-  readonly short?: string;
-  readonly mandatory: boolean;
-  /** Whether a value follows it, and whether that may be left out. */
-  readonly required: boolean;
-  readonly optional: boolean;
-  readonly defaultValue?: unknown;
-  readonly argChoices?: readonly string[];
-}
-interface Argument {
-  readonly required: boolean;
-  readonly variadic: boolean;
-  readonly argChoices?: readonly string[];
+export type { Command };
+
+/** The parser of `idunn`. It has no environment, so no command can act. */
+export async function commandLine(): Promise<Command> {
+  const module = pathToFileURL(join(ROOT, 'packages/cli/src/program.ts')).href;
+  const { program } = (await import(module)) as { program: (environment: null, finish: () => void) => Command };
+  return program(null, () => {});
 }
 
 /** Every command of `idunn`, hidden ones too, with its arguments and options. */
-export async function commandEntries(): Promise<Entries> {
-  const module = pathToFileURL(join(ROOT, 'packages/cli/src/program.ts')).href;
-  const { program } = (await import(module)) as { program: (environment: null, finish: () => void) => Command };
-  return Object.fromEntries(
-    entriesOf(
-      program(null, () => {}),
-      '',
-    ),
-  );
-}
+export const commandEntries = async (): Promise<Entries> => Object.fromEntries(entriesOf(await commandLine(), ''));
 
 function entriesOf(command: Command, above: string): readonly (readonly [string, Tree])[] {
   const words = command.registeredArguments.map(({ required, variadic, argChoices }, index) => [

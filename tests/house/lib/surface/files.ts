@@ -25,7 +25,7 @@ interface Reader {
 }
 
 /** The files that people write, each as the schema says that it is read with. */
-export async function fileEntries(): Promise<Entries> {
+export async function fileSchemas(): Promise<Readonly<Record<string, Schema>>> {
   const read = (reader: Reader): Schema => reader.toJSONSchema({ io: 'input', unrepresentable: 'any' });
   const sections = async (path: string, name: string): Promise<Schema> => {
     const shape = Object.entries(await imported<Readonly<Record<string, Reader>>>(`release/src/${path}`, name));
@@ -34,17 +34,20 @@ export async function fileEntries(): Promise<Entries> {
     return { type: 'object', properties, required };
   };
   const published = jsonSchemas() as Readonly<Record<string, Schema>>;
-  const schemas = {
+  return {
     recipe: await sections('recipe/schema.ts', 'recipeShape'),
     binding: await sections('binding/schema.ts', 'bindingShape'),
     fleet: await sections('fleet/schema.ts', 'fleetShape'),
     places: read(await imported('ladder/src/places/schema.ts', 'placesSchema')),
     ...published,
   };
-  return Object.fromEntries(Object.entries(schemas).map(([file, schema]) => [file, treeOf(schema)]));
 }
 
-async function imported<T>(path: string, name: string): Promise<T> {
+export async function fileEntries(): Promise<Entries> {
+  return Object.fromEntries(Object.entries(await fileSchemas()).map(([file, schema]) => [file, treeOf(schema)]));
+}
+
+export async function imported<T>(path: string, name: string): Promise<T> {
   const module = (await import(pathToFileURL(join(ROOT, 'packages', path)).href)) as Readonly<Record<string, T>>;
   const found = module[name];
   if (found === undefined) throw new Error(`packages/${path} exports no ${name}`);

@@ -1,0 +1,16 @@
+import { names, operation, several, shop } from './operation.ts';
+import { promises } from './promises.ts';
+import { region } from './region.ts';
+import { server } from './server.ts';
+import type { Chapter } from './step.ts';
+
+/** Each by the name of its machine, the longest first. */
+export const CHAPTERS: Readonly<Record<string, Chapter>> = {
+  web1: region,
+  server,
+  promises,
+  operation,
+  shop,
+  several,
+  names,
+};

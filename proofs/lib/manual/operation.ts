@@ -1,0 +1,199 @@
+import type { Chapter } from './step.ts';
+
+const PID = '$(pid_of ghostlight)';
+
+/** What an operator does to one service. The tutorial's program plays ghostlight. */
+export const operation: Chapter = [
+  { page: 'docs/root-mode.md', begins: 'useradd', after: 'id ghostlight-2 | grep "gid=.*(ghostlight)"' },
+  { page: 'docs/runners.md', begins: 'useradd', after: 'id idunn-steps' },
+  { page: 'docs/sources.md', begins: 'useradd', after: 'id idunn-reader' },
+  {
+    page: 'README.md',
+    begins: 'npx idunn up',
+    before: 'idunn setup --yes; described ghostlight 8080',
+    fill: { 'npx ': '' },
+    shows: /planned[^]*route-observed[^]*admitted: ghostlight at \w+ serves as/,
+  },
+  {
+    page: 'README.md',
+    begins: 'npx idunn status',
+    fill: { 'npx ': '' },
+    shows: /lease +epoch 1[^]*Expected +Present +Ready/,
+  },
+  { page: 'docs/freezes.md', begins: 'idunn freeze engage', shows: /release day/ },
+  { page: 'docs/freezes.md', begins: 'idunn history', shows: /freeze\.engaged.*reason=release day[^]*freeze\.cleared/ },
+  {
+    page: 'docs/continuity.md',
+    begins: 'kill -9',
+    fill: { PID },
+    after: 'eventually "idunn history ghostlight --full | grep outcome=restored"',
+    shows: /outcome=admitted/,
+  },
+  {
+    page: 'docs/continuity.md',
+    begins: 'idunn restart',
+    before: 'eventually "status_has \'^ghostlight .*healthy\'"',
+    shows: /ghostlight/,
+  },
+  {
+    page: 'docs/incidents.md',
+    begins: 'idunn incidents',
+    before: `idunn hold engage ghostlight --reason drill; kill -9 ${PID}; eventually "status_has continuity-held"`,
+    shows: /continuity-held ghostlight since .*\n +what to do: [^]*--all\n[^]*continuity-held/,
+    after: 'idunn hold clear ghostlight',
+  },
+  {
+    page: 'docs/quickstart.md',
+    begins: 'npx idunn up',
+    before: 'cd /srv/src/ghostlight; echo 2 > VERSION; commit',
+    fill: { 'npx ': '' },
+    shows: /admitted: ghostlight/,
+  },
+  {
+    page: 'docs/sources.md',
+    begins: 'idunn key authorizer',
+    before: 'cd /srv/src/ghostlight; echo 3 > VERSION; commit',
+    shows: /authorizers/,
+  },
+  {
+    page: 'docs/sources.md',
+    begins: 'idunn authorize',
+    before: `key=$(idunn key show ~/.config/idunn/authorizer | grep -oE '[A-Za-z0-9+/]{43}=' | head -1)
+      under ghostlight source "authorizers = [\\"$key\\"]"; under ghostlight source 'selection = "signed-authorization"'`,
+    fill: { '4b825dc6…': '$(git -C /srv/src/ghostlight rev-parse HEAD)' },
+    shows: /admitted: ghostlight/,
+  },
+  {
+    page: 'docs/down.md',
+    begins: 'idunn down',
+    shows: /ghostlight is down after[^]*moving racks[^]*revoked[^]*→ nobody/,
+  },
+  {
+    page: 'docs/down.md',
+    begins: 'idunn remove',
+    answers: { 'to go on: ': 'echo ghostlight', 'state first?': 'echo n' },
+    shows: /It leaves:\n +\/srv\/ghostlight +the state/,
+    after: 'test -e /srv/ghostlight/notes.db',
+  },
+  {
+    page: 'docs/embedding.md',
+    begins: 'mkdir -p vendor',
+    fill: { IDUNN: '/root/manual/idunn' },
+    after: 'test -e vendor/workload/index.js',
+  },
+];
+
+const WORKER = 'import signal\nprint("working")\nsignal.pause()';
+
+/** A service with a secret, a worker, a job and a migration. */
+export const shop: Chapter = [
+  {
+    page: 'docs/secrets.md',
+    begins: 'idunn secret set',
+    before: `idunn setup --yes; repository shop
+      printf 'web: python3 shop.py\\nworker: python3 worker.py\\n' > Procfile
+      echo '${WORKER}' > worker.py; echo 'print("ERROR: nothing to clear")' > manage.py; commit
+      idunn init --port 8100; requires DATABASE_URL; page_block jobs.md clearsessions >> $recipe; commit
+      under shop environment 'DATABASE_URL = { secret = "DATABASE_URL" }'`,
+    answers: { DATABASE_URL: 'echo hunter2hunter2' },
+    shows: /^(?![^]*hunter2)[^]*admitted: shop/,
+  },
+  { page: 'docs/jobs.md', begins: 'idunn job list', shows: /nightly[^]*nothing to clear/ },
+  { page: 'docs/logs.md', begins: 'idunn logs', before: 'idunn restart shop', shows: /ERROR: nothing[^]*working/ },
+  {
+    page: 'docs/migrations.md',
+    begins: 'idunn down',
+    before: `cd /srv/src/shop; curl -fsS -d before http://127.0.0.1:8100; idunn backup shop --to /root/shop.tar.gz
+      sed -i 's,"shop/1","shop/2",' $recipe; printf '[[migration]]\\nfrom = ["shop/1"]\\n' >> $recipe; commit
+      idunn up shop; curl -fsS -d after http://127.0.0.1:8100`,
+    fill: { FILE: '/root/shop.tar.gz', COMMIT: '$(git -C /srv/src/shop rev-parse HEAD~)' },
+    after: `has_note 8100 '["before"]'`,
+  },
+  {
+    page: 'docs/sources.md',
+    begins: 'idunn up shop --from',
+    directory: '/srv/src/shop',
+    before: `cd /srv/src/shop; git tag v1.4.0; echo 2 > VERSION; commit
+      sed -i -e 's/^origin = .*/push = true/' -e '/^ref = /d' $bindings/shop.toml`,
+    shows: /admitted: shop[^]*admitted: shop/,
+  },
+];
+
+const POSTGRES = `git init --quiet --initial-branch=main /srv/src/db; cd /srv/src/db; mkdir -p db deployment/idunn
+  page_block dependencies.md initdb | sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1)," > db/start.sh
+  page_block dependencies.md listen_addresses > db/postgresql.conf
+  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'; page_block dependencies.md 'recipe of db'; } > $recipe; commit
+  { printf 'schema = "idunn.binding/v1"\\ntarget = "db"\\n'
+    page_block dependencies.md 'binding of db' | sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1),"
+    printf '[source]\\norigin = "%s"\\nref = "refs/heads/main"\\nminimum_revision = "%s"\\nrecipe = "%s"\\n' \\
+      $PWD $(git rev-parse HEAD) $recipe; } > $bindings/db.toml
+  useradd --system db; mkdir /srv/db
+  without_state web 8080; requires DATABASE_URL
+  printf '[[dependency]]\\nkind = "bootstrap"\\ncapability = "postgres"\\nschema = "postgres/15"\\n' >> $recipe; commit
+  top web 'uses = ["postgres"]'
+  under web environment "$(grep -oE 'DATABASE_URL = "postgres[^\`]*' /root/manual/docs/dependencies.md)"`;
+
+/** Services that need each other, and one without state. */
+export const several: Chapter = [
+  {
+    page: 'docs/dependencies.md',
+    begins: 'idunn secret set db',
+    before: `idunn setup --yes; ${POSTGRES}`,
+    after: `idunn exec web -- sh -c 'psql "$DATABASE_URL" -Atc "SELECT 6 * 7"' | grep 42`,
+  },
+  {
+    page: 'docs/rollback.md',
+    begins: 'idunn release list web',
+    before: 'cd /srv/src/web; echo 2 > VERSION; commit; idunn up web',
+    fill: { '3f9c2a1': '$(git -C /srv/src/web rev-parse --short=7 HEAD)' },
+    shows: /BUILD +COMMIT +RELEASE +ADMITTED +BY +ROLE[^]*previous/,
+  },
+  {
+    page: 'docs/replicas.md',
+    begins: 'idunn scale',
+    before: `under web endpoint 'from_port = 21_000'; under web endpoint 'to_port = 21_009'; idunn up web`,
+    after: 'test "$(idunn status web | grep --count "admitted [1-5] .*active")" = 5',
+  },
+  {
+    page: 'docs/profiles.md',
+    begins: 'idunn up profile:shop',
+    before: `without_state api 8081; without_state store 8082
+      page_block profiles.md '[profiles]' >> /etc/idunn/fleet.toml`,
+    shows: /is scheduled for .* 02:00:00 Europe\/Oslo = /,
+  },
+];
+
+/** Other servers in front, a certificate, and a site. */
+export const names: Chapter = [
+  {
+    page: 'docs/static.md',
+    begins: 'idunn init',
+    directory: '/srv/site/source',
+    before:
+      'git init --quiet --initial-branch=main /srv/site/source; cd /srv/site/source; echo one > index.html; commit',
+    after: 'has_note 8080 one',
+  },
+  {
+    page: 'docs/static.md',
+    begins: 'idunn up shop',
+    directory: '/srv/site/source',
+    before: `cd /srv/site/source; printf '\\n[prebuilt]\\nupload = true\\n' >> ../fleet/bindings/shop.toml
+      mkdir dist; echo two > dist/index.html; echo 'fleet = "../fleet"' > .idunn.toml`,
+    after: 'has_note 8080 two',
+  },
+  {
+    page: 'docs/certificates.md',
+    begins: 'idunn certificate list',
+    before: `idunn setup --yes; cat /root/manual/acme.toml >> /etc/idunn/fleet.toml
+      repository shop; idunn init --domain shop.example.org; commit; idunn up shop`,
+    shows: /shop\.example\.org/,
+    after: 'curl -ksSv https://shop.example.org 2>&1 | grep "issuer:.*Pebble"',
+  },
+  { page: 'docs/haproxy.md', begins: 'mkdir -p /etc/haproxy', after: 'test -S /run/haproxy-master.sock' },
+  {
+    page: 'docs/nginx.md',
+    begins: 'sudo apt-get install nginx',
+    before: `echo 'APT::Get::Upgrade "false";' > /etc/apt/apt.conf.d/manual`,
+  },
+  { page: 'docs/nginx.md', begins: 'sudo apt-get install libnginx', after: 'nginx -T | grep "^stream {"' },
+];

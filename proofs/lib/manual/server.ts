@@ -1,0 +1,112 @@
+import type { Chapter } from './step.ts';
+
+const NOTES = '/srv/src/notes';
+
+const SECOND_USER = `
+useradd --create-home --password '*' ada
+install -D --owner ada /root/.ssh/authorized_keys /home/ada/.ssh/authorized_keys
+page_block remote.md NOPASSWD > /etc/sudoers.d/ada`;
+
+/** One server from its setup to an upgrade, and two that take over from its backups. */
+export const server: Chapter = [
+  {
+    page: 'docs/server.md',
+    begins: 'sudo idunn setup',
+    directory: '/srv/src',
+    before: 'repository my-service',
+    answers: { 'Go on?': 'echo y' },
+    shows: /admitted: my-service/,
+  },
+  {
+    page: 'docs/your-service.md',
+    begins: 'curl -d',
+    before: `idunn remove my-service --confirm my-service --no-backup; rm $bindings/my-service.toml
+      described notes 8100; mkdir scripts
+      echo 'import os, sqlite3
+sqlite3.connect(os.environ["DATABASE_PATH"], isolation_level=None).execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/mend.py
+      commit; idunn up notes`,
+    shows: /\["buy apples"\]/,
+  },
+  {
+    page: 'docs/exec.md',
+    begins: 'idunn exec notes',
+    answers: { '$ ': 'echo exit' },
+    shows: /-rw.* \/srv\/notes\/notes\.db/,
+    after: 'grep "buy apples" notes.sql; has_note 8100 mended',
+  },
+  { page: 'docs/backups.md', begins: 'idunn backup notes', after: 'has_note 8100 mended' },
+  { page: 'docs/backups.md', begins: 'tar -tzf', directory: '/mnt', shows: /backup\.json\n(?:.*\n)*state\/notes\.db/ },
+  {
+    page: 'docs/cli.md',
+    begins: 'idunn history',
+    shows: /when \(UTC\) +target +what +who +outcome +why[^]*ticket 812/,
+  },
+  {
+    page: 'docs/cli.md',
+    begins: 'source <(idunn completion bash)',
+    except: { 'source <(idunn completion zsh)': 'zsh', 'idunn completion fish': 'fish' },
+  },
+  { page: 'docs/metrics.md', begins: 'curl --unix-socket', fill: { $RUNTIME: '/run/idunn/main' }, shows: /^idunn_/m },
+  { page: 'docs/incidents.md', begins: 'install -m 600', after: 'grep -E "^whsec_.{44}$" /etc/idunn/pager-secret' },
+  {
+    page: 'docs/backups.md',
+    begins: 'idunn backup --fleet',
+    before: `git clone --quiet --bare ${NOTES} /mnt/notes.git; cp $bindings/notes.toml /mnt`,
+  },
+  {
+    page: 'docs/backups.md',
+    begins: 'idunn restore --fleet',
+    on: 'heir',
+    directory: '/mnt',
+    before: 'useradd --system idunn-notes; git clone --quiet /mnt/notes.git /srv/src/notes',
+    answers: { 'Go on?': 'echo y' },
+    after: 'has_note 8100 mended',
+  },
+  {
+    page: 'docs/backups.md',
+    begins: 'mkdir /srv/notes',
+    on: 'other',
+    directory: '/mnt',
+    before: `useradd --system idunn-notes; git clone --quiet /mnt/notes.git /srv/src/notes
+      install -D --mode 644 /mnt/notes.toml $bindings/notes.toml
+      printf 'schema = "idunn.fleet/v1"\\nid = "other"\\n' > /etc/idunn/fleet.toml`,
+    after: 'has_note 8100 mended',
+  },
+  {
+    page: 'docs/remote.md',
+    begins: 'idunn --host',
+    before: 'start_sshd',
+    fill: { 'deploy@': 'root@' },
+    shows: /notes .*healthy[^]*unchanged[^]*GET \//,
+  },
+  {
+    page: 'docs/remote.md',
+    begins: 'export IDUNN_HOST=ssh+sudo',
+    before: SECOND_USER,
+    after: 'source /root/manual/shell; idunn restart notes; idunn history notes | grep login:ada',
+  },
+  {
+    page: 'docs/remote.md',
+    begins: 'ssh-keygen',
+    fill: { 'deploy@': 'root@' },
+    after: 'idunn access list | grep github',
+  },
+  {
+    page: 'docs/prebuilt.md',
+    begins: 'idunn up notes',
+    directory: NOTES,
+    before: `cd ${NOTES}; { echo; page_block prebuilt.md '[prebuilt]'; } >> $bindings/notes.toml
+      mkdir -p dist /srv/downloads/notes; cp notes.py dist; echo 7 > /srv/downloads/VERSION
+      tar -czf /srv/downloads/notes/7.tar.gz notes.py -C /srv/downloads VERSION; serve_downloads`,
+    fill: { $DIGEST: '$(sha256sum < /srv/downloads/notes/7.tar.gz | cut -c-64)' },
+    shows: /admitted: notes[^]*admitted: notes/,
+  },
+  {
+    page: 'docs/upgrading.md',
+    begins: 'npm install --global',
+    directory: '/mnt',
+    before: `cp /usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-*/bin/node /usr/local/bin/node-of-idunn
+      npm config set prefix=/usr/local offline=true audit=false update-notifier=false`,
+    after: 'has_note 8100 mended',
+  },
+];

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { contents, linkFault } from '../../scripts/lib/manual.mjs';
+import { referencePages } from '../../scripts/lib/reference.ts';
+import { keysOf } from '../../scripts/lib/reference-keys.ts';
+import { ROOT } from './lib/repository.ts';
+
+const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+
+test('docs/README.md, and so the sidebar, lists every page', () => {
+  const listed = new Set(contents().flatMap(({ entries }) => entries.map(({ page }) => page)));
+  const left = globSync('docs/**/*.md', { cwd: ROOT }).filter((page) => !listed.has(page));
+  assert.deepEqual(left, ['docs/README.md']);
+});
+
+test('every relative link of a page leads to a file and heading that exist', () => {
+  assert.match(linkFault('docs/cli.md', 'nothing.md') ?? '', /there is no docs\/nothing\.md/);
+  assert.match(linkFault('docs/cli.md', '#nothing') ?? '', /no such heading/);
+  const pages = globSync(['*.md', 'docs/**/*.md', '{packages,examples}/*/README.md'], { cwd: ROOT });
+  const links = pages.flatMap((page) =>
+    (read(page).match(/(?<=\]\()[\w./#-]+(?=\))/g) ?? []).map((href) => linkFault(page, href)),
+  );
+  assert.ok(links.length > 100);
+  assert.deepEqual(links.filter(Boolean), []);
+});
+
+test('docs/reference is what the definitions say', async () => {
+  const stale = Object.entries(await referencePages()).filter(([name, page]) => read(name) !== page);
+  assert.deepEqual(
+    stale.map(([name]) => name),
+    [],
+    'run npm run reference',
+  );
+});
+
+test('a key has its type, default and limits, and says which form of its table has it', () => {
+  const form = (kind: string, more: object) => ({
+    type: 'object',
+    properties: { kind: { const: kind }, ...more },
+    required: ['kind'],
+  });
+  const oneOf = [form('a', { wait_ms: { type: 'integer', minimum: 1, maximum: 5_000, default: 10 } }), form('b', {})];
+  const keys = keysOf({ type: 'object', properties: { step: { type: 'array', maxItems: 4, items: { oneOf } } } });
+  assert.deepEqual(keys.map(Object.values), [
+    ['step', 'list of table', '–', 'at most 4 items'],
+    ['step[].kind', '`"a"` or `"b"`', 'required', ''],
+    ['step[].wait_ms', 'integer', '`10`', '1 to 5,000; with `kind` `"a"`'],
+  ]);
+});
+
+test('the site’s generator is no dependency of Idunn, and its lock names no registry', () => {
+  assert.doesNotMatch(read('package-lock.json'), /vitepress|"site"/);
+  assert.doesNotMatch(read('site/package-lock.json'), /"resolved"/);
+});
