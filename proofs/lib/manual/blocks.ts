@@ -36,10 +36,10 @@ export function fencesOf(page: string, text = readFileSync(join(ROOT, page), 'ut
 /** `sh` has a command in each line, `console` after each prompt. No other block has any. */
 export function commandsOf({ language, file, text }: Fence): readonly Command[] {
   if (file !== undefined || (language !== 'sh' && language !== 'console')) return [];
-  const form = language === 'console' ? /^ *(?<machine>\w+)?\$ (?<typed>.+)$/gm : /^ *(?<typed>[^#\s].*)$/gm;
-  return [...text.replaceAll('\\\n', '').matchAll(form)].map(({ groups: { machine, typed = '' } = {} }) => ({
+  const form = language === 'console' ? /^ *(\w+)?\$ (.+)$/gm : /^ *()([^#\s].*)$/gm;
+  return [...text.replaceAll('\\\n', '').matchAll(form)].map(([, machine, typed = '']) => ({
     text: typed.replace(/ {2,}# .*/, ''),
-    machine,
+    machine: machine || undefined,
     code: Number(/# exits with (\d+)$/.exec(typed)?.[1] ?? 0),
   }));
 }
