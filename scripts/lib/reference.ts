@@ -45,7 +45,10 @@ function commandSections(command: Command, above: readonly string[]): readonly s
 export async function referencePages(): Promise<Readonly<Record<string, string>>> {
   const { recipe, binding, fleet, places, ...published } = await fileSchemas();
   const idunn = await commandLine();
-  const addHost = await imported<(command: Command, environment: object) => void>('cli/src/program-remote.ts', 'hostOption');
+  const addHost = await imported<(command: Command, environment: object) => void>(
+    'cli/src/program-remote.ts',
+    'hostOption',
+  );
   addHost(idunn, { argv: [] });
   const file = (title: string, explained: string, schema: Schema = {}): string =>
     page(title, `${explained} says what each key means. ${NOTATION}`, ...fileSections(schema, '##'));
