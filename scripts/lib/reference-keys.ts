@@ -109,7 +109,12 @@ function range(from: number | undefined, to: number | undefined, unit = ''): str
     : `${low} to ${high}${unit}`;
 }
 
-const patternText = (pattern: string): string => (pattern === String.raw`^\/.*` ? 'begins with `/`' : code(pattern));
+/** The patterns that most keys share, in words. */
+const PATTERN_TEXTS: Readonly<Record<string, string>> = {
+  '^\\/.*': 'begins with `/`',
+  '^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$': '1 to 63 of a-z, 0-9 and inner hyphens',
+};
+const patternText = (pattern: string): string => PATTERN_TEXTS[pattern] ?? code(pattern);
 
 function limitsOf(form: Schema): readonly string[] {
   const patterns = [form, ...(form.allOf ?? [])].flatMap(({ pattern }) => pattern ?? []);

@@ -1,5 +1,6 @@
 import { type Command, commandLine } from '../../tests/house/lib/surface/commands.ts';
 import { fileSchemas, imported } from '../../tests/house/lib/surface/files.ts';
+import { apiSections } from './reference-api.ts';
 import { code, keysOf, keyTable, type Schema, table } from './reference-keys.ts';
 
 const NOTATION = `\`NAME\` is a name that you choose, and \`[]\` an item of a list. A required key of an optional table is required once
@@ -52,7 +53,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
   addHost(idunn, { argv: [] });
   const file = (title: string, explained: string, schema: Schema = {}): string =>
     page(title, `${explained} says what each key means. ${NOTATION}`, ...fileSections(schema, '##'));
-  const ladderFiles = Object.entries({ ...published, places }).flatMap(([name, schema = {}]) => [
+  const ladderFiles = Object.entries({ ...published, places: places ?? {} }).flatMap(([name, schema]) => [
     `## The ${name.replace(/-v\d.*/, '')} file`,
     ...fileSections(schema, `### ${name.replace(/-v\d.*/, '')}:`),
   ]);
@@ -64,6 +65,12 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
       'Ladder keys',
       `[The ladder](../ladder.md) says what each key means. ${NOTATION}`,
       ...ladderFiles,
+    ),
+    'docs/reference/api.md': page(
+      'The HTTP API',
+      '[JSON output and the API](../json.md#the-api) says how to reach it, and what the fields of the answers mean. ' +
+        'Answers go by their names in the OpenAPI document: `GET /v1/openapi.json`, `npm run -s openapi`, or `/openapi.json` of this site.',
+      ...(await apiSections()),
     ),
     'docs/reference/commands.md': page(
       'Commands and options',

@@ -1,4 +1,5 @@
-import { globSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { anchorOf, contents, linkFault, PAGES, ROOT } from '../../scripts/lib/manual.mjs';
 
@@ -35,6 +36,22 @@ function links(markdown) {
   markdown.renderer.rules.code_inline = (...given) => inlineCode(...given).replace('<code', '<code v-pre');
 }
 
+/** The browser gets these functions as text, so they may use nothing from outside. */
+const miniSearch = {
+  // `hold_ms` and `source-shallow` are found whole, and by their parts.
+  options: {
+    tokenize: (text) =>
+      (text.match(/\w+(?:-\w+)*/g) ?? []).flatMap((word) => [...new Set([word, ...word.split(/[-_]/)])]),
+  },
+  searchOptions: {
+    tokenize: (text) => text.match(/\w+(?:-\w+)*/g) ?? [],
+    combineWith: 'AND',
+    fuzzy: (word) => (/[-_]/.test(word) ? 0 : 0.2),
+    // The page that explains comes before those that list.
+    boostDocument: (id) => (/json|errors|reference|internals|proofs|CHANGELOG|ARCHITECTURE/.test(id) ? 0.4 : 1),
+  },
+};
+
 export default {
   title: 'Idunn',
   description: 'A deployment authority for services that keep state',
@@ -42,6 +59,10 @@ export default {
   srcExclude: ['*/**/node_modules/**', '{.*,bench,examples,packages,proofs,scripts,site,tests}/**'],
   outDir: 'dist',
   rewrites: placeOf,
+  buildEnd({ outDir }) {
+    const words = ['--conditions=source', join(ROOT, 'scripts/openapi.ts')];
+    writeFileSync(join(outDir, 'openapi.json'), execFileSync(process.execPath, words, { maxBuffer: 2 ** 26 }));
+  },
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   // Pages are plain Markdown, as a forge reads them: <NAME> and {port} are text.
   markdown: {
@@ -61,7 +82,7 @@ export default {
     build: { chunkSizeWarningLimit: 2_000 },
   },
   themeConfig: {
-    search: { provider: 'local', options: { detailedView: true } },
+    search: { provider: 'local', options: { detailedView: true, miniSearch } },
     nav: [
       { text: 'Contents', link: '/docs/' },
       { text: 'Terms', link: '/docs/#terms' },

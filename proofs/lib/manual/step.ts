@@ -33,7 +33,7 @@ export type Chapter = readonly Step[];
 
 /** The blocks of its page that a step means. The house test sees to it that there is one. */
 export const blocksFor = ({ page, begins }: Pick<Step, 'page' | 'begins'>): readonly Fence[] =>
-  fencesOf(page).filter((fence) => commandsOf(fence)[0]?.text.startsWith(begins) === true);
+  fencesOf(page).filter((fence) => commandsOf(fence)[0]?.text.startsWith(begins));
 
 export const isExcepted = (step: Pick<Step, 'except'>, text: string): boolean =>
   Object.keys(step.except ?? {}).some((beginning) => text.startsWith(beginning));
