@@ -45,7 +45,8 @@ export async function apiSections(): Promise<readonly string[]> {
     const rows = [...rowsOf({ type: 'object', properties, required }, 'query'), ...body];
     const answers = Object.entries(responses[200].content).map(([type, { schema = {} }]) => {
       const tag = keysOf(resolved(schema)).find(({ path }) => path === 'schema')?.type;
-      return `Answers ${code(type)}: ${code(nameOf(schema))}${tag?.startsWith('`') ? `, with the \`schema\` ${tag}` : ''}.`;
+      const tagged = tag?.startsWith('`') ? `, with the \`schema\` ${tag}` : '';
+      return `Answers ${code(type)}: ${code(nameOf(schema))}${tagged}.`;
     });
     return [
       `### ${route}`,

@@ -59,7 +59,8 @@ export const operation: Chapter = [
     page: 'docs/sources.md',
     begins: 'idunn authorize',
     before: `key=$(idunn key show ~/.config/idunn/authorizer | grep -oE '[A-Za-z0-9+/]{43}=' | head -1)
-      under ghostlight source "authorizers = [\\"$key\\"]"; under ghostlight source 'selection = "signed-authorization"'`,
+      under ghostlight source "authorizers = [\\"$key\\"]"
+      under ghostlight source 'selection = "signed-authorization"'`,
     fill: { '4b825dc6…': '$(git -C /srv/src/ghostlight rev-parse HEAD)' },
     shows: /admitted: ghostlight/,
   },
@@ -120,11 +121,13 @@ export const shop: Chapter = [
 ];
 
 const POSTGRES = `git init --quiet --initial-branch=main /srv/src/db; cd /srv/src/db; mkdir -p db deployment/idunn
-  page_block dependencies.md initdb | sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1)," > db/start.sh
+  installed() { sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1),"; }
+  page_block dependencies.md initdb | installed > db/start.sh
   page_block dependencies.md listen_addresses > db/postgresql.conf
-  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'; page_block dependencies.md 'recipe of db'; } > $recipe; commit
+  { printf 'schema = "idunn.recipe/v1"\\ntarget = "db"\\n'; page_block dependencies.md 'recipe of db'; } > $recipe
+  commit
   { printf 'schema = "idunn.binding/v1"\\ntarget = "db"\\n'
-    page_block dependencies.md 'binding of db' | sed "s,postgresql/15,postgresql/$(ls /usr/lib/postgresql | tail -1),"
+    page_block dependencies.md 'binding of db' | installed
     printf '[source]\\norigin = "%s"\\nref = "refs/heads/main"\\nminimum_revision = "%s"\\nrecipe = "%s"\\n' \\
       $PWD $(git rev-parse HEAD) $recipe; } > $bindings/db.toml
   useradd --system db; mkdir /srv/db

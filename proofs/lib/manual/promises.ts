@@ -15,7 +15,8 @@ export const promises: Chapter = [
   {
     page,
     begins: 'idunn restart',
-    after: `journalctl --unit idunn-main | grep status=9/KILL; test "$(idunn history notes | grep --count ' restart ')" = 2`,
+    after: `journalctl --unit idunn-main | grep status=9/KILL
+      test "$(idunn history notes | grep --count ' restart ')" = 2`,
   },
   {
     page,

@@ -20,7 +20,8 @@ export const region: Chapter = [
     page: GUIDE,
     begins: 'idunn up album',
     before: `described album 8100; idunn up album; curl -fsS -d first http://127.0.0.1:8100
-      sed -i 's/host = "127.0.0.1"/host = "0.0.0.0"/' $bindings/album.toml; printf '\\n[region]\\n' >> $bindings/album.toml`,
+      sed -i 's/host = "127.0.0.1"/host = "0.0.0.0"/' $bindings/album.toml
+      printf '\\n[region]\\n' >> $bindings/album.toml`,
     shows: /region main +2 machines[^]*album +web1/,
     after: 'eventually "status_has \'warm copy on web2\'"',
   },

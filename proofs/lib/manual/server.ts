@@ -23,7 +23,8 @@ export const server: Chapter = [
     before: `idunn remove my-service --confirm my-service --no-backup; rm $bindings/my-service.toml
       described notes 8100; mkdir scripts
       echo 'import os, sqlite3
-sqlite3.connect(os.environ["DATABASE_PATH"], isolation_level=None).execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/mend.py
+database = sqlite3.connect(os.environ["DATABASE_PATH"], isolation_level=None)
+database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/mend.py
       commit; idunn up notes`,
     shows: /\["buy apples"\]/,
   },
