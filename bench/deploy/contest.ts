@@ -1,0 +1,63 @@
+// Runs in the benchmark's namespaces, and prints what it measured as one line of JSON.
+import { withScope } from '../../proofs/lib/stage.ts';
+import { makeFleet } from '../../tests/e2e/lib/fleet.ts';
+import { run } from '../router/programs.ts';
+import type { Contestant } from './contestant.ts';
+import { idunnEntries } from './idunn.ts';
+import { managerEntries, managerVersions } from './managers.ts';
+import type { Measured, Samples } from './outcome.ts';
+import { pairEntries, pairVersions } from './pairs.ts';
+import { killedMs, underLoad, upMs } from './trials.ts';
+
+/** Beyond the least, a round begins only if it should end within `untilMs` of the start. A second kill is slow. */
+const FULL = { leastRounds: 10, mostRounds: 100, untilMs: 390_000, secondKills: 2 };
+const QUICK = { leastRounds: 2, mostRounds: 2, untilMs: 0, secondKills: 1 };
+const form = process.argv.includes('--quick') ? QUICK : FULL;
+
+async function playRound(one: Contestant, samples: Samples, round: number): Promise<void> {
+  samples.upMs.push(await upMs(one, 2 * round + 2));
+  samples.deployments.push(await underLoad(one, 2 * round + 3));
+  if (samples.noRestart !== undefined) return;
+  samples.killedMs.push(await killedMs(one));
+  if (round < form.secondKills) samples.killedAgainMs.push(await killedMs(one));
+}
+
+/** Names the contestant in whatever `act` throws. */
+const asTurnOf = <T>({ name }: Samples, act: () => Promise<T>): Promise<T> =>
+  act().catch((cause: unknown) => Promise.reject(new Error(`${name} failed`, { cause })));
+
+// The input ends when the caller does, however it ended.
+process.stdin.resume().once('end', () => process.kill(process.pid, 'SIGTERM'));
+await run(['ip', 'link', 'set', 'lo', 'up']);
+const measured = await withScope<Measured>(async (scope) => {
+  const fleet = await makeFleet(scope);
+  await fleet.daemon();
+  const entries = [...idunnEntries(fleet), ...pairEntries(fleet.work), ...managerEntries(scope, fleet.work)];
+  const entered: { one: Contestant; samples: Samples }[] = [];
+  const all: Samples[] = [];
+  for (const { enter, ...entry } of entries) {
+    const samples: Samples = { ...entry, deployments: [], upMs: [], killedMs: [], killedAgainMs: [] };
+    all.push(samples);
+    if (entry.missing !== false) continue;
+    await asTurnOf(samples, async () => {
+      console.error(`setting up ${entry.name}`);
+      const one = await enter();
+      await one.settled?.();
+      // Not counted: a first update reads programs from the disk.
+      await upMs(one, 1);
+      entered.push({ one, samples });
+    });
+  }
+  for (let round = 0, tookMs = 0; round < form.mostRounds; round += 1) {
+    const begunMs = performance.now();
+    if (round >= form.leastRounds && begunMs + tookMs > form.untilMs) break;
+    const first = round % entered.length;
+    for (const { one, samples } of [...entered.slice(first), ...entered.slice(0, first)]) {
+      await asTurnOf(samples, () => playRound(one, samples, round));
+    }
+    tookMs = performance.now() - begunMs;
+    console.error(`round ${round + 1} took ${Math.round(tookMs / 1_000)} s`);
+  }
+  return { versions: { ...pairVersions(), ...managerVersions() }, all };
+});
+process.stdout.write(`${JSON.stringify(measured)}\n`, () => process.exit(0));

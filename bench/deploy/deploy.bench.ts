@@ -1,0 +1,48 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { withScope } from '../../proofs/lib/stage.ts';
+import { installNomad } from '../../scripts/lib/preparation.mjs';
+import type { Benchmark, Run } from '../lib/benchmark.ts';
+import { isInstalled } from '../router/programs.ts';
+import { type Measured, outcomeOf } from './outcome.ts';
+
+/** kamal-proxy listens on every address, hence the network. Every process ends with the first one. */
+const NAMESPACES = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
+/** As the first process, the shell reaps what is orphaned. */
+const REAPER = ['bash', '-c', '"$@"; exit $?', 'bash'];
+const END_MS = 30_000;
+
+function contest({ quick, note }: Run): Promise<Measured> {
+  return withScope(async (scope) => {
+    const program = [process.execPath, '--conditions=source', join(import.meta.dirname, 'contest.ts')];
+    // Detached, so that Ctrl-C reaches only us, and the contest ends its parts in order.
+    const child = spawn('unshare', [...NAMESPACES, ...REAPER, ...program, ...(quick ? ['--quick'] : [])], {
+      detached: true,
+    });
+    const closed = once(child, 'close');
+    scope.after(async () => {
+      child.stdin.destroy();
+      const late = setTimeout(() => child.kill('SIGKILL'), END_MS);
+      await closed;
+      clearTimeout(late);
+    });
+    createInterface(child.stderr).on('line', note);
+    const [said] = await Promise.all([text(child.stdout), closed]);
+    if (child.exitCode !== 0) throw new Error('The contest failed; its last lines say why.');
+    return JSON.parse(said) as Measured;
+  });
+}
+
+export const benchmark: Benchmark = {
+  about: 'Deployments under load, kills and `up`, beside kamal-proxy, nginx, systemd and Nomad',
+  prepare() {
+    if (process.getuid?.() !== 0) return 'it makes namespaces: run it as root';
+    if (!isInstalled('ip')) return 'ip is missing: apt-get install iproute2';
+    installNomad();
+    return undefined;
+  },
+  run: async (run) => outcomeOf(await contest(run)),
+};
