@@ -11,7 +11,7 @@ import { killedMs, underLoad, upMs } from './trials.ts';
 
 /** Beyond the least, a round begins only if it should end within `untilMs` of the start. A second kill is slow. */
 const FULL = { leastRounds: 10, mostRounds: 100, untilMs: 390_000, secondKills: 2 };
-const QUICK = { leastRounds: 2, mostRounds: 2, untilMs: 0, secondKills: 1 };
+const QUICK = { leastRounds: 1, mostRounds: 1, untilMs: 0, secondKills: 1 };
 const form = process.argv.includes('--quick') ? QUICK : FULL;
 
 async function playRound(one: Contestant, samples: Samples, round: number): Promise<void> {
@@ -30,7 +30,8 @@ const asTurnOf = <T>({ name }: Samples, act: () => Promise<T>): Promise<T> =>
 process.stdin.resume().once('end', () => process.kill(process.pid, 'SIGTERM'));
 await run(['ip', 'link', 'set', 'lo', 'up']);
 const measured = await withScope<Measured>(async (scope) => {
-  const fleet = await makeFleet(scope);
+  // Without the daemon's log, which would bury the cause of a rival's failure.
+  const fleet = await makeFleet({ ...scope, passed: true });
   await fleet.daemon();
   const entries = [...idunnEntries(fleet), ...pairEntries(fleet.work), ...managerEntries(scope, fleet.work)];
   const entered: { one: Contestant; samples: Samples }[] = [];
@@ -44,7 +45,7 @@ const measured = await withScope<Measured>(async (scope) => {
       const one = await enter();
       await one.settled?.();
       // Not counted: a first update reads programs from the disk.
-      await upMs(one, 1);
+      if (form === FULL) await upMs(one, 1);
       entered.push({ one, samples });
     });
   }

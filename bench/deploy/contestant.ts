@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { send } from '../../proofs/lib/load.ts';
+import { ask } from '../../tests/e2e/lib/world.ts';
 
 /** One way to run and deploy the application. It serves version 0 when it is handed over. */
 export interface Contestant {
@@ -57,9 +57,11 @@ export async function soon(what: string, holds: () => boolean | Promise<boolean>
   }
 }
 
-/** Who answers on a port; `null` when nobody does. */
+export const urlOf = (port: number): string => `http://127.0.0.1:${port}`;
+
+/** Who answers, if anybody. It keeps no connection, which would delay the end of the process. */
 export async function serving(port: number): Promise<{ version: number; pid: number } | null> {
-  const answer = await send({ port, method: 'GET', path: '/version' }).catch(() => null);
+  const answer = await ask(urlOf(port), '/version').catch(() => null);
   return answer?.status === 200 ? (JSON.parse(answer.body) as { version: number; pid: number }) : null;
 }
 

@@ -23,13 +23,15 @@ function contest({ quick, note }: Run): Promise<Measured> {
       detached: true,
     });
     const closed = once(child, 'close');
+    const lines = createInterface(child.stderr).on('line', note);
     scope.after(async () => {
+      // What an interrupt breaks is no news.
+      lines.off('line', note);
       child.stdin.destroy();
       const late = setTimeout(() => child.kill('SIGKILL'), END_MS);
       await closed;
       clearTimeout(late);
     });
-    createInterface(child.stderr).on('line', note);
     const [said] = await Promise.all([text(child.stdout), closed]);
     if (child.exitCode !== 0) throw new Error('The contest failed; its last lines say why.');
     return JSON.parse(said) as Measured;

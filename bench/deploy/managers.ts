@@ -40,7 +40,7 @@ interface Machine {
 
 async function boot(scope: Scope, work: string): Promise<Machine> {
   const server = await bootServer(scope, { idunn: false, shared: [work, process.execPath], volumes: NOMAD_VOLUMES });
-  const [program, ...words] = server.words(['sh']);
+  const [program, ...words] = server.words(['sh'], { environment: { NOMAD_CLI_SHOW_HINTS: 'false' } });
   const shell = spawn(program, words, { stdio: ['pipe', 'pipe', 'inherit'] });
   const codes = createInterface(shell.stdout)[Symbol.asyncIterator]();
   shell.stdin.on('error', () => undefined);

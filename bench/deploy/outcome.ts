@@ -36,7 +36,9 @@ function conditionOf(one: Samples): string {
     `**${name}**: ${configuration}`,
     `${count('requests')} requests, ${count('acked')} acknowledged writes.`,
     ...(count('failed') === '0' ? [] : [`${count('cut')} of the ${count('failed')} failures were cut connections.`]),
-    ...(count('lateWrites') === '0' ? [] : [`Old processes wrote ${count('lateWrites')} rows after the new had begun.`]),
+    ...(count('lateWrites') === '0'
+      ? []
+      : [`Old processes wrote ${count('lateWrites')} rows after the new had begun.`]),
     ...(noRestart === undefined ? [] : [`Not killed: ${noRestart}.`]),
   ].join(' ');
 }

@@ -15,10 +15,11 @@ async function pair(
 ): Promise<Contestant> {
   const database = join(home, 'events.db');
   let current: ChildProcess | null = null;
+  let turn = 0;
   const prepare: Contestant['prepare'] = (version) => {
     const program = join(install(home, version), 'plain.js');
     return Promise.resolve(async () => {
-      const [old, to] = [current, port + 1 + (version % 2)];
+      const [old, to] = [current, port + 1 + (turn++ % 2)];
       current = start([process.execPath, program], { PORT: String(to), DATABASE_PATH: database });
       await switchTo(to, version);
       if (old?.kill('SIGTERM')) await once(old, 'exit');

@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as pause } from 'node:timers/promises';
 import { firstWrite } from '../../proofs/lib/deaths.ts';
-import { Load, send } from '../../proofs/lib/load.ts';
-import { type Contestant, serving, soon, whenServing } from './contestant.ts';
+import { Load } from '../../proofs/lib/load.ts';
+import { ask } from '../../tests/e2e/lib/world.ts';
+import { type Contestant, serving, soon, urlOf, whenServing } from './contestant.ts';
 import { judge, LEAST_WRITES, type Verdict, type Write } from './judge.ts';
 
 export const CLIENTS = 32;
@@ -61,7 +62,7 @@ export async function underLoad(one: Contestant, version: number): Promise<Deplo
   const { requests, acked, failures, strays } = await load.stop();
   const verdict = judge(writesIn(one.database), acked, { version, begunMs });
   // Every deployment meets an equally small database.
-  await send({ port, method: 'POST', path: '/events', body: JSON.stringify({ id: 'cleared', clear: true }) });
+  await ask(urlOf(port), '/events', { id: 'cleared', clear: true });
   await rest(one);
   return {
     ...verdict,
@@ -91,7 +92,7 @@ export async function killedMs(one: Contestant): Promise<number> {
   const pid = await pidOf(one);
   const begunMs = nowMs();
   process.kill(pid, 'SIGKILL');
-  await firstWrite(`http://127.0.0.1:${one.port}`, 'probe');
+  await firstWrite(urlOf(one.port), 'probe');
   const tookMs = nowMs() - begunMs;
   if ((await pidOf(one)) === pid) throw new Error('the process that was killed still answers');
   await rest(one);
