@@ -23,13 +23,13 @@ export interface Entry {
   readonly missing: string | false;
   /** Why it is not killed: it brings no process back. */
   readonly noRestart?: string;
-  enter(): Promise<Contestant>;
+  readonly enter: () => Promise<Contestant>;
 }
 
 export const ASK_AGAIN_MS = 2;
 const GIVE_UP_MS = 60_000;
-/** For the application where clients connect to it directly. */
-export const IDLE_GRACE_MS = 20;
+/** Where clients connect directly. Under load each connection ends with its next answer, long before this. */
+export const IDLE_GRACE_MS = 1_000;
 
 export function filesOf(version: number): Record<string, string> {
   const about = { type: 'module', build: version, imports: { '#workload': './workload/index.js' } };

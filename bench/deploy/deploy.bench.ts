@@ -1,10 +1,9 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { withScope } from '../../proofs/lib/stage.ts';
-import { installNomad } from '../../scripts/lib/preparation.mjs';
 import type { Benchmark, Run } from '../lib/benchmark.ts';
 import { isInstalled } from '../router/programs.ts';
 import { type Measured, outcomeOf } from './outcome.ts';
@@ -43,7 +42,9 @@ export const benchmark: Benchmark = {
   prepare() {
     if (process.getuid?.() !== 0) return 'it makes namespaces: run it as root';
     if (!isInstalled('ip')) return 'ip is missing: apt-get install iproute2';
-    installNomad();
+    // In a process of its own: its words must stay out of `--json`, and its failure only leaves Nomad out.
+    const install = "(await import('../../scripts/lib/preparation.mjs')).installNomad()";
+    spawnSync(process.execPath, ['--eval', install], { cwd: import.meta.dirname, stdio: ['ignore', 2, 2] });
     return undefined;
   },
   run: async (run) => outcomeOf(await contest(run)),

@@ -48,6 +48,6 @@ export function outcomeOf({ versions, all }: Measured): Outcome {
   const figures = FIGURES.flatMap(([name, unit, samplesOf]): readonly Figure[] =>
     ran.map((one) => ({ name, of: one.name, unit, samples: samplesOf(one) })),
   ).filter(({ samples }) => samples.length > 0);
-  const load = `${ran[0]?.deployments.length} deployments of each contestant under ${CLIENTS} clients; counts are totals.`;
+  const load = `Deployments of each under ${CLIENTS} clients: ${ran[0]?.deployments.length}. Counts are their totals.`;
   return { figures, versions, conditions: [load, ...all.map(conditionOf)] };
 }

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,13 +14,12 @@ async function pair(
   switchTo: (to: number, version: number) => Promise<unknown>,
 ): Promise<Contestant> {
   const database = join(home, 'events.db');
-  let current: ChildProcess | null = null;
-  let turn = 0;
+  const started: ReturnType<typeof start>[] = [];
   const prepare: Contestant['prepare'] = (version) => {
     const program = join(install(home, version), 'plain.js');
     return Promise.resolve(async () => {
-      const [old, to] = [current, port + 1 + (turn++ % 2)];
-      current = start([process.execPath, program], { PORT: String(to), DATABASE_PATH: database });
+      const [old, to] = [started.at(-1), port + 1 + (started.length % 2)];
+      started.push(start([process.execPath, program], { PORT: String(to), DATABASE_PATH: database }));
       await switchTo(to, version);
       if (old?.kill('SIGTERM')) await once(old, 'exit');
     });

@@ -77,7 +77,7 @@ function writesIn(file: string): readonly Write[] {
   using database = new DatabaseSync(file, { readOnly: true, timeout: 5_000 });
   // The probes after a kill repeat their id, and are no part of the load.
   const rows = database.prepare("SELECT id, version, atMs FROM events WHERE id LIKE 'v%' ORDER BY seq").all();
-  return rows as unknown as Write[];
+  return rows.map(({ id, version, atMs }) => ({ id: String(id), version: Number(version), atMs: Number(atMs) }));
 }
 
 /** Without load: from the command to the first answer of the new version. */

@@ -27,7 +27,7 @@ function comparisons(figures: readonly Summary[]): string {
       at === 0 ? titleOf(group) : '',
       of,
       shown(median),
-      samples === 1 ? '' : shown(p99),
+      samples === 1 ? '' : `${samples < 100 ? 'max ' : ''}${shown(p99)}`,
       shown(samples),
       ratio === null ? '' : shown(ratio),
     ]),
