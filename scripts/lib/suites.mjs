@@ -114,6 +114,7 @@ export const SUITES = [
       ...ONE_PROCESS.map((folder) => ({ folder, job: 'one-process' })),
       { folder: 'examples', job: 'directory' },
       { folder: 'proofs', job: 'directory' },
+      { folder: 'bench', job: 'directory' },
     ],
   },
 ];
