@@ -11,7 +11,7 @@ const APPEND = 'INSERT INTO events (id, version, atMs) VALUES (?, ?, ?)';
 /** Where no proxy drains the process, a client gets this long to send on its kept connection and be told to leave. */
 const IDLE_GRACE_MS = Number(process.env.IDLE_GRACE_MS ?? 0);
 
-/** `write(body)` runs the body in one durable transaction. `isNotWriter(error)`: the write was refused before effect. */
+/** `write(body)` is one durable transaction. `isNotWriter(error)`: the write was refused before any effect. */
 export function createApplication(write, isNotWriter) {
   let queue = [];
   let stopping = false;

@@ -70,8 +70,8 @@ export function importFaults(repository: Repository): readonly Fault[] {
 
 function wrongImport(repository: Repository, file: SourceFile, { specifier, how }: Import): string | null {
   if (specifier.startsWith('.')) return wrongRelative(repository, file, specifier);
-  // The import map of a program that runs in a repository of its own: an example, or what a proof deploys.
-  if (specifier.startsWith('#') && /^examples\/|^proofs\/lib\/[^/]+\/app\//.test(file.path)) return null;
+  // The import map of a program that runs in a repository of its own: an example, or what a proof or benchmark deploys.
+  if (specifier.startsWith('#') && /^examples\/|^(?:proofs\/lib|bench)\/[^/]+\/app\//.test(file.path)) return null;
   const name = packageOf(specifier);
   if (name === null) return null;
   if (name.startsWith(SCOPE)) return wrongRoom(repository, file, specifier, name, how);
