@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs';
 import { backup, DatabaseSync } from 'node:sqlite';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { canonicalJson } from '../../canonical.ts';
 import { conflictOf, type EncodedBatch, raised } from '../batch.ts';
-import { chained, EMPTY_HISTORY } from '../history.ts';
+import { chained, EMPTY_HISTORY, following, readEntry } from '../history.ts';
 import type { CommitResult, RecordKey, Space } from '../port.ts';
 import { StoreFault } from '../port.ts';
 import { isFull, writeFault } from './faults.ts';
 import { createPrivateFile, publishFile, removeFile } from './files.ts';
-import { openDatabase, readHead, type StoreHead, verifyChain, writeHead } from './schema.ts';
+import { openDatabase, readHead, requireEnd, type StoreHead, writeHead } from './schema.ts';
 
 /** A record as it is stored. */
 export interface RecordRow {
@@ -41,7 +42,8 @@ export interface Database {
   list(query: ListQuery): readonly RecordRow[];
   history(query: HistoryQuery): readonly { readonly sequence: number; readonly text: string }[];
   stateVersion(): number;
-  verifyHistory(): number;
+  /** Reads the chain page by page; other operations go on between the pages. */
+  verifyHistory(): Promise<number>;
   /** Copies the store as it is into a new file, checked and durable. */
   backup(file: string): Promise<void>;
   close(): void;
@@ -49,6 +51,9 @@ export interface Database {
 
 /** More pages than any database has: they are copied in one step. */
 const ALL_PAGES = 2 ** 31 - 1;
+
+/** Entries that are verified before a waiting commit gets its turn: a few milliseconds of work. */
+const VERIFIED_AT_ONCE = 100;
 
 export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boolean; maxBytes: number }): Database {
   createPrivateFile(file);
@@ -147,7 +152,14 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
         .all(...(subject === null ? [] : [subject]), after ?? (newestFirst ? Number.MAX_SAFE_INTEGER : 0), limit)
         .map((row) => ({ sequence: Number(row['sequence']), text: String(row['entry']) })),
     stateVersion: () => head.versions.catalogue,
-    verifyHistory: () => verifyChain(open, EMPTY_HISTORY).sequence,
+    async verifyHistory() {
+      for (let verified = EMPTY_HISTORY; ; await nextTurn()) {
+        const rows = statements.history.oldest.ofAll.all(verified.sequence, VERIFIED_AT_ONCE);
+        for (const row of rows)
+          verified = following(verified, readEntry(String(row['entry']), Number(row['sequence'])));
+        if (rows.length < VERIFIED_AT_ONCE) return requireEnd(open, verified).sequence;
+      }
+    },
     async backup(to) {
       if (existsSync(to)) throw new StoreFault('store-write-failed', `There is a file ${to} already.`);
       const draft = `${to}.draft`;

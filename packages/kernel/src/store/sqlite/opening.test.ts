@@ -142,3 +142,14 @@ test('F28: a record that cannot be decoded is a fault where it is read, and stay
     await assert.rejects(store.list('journal', 'transaction'), faultWith('store-unreadable'));
     await store.close();
   }));
+
+test('a commit does not wait for the end of a long chain that is being verified', () =>
+  inDirectory(async (directory) => {
+    const store = await openStore(directory);
+    const entry = { kind: 'note', subject: 'shop', actor: 'ada', tenant: 'local', atMs: 0, body: null };
+    await store.commit({ mutations: [], history: Array.from({ length: 1_000 }, () => entry) });
+    const verified = store.verifyHistory();
+    await store.commit({ mutations: [], history: [entry] });
+    assert.equal(await verified, 1_001);
+    await store.close();
+  }));

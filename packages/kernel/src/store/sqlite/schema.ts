@@ -152,11 +152,16 @@ function requireChainHead(database: DatabaseSync): void {
 }
 
 /** Reads the whole chain from its first entry. Throws `StoreFault` at the first break. */
-export function verifyChain(database: DatabaseSync, from: HistoryHead): HistoryHead {
+function verifyChain(database: DatabaseSync, from: HistoryHead): HistoryHead {
   let head = from;
   for (const row of database.prepare('SELECT sequence, entry FROM history ORDER BY sequence').iterate()) {
     head = following(head, readEntry(String(row['entry']), Number(row['sequence'])));
   }
+  return requireEnd(database, head);
+}
+
+/** Throws `StoreFault` unless the history is said to end at `head`. */
+export function requireEnd(database: DatabaseSync, head: HistoryHead): HistoryHead {
   const stated = readHead(database).history;
   if (head.sequence !== stated.sequence || head.digest !== stated.digest) {
     throw new StoreFault('store-unreadable', 'The history does not end where the record store says.');

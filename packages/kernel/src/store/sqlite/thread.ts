@@ -41,7 +41,12 @@ function carryOut(turn: readonly ThreadRequest[], lock: StoreLock, store: Databa
     const group = commitsFrom(turn, next);
     answers.push(...commitTogether(group, store));
     const single = group.length === 0 ? turn[next] : undefined;
-    if (single?.name === 'backup') backUp(single, store);
+    if (single?.name === 'backup')
+      answerLate(
+        single.id,
+        store.backup(single.file).then(() => null),
+      );
+    else if (single?.name === 'verifyHistory') answerLate(single.id, store.verifyHistory());
     else if (single !== undefined && single.name !== 'commit') answers.push(answered(single, lock, store));
     next += Math.max(1, group.length);
   }
@@ -68,14 +73,14 @@ function commitTogether(group: readonly Commit[], store: Database): readonly Thr
 }
 
 /** Takes as long as it takes; turns go on meanwhile. */
-function backUp({ id, file }: Extract<ThreadRequest, { name: 'backup' }>, store: Database): void {
-  void store.backup(file).then(
-    () => say({ kind: 'late', answer: { id, ok: true, value: null } }),
+function answerLate(id: number, work: Promise<number | null>): void {
+  void work.then(
+    (value) => say({ kind: 'late', answer: { id, ok: true, value } }),
     (error: unknown) => say({ kind: 'late', answer: failed(id, error) }),
   );
 }
 
-type Immediate = Exclude<ThreadRequest, { name: 'commit' | 'backup' }>;
+type Immediate = Exclude<ThreadRequest, { name: 'commit' | 'backup' | 'verifyHistory' }>;
 
 function answered(request: Immediate, lock: StoreLock, store: Database): ThreadAnswer {
   try {
@@ -95,8 +100,6 @@ function valueOf(request: Immediate, lock: StoreLock, store: Database): Operatio
       return store.history(request.query);
     case 'stateVersion':
       return store.stateVersion();
-    case 'verifyHistory':
-      return store.verifyHistory();
     case 'close':
       store.close();
       lock.release();
