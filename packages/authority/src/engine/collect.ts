@@ -42,9 +42,13 @@ function releasesIn(value: unknown): readonly Digest[] {
   );
 }
 
+/** A collection reads every target. So it waits for one more conclusion with each so many targets of the fleet. */
+const TARGETS_FOR_A_CONCLUSION = 100;
+
 /** Builds and collections take turns: what is being sealed has no record yet that could keep it. */
 export class BuildGate {
   #builds = 0;
+  #conclusions = Number.POSITIVE_INFINITY;
   #collecting: Promise<void> | null = null;
 
   async build<T>(work: () => Promise<T>): Promise<T> {
@@ -57,12 +61,20 @@ export class BuildGate {
     }
   }
 
-  /** Collects unless a build is on its way; the next conclusion tries again, also after a fault. */
-  collectWhenIdle(mayCollect: () => boolean, collect: () => Promise<void>, onFault: (fault: unknown) => void): void {
+  /** Collects if that is due and no build is on its way; the next conclusion tries again, also after a fault. */
+  collectWhenIdle(
+    targets: number,
+    mayCollect: () => boolean,
+    collect: () => Promise<void>,
+    onFault: (fault: unknown) => void,
+  ): void {
+    this.#conclusions += 1;
+    if (this.#conclusions < targets / TARGETS_FOR_A_CONCLUSION) return;
     if (this.#collecting !== null || this.#builds > 0 || !mayCollect()) return;
     this.#collecting = (async () => {
       try {
         await collect();
+        this.#conclusions = 0;
       } catch (fault) {
         onFault(fault);
       } finally {

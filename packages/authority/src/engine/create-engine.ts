@@ -120,6 +120,7 @@ export function createEngine(
       if (target === options.observerTarget) for (const actor of actors.values()) actor.wake();
       if (stopped) return;
       gate.collectWhenIdle(
+        actors.size,
         () => ![...actors.values()].some(builds),
         async () => {
           const keep = await releasesToKeep(core);
