@@ -1,5 +1,5 @@
 /** Most connections on the presence socket; beyond it the oldest that never proved itself makes room. */
-export const MAX_PRESENCE_CONNECTIONS = 4_096;
+export const MAX_PRESENCE_CONNECTIONS = 8_192;
 /** What each user but the observer's own may take of the presence socket. A program needs one connection. */
 export const USER_SHARE = {
   connections: 16,
