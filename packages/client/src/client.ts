@@ -69,7 +69,8 @@ export interface Client {
   readonly socket: string;
   version(): Promise<Answer<Version>>;
   fleet(): Promise<Answer<FleetAnswer>>;
-  status(): Promise<Answer<Status>>;
+  /** With a `target`, `targets` holds only that one; an older daemon answers with all. */
+  status(target?: string): Promise<Answer<Status>>;
   plan(target: string, ref: string | null, artifacts?: readonly ArtifactRequest[]): Promise<Answer<PlanAnswer>>;
   /** Sends a prebuilt artifact for an `up`. `bytes` is its size, or 0 if that is not known. */
   uploadArtifact(target: string, content: AsyncIterable<Uint8Array>, bytes: number): Promise<Answer<ArtifactUploaded>>;
@@ -167,7 +168,7 @@ export function createClient(socket: DaemonAddress): Client {
     socket: nameOfAddress(socket),
     version: () => get('/v1/version'),
     fleet: () => get('/v1/fleet'),
-    status: () => get('/v1/status'),
+    status: (target) => get(`/v1/status${query({ target })}`),
     plan: (target, ref, artifacts) => post('/v1/plan', { target, ref, artifacts }),
     uploadArtifact: (target, content, bytes) =>
       upload(socket, `/v1/targets/${encodeURIComponent(target)}/artifacts${query({ bytes })}`, content),

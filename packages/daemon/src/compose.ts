@@ -274,7 +274,7 @@ async function engineOver(
       fleet: fleet.last.fleet.id,
       machine: machine.name,
       observerTarget: OBSERVER_TARGET,
-      targets: () => [...new Set([OBSERVER_TARGET, ...fleet.last.targets])],
+      targets: () => [OBSERVER_TARGET].concat(fleet.last.targets.filter((target) => target !== OBSERVER_TARGET)),
       notifies: fleet.last.fleet.notify.length > 0,
       queueDepth: () => fleet.last.fleet.daemon.queueDepth,
       onFault: (fault, target) => ground.log.error({ err: fault, target }, 'the engine hit an internal error'),

@@ -75,7 +75,7 @@ export async function openGround(
   machine: DaemonHost,
   logTo: (logs: string) => Logger,
 ): Promise<Outcome<Ground>> {
-  const fleet = await openFleet(directory, machine.account);
+  const fleet = await openFleet(directory, machine.account, machine.clock);
   if (!fleet.ok) return fleet;
   const { directories } = fleet.value.last.fleet;
   const socket = checkSocketPath(join(directories.runtime, OPERATOR_SOCKET));

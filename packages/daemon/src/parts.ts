@@ -111,8 +111,8 @@ export function apiParts(
         ...(await helpers()),
       };
     },
-    async fleet() {
-      const reading = await admitBindings(ground);
+    async fleet(about) {
+      const reading = await admitBindings(ground, undefined, about);
       if (!reading.ok) return reading;
       const { fleet: now, faults, targets } = reading.value;
       const answer: FleetAnswer = {
@@ -170,7 +170,7 @@ export function apiParts(
     graph: createGraph(ground, drivers.release),
     graphViews: graphViews(ground, drivers.release, engine),
     pushes: pushParts(ground, drivers.source),
-    attended: () => attendedByTarget(drivers.attendant, machine.clock),
+    attended: (only) => attendedByTarget(drivers.attendant, machine.clock, only),
     certificates,
     doctor: async () => [
       ...(await doctorChecks(ground, drivers)),

@@ -28,7 +28,7 @@ async function narrowed(
   { client, located }: Context,
   target: string | undefined,
 ): ReturnType<Context['client']['status']> {
-  const answer = await client.status();
+  const answer = await client.status(target);
   if (!answer.ok) return answer;
   const { batches: open = [], ...rest } = answer.value;
   const batches = open.filter((batch) => target === undefined || batch.targets.some((one) => one.target === target));
@@ -41,13 +41,15 @@ async function narrowed(
     return { ok: true, value: { ...local, targets, region: { ...region, services } } };
   }
   if (targets.length > 0) return { ok: true, value: { ...local, targets } };
+  const whole = await client.status();
+  if (!whole.ok) return whole;
   return {
     ok: false,
     refusal: {
       code: 'target-unknown',
       reason: `the fleet ${found.fleet} has no target ${target}`,
       remedy: 'Run idunn status to see the targets.',
-      detail: { targets: found.targets.map((one) => one.target) },
+      detail: { targets: whole.value.targets.map((one) => one.target) },
     },
   };
 }

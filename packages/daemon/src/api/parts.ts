@@ -102,8 +102,8 @@ export interface ApiParts {
   /** By target, whom its admitted process runs as where that is not the daemon's own user. */
   runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
   version(): Promise<Version>;
-  /** The fleet as its files stand now. */
-  fleet(): Promise<Outcome<FleetAnswer>>;
+  /** The fleet as its files stand now. Asking `about` one target is cheaper, and the answer is as whole. */
+  fleet(about?: string): Promise<Outcome<FleetAnswer>>;
   plan(target: string, ref: string | null, signal: AbortSignal, choices?: BuildChoices): Promise<Outcome<AnyPlan>>;
   /** Keeps a prebuilt artifact, if the target's binding admits uploads. */
   keepUpload(
@@ -140,8 +140,8 @@ export interface ApiParts {
   readonly graph: GraphPort;
   readonly graphViews?: GraphViews;
   readonly ending: EndingParts;
-  /** What was read last of the programs that are attended, by target. */
-  attended(): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
+  /** What was read last of the programs that are attended, by target: of all, or `only` of some. */
+  attended(only?: readonly string[]): Promise<Readonly<Record<string, TargetStatus['attended']>>>;
   doctor(): Promise<readonly DoctorCheck[]>;
   keys(): Promise<Omit<Keys, 'schema'>>;
   createKey(target: string): Promise<Outcome<KeyAnswer>>;

@@ -29,6 +29,8 @@ export const historyQuery = z.object({
   ),
 });
 
+export const statusQuery = z.object({ target: z.exactOptional(z.string()) });
+
 export const incidentsQuery = z.object({ subject, all: flag });
 
 export const verifyQuery = z.object({ source: flag });

@@ -27,12 +27,12 @@ import { logsRoutes } from './logs-route.ts';
 import type { ApiParts } from './parts.ts';
 import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
-import { historyQuery, incidentsQuery, verifyQuery } from './queries.ts';
+import { historyQuery, incidentsQuery, statusQuery, verifyQuery } from './queries.ts';
 import { atHome, regionRoutes, whereElse } from './region-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { secretsRoutes } from './secrets-route.ts';
-import { readStatus } from './status.ts';
+import { readStatus, statusOfOne } from './status.ts';
 import { stopsRoute } from './stops-route.ts';
 import { historyOf, receiptAnswerOf, transactionAnswerOf } from './views.ts';
 
@@ -62,7 +62,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   });
 
   const knows = async (target: string): Promise<Outcome<'known'>> => {
-    const fleet = await parts.fleet();
+    const fleet = await parts.fleet(target);
     if (!fleet.ok || fleet.value.targets.includes(target)) return ok('known');
     if ((await parts.engine.target(target)) !== null) return ok('known');
     const elsewhere = whereElse(parts, target);
@@ -82,7 +82,13 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return send(reply, ok(openApiDocument()));
   });
   server.get('/v1/fleet', async (_request, reply) => send(reply, await parts.fleet()));
-  server.get('/v1/status', async (_request, reply) => send(reply, ok(await readStatus(parts))));
+  const readStatusOf = statusOfOne(parts);
+  server.get('/v1/status', async (request, reply) => {
+    const query = readQuery(statusQuery, request.query);
+    if (!query.ok) return send(reply, query);
+    const { target } = query.value;
+    return send(reply, ok(await (target === undefined ? readStatus(parts) : readStatusOf(target))));
+  });
   server.post('/v1/commands', async (request, reply) => {
     const body = readBody(commandRequest, request.body);
     if (!body.ok) return send(reply, body);

@@ -15,11 +15,30 @@ export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>>
   return { ...(await readFleetStatus(parts, bound, targets)), targets };
 }
 
+/** Reads the status with one target in it, or with none if there is no such target. The rest is the whole fleet's. */
+export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepReadonly<Status>> {
+  let events = 0;
+  let known: { readonly events: number; readonly separation: Status['separation'] } | null = null;
+  parts.engine.subscribe(() => void events++);
+  /** It takes a reading of every target, and changes only with an admission. */
+  const separation = async (): Promise<Status['separation']> => {
+    if (known?.events !== events) known = { events, separation: weakestOf(await readTargets(parts)) };
+    return known.separation;
+  };
+  return async (target) => {
+    const bound = await parts.fleet(target);
+    const targets = await readTargets(parts, [target]);
+    const fleet = await readFleetStatus(parts, bound, targets);
+    const isWeakest = targets.some(isService) && fleet.separation === 'same-user';
+    return { ...fleet, ...(isWeakest ? {} : { separation: await separation() }), targets };
+  };
+}
+
 /** Every target, or those of `only` that exist, by name. */
 export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
   const adoptions = parts.adoptions?.look();
   const views = await viewsOf(parts, only);
-  const attended = await parts.attended();
+  const attended = await parts.attended(only);
   const runsAs = await parts.runsAs(views);
   const needs = await parts.graphViews?.dependencies(only);
   return views
@@ -63,9 +82,11 @@ export async function readFleetStatus(
   };
 }
 
+const isService = (one: ReadTarget): boolean => one.admitted !== null && one.target !== OBSERVER_TARGET;
+
 /** Of a fleet in which nothing is admitted nobody can say more than the least. */
 function weakestOf(targets: readonly ReadTarget[]): Status['separation'] {
-  const admitted = targets.filter((one) => one.admitted !== null && one.target !== OBSERVER_TARGET);
+  const admitted = targets.filter(isService);
   const found = admitted.map(({ runsAs }) => runsAs?.separation ?? 'same-user');
   if (found.length === 0 || found.includes('same-user')) return 'same-user';
   return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';

@@ -8,8 +8,9 @@ type Shown = TargetStatus['attended'][number];
 export async function attendedByTarget(
   attendant: AttendantDriver,
   clock: Clock,
+  only?: readonly string[],
 ): Promise<Readonly<Record<string, Shown[]>>> {
-  const attended = await attendant.attended();
+  const attended = await attendant.attended(only);
   const targets: Record<string, Shown[]> = {};
   for (const { target, activation, state, inARow, reading } of attended.kind === 'seen' ? attended.value : []) {
     const shown = (targets[target] ??= []);

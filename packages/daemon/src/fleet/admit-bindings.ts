@@ -5,14 +5,15 @@ import type { FleetReading } from './fleet-source.ts';
 
 /**
  * Reads the fleet anew; a binding that is seen for the first time is admitted, which makes its target's service
- * signer.
+ * signer. A `target` is about to be planned; `about` is only asked for.
  */
 export async function admitBindings(
   { fleet, keyring, store }: Ground,
   target?: string,
+  about?: string,
 ): Promise<Outcome<FleetReading>> {
   const reading =
-    target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read()) : await fleet.readFor(target);
+    target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read(about)) : await fleet.readFor(target);
   if (!reading.ok) return reading;
   for (const bound of reading.value.fleet.bindings.keys()) {
     if (keyring.anchors(bound).length > 0) continue;

@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
-import { type Outcome, ok } from '@idunn/kernel';
-import { type ConfigFault, type DirectoryOwner, type Fleet, loadFleet, readFleet } from '@idunn/release';
+import { type Clock, type Outcome, ok, systemClock } from '@idunn/kernel';
+import { type ConfigFault, type DirectoryOwner, type Fleet, FleetReader, loadFleet } from '@idunn/release';
 
 /**
  * The fleet's files as they stand, read anew whenever somebody asks: the bytes are what counts, not a memory of them.
@@ -9,8 +9,9 @@ export interface FleetSource {
   readonly directory: string;
   /**
    * Reads the files; a fleet.toml that became faulty leaves the last good fleet in force, with its faults beside it.
+   * Whoever asks `about` one target does not pay for the others while they are unchanged.
    */
-  read(): Promise<FleetReading>;
+  read(about?: string): Promise<FleetReading>;
   /**
    * Reads the files for one target's plan. Refused with every fault when fleet.toml or the target's own binding has
    * one: then there is nothing to plan by, whatever was good before.
@@ -30,7 +31,11 @@ export interface FleetReading {
 const BINDING = '.toml';
 
 /** Opens a fleet whose fleet.toml is faultless; refused with every fault of all files when it is not. */
-export async function openFleet(directory: string, account: DirectoryOwner): Promise<Outcome<FleetSource>> {
+export async function openFleet(
+  directory: string,
+  account: DirectoryOwner,
+  clock: Clock = systemClock(),
+): Promise<Outcome<FleetSource>> {
   const bindings = join(directory, 'bindings');
   const reading = (fleet: Fleet, faults: readonly ConfigFault[]): FleetReading => {
     const faulty = faults
@@ -39,15 +44,16 @@ export async function openFleet(directory: string, account: DirectoryOwner): Pro
     const targets = [...new Set([...fleet.bindings.keys(), ...faulty])].toSorted((a, b) => a.localeCompare(b));
     return { fleet, faults, targets };
   };
-  const first = await readFleet(directory, account);
+  const reader = new FleetReader(directory, account, clock);
+  const first = await reader.read();
   if (first.fleet === null) {
     const refused = await loadFleet(directory, account);
-    return refused.ok ? openFleet(directory, account) : refused; // Somebody corrected it in between.
+    return refused.ok ? openFleet(directory, account, clock) : refused; // Somebody corrected it in between.
   }
   let last = reading(first.fleet, first.faults);
-  const read = async (): Promise<FleetReading> => {
-    const { fleet, faults } = await readFleet(directory, account);
-    last = reading(fleet ?? last.fleet, faults);
+  const read = async (about?: string): Promise<FleetReading> => {
+    const { fleet, faults } = await reader.read(about);
+    if (fleet !== last.fleet) last = reading(fleet ?? last.fleet, faults);
     return last;
   };
   return ok({
@@ -57,7 +63,7 @@ export async function openFleet(directory: string, account: DirectoryOwner): Pro
     },
     read,
     async readFor(target) {
-      const now = await read();
+      const now = await read(target);
       const broken = now.faults.some(({ file }) => file === join(directory, 'fleet.toml'));
       if (!broken && (now.fleet.bindings.has(target) || !now.targets.includes(target))) return ok(now);
       const loaded = await loadFleet(directory, account);

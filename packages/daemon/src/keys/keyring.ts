@@ -52,7 +52,7 @@ export interface Keyring {
 export function openKeyring(state: string, clock: Clock): Keyring {
   const directory = join(state, 'keys');
   const authorityFile = join(directory, 'authority');
-  const signers = signerFiles(join(directory, 'signers'));
+  const signers = signerFiles(join(directory, 'signers'), clock);
 
   const known = new Map<string, readonly { readonly keyId: string; readonly publicKey: string }[]>();
   /** Reads the public halves anew; the keys that the observer is told of are the newest. */

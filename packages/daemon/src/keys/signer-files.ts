@@ -1,6 +1,6 @@
-import { readdir, rm } from 'node:fs/promises';
+import { lstat, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { keyRecordPath } from '@idunn/kernel';
+import { type Clock, keyRecordPath } from '@idunn/kernel';
 
 /** Where the signers of targets lie: the first under the target's name, its successors as `TARGET~2`, `TARGET~3`, … */
 export interface SignerFiles {
@@ -17,20 +17,52 @@ export interface SignerFiles {
 }
 
 const NUMBERED = /^(.+?)(?:~(\d+))?\.json$/;
+/** One listing of the directory serves all targets for so long. */
+const LISTING_MS = 1_000;
 
-export function signerFiles(directory: string): SignerFiles {
+export function signerFiles(directory: string, clock: Clock): SignerFiles {
   const names = (): Promise<string[]> =>
     readdir(directory).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return [];
       throw error;
     });
-  const numbersOf = async (target: string): Promise<readonly number[]> =>
-    (await names())
-      .flatMap((name) => {
-        const [, of, number = '1'] = NUMBERED.exec(name) ?? [];
-        return of === target ? [Number(number)] : [];
-      })
-      .toSorted((a, b) => b - a);
+  /** Every number that a target's signers were seen to have. */
+  const seen = new Map<string, Set<number>>();
+  const seenOf = (target: string): Set<number> => {
+    const numbers = seen.get(target) ?? new Set();
+    seen.set(target, numbers);
+    return numbers;
+  };
+  let listing: { readonly atMs: number; readonly done: Promise<void> } | null = null;
+  const list = async (): Promise<void> => {
+    for (const name of await names()) {
+      const [, target, number = '1'] = NUMBERED.exec(name) ?? [];
+      if (target !== undefined) seenOf(target).add(Number(number));
+    }
+  };
+  const isWhole = (target: string, number: number): Promise<boolean> =>
+    lstat(keyRecordPath(fileOf(target, number))).then(Boolean, (error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return false;
+      throw error;
+    });
+  /** The listing only says where to look. A signer that was made since is the first, or follows one that was seen. */
+  const numbersOf = async (target: string): Promise<readonly number[]> => {
+    const nowMs = clock.monotonicMs();
+    if (listing === null || nowMs - listing.atMs > LISTING_MS) listing = { atMs: nowMs, done: list() };
+    await listing.done.catch((error: unknown) => {
+      listing = null;
+      throw error;
+    });
+    const whole: number[] = [];
+    const places = new Set([1, ...[...seenOf(target)].flatMap((number) => [number, number + 1])]);
+    for (const number of places) {
+      if (!(await isWhole(target, number))) continue;
+      whole.push(number);
+      seenOf(target).add(number);
+      places.add(number + 1);
+    }
+    return whole.toSorted((a, b) => b - a);
+  };
   const fileOf = (target: string, number: number): string =>
     join(directory, number === 1 ? target : `${target}~${number}`);
   return {

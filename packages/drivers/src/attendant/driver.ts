@@ -70,7 +70,7 @@ export interface AttendantDriver extends ChannelPort {
   /** What the attendant says of itself; `absent` while nothing is attended and none was started. */
   status(): Promise<Evidence<AttendantStatus>>;
   /** Every attended program with its last reading. */
-  attended(): Promise<Evidence<readonly Attended[]>>;
+  attended(only?: readonly string[]): Promise<Evidence<readonly Attended[]>>;
   metrics(): Promise<Evidence<AttendantMetrics>>;
   readonly link: LinkPort;
   /** Asks the attendant to exit, for good. Answers its process id, or `null` if none runs. */
@@ -227,9 +227,10 @@ class Attendants implements AttendantDriver {
     return running.ok ? seen(running.value) : unknown(running.refusal.reason);
   }
 
-  async attended(): Promise<Evidence<readonly Attended[]>> {
+  async attended(only?: readonly string[]): Promise<Evidence<readonly Attended[]>> {
     const all: Attended[] = [];
     if (this.#lines.size === 0) return seen(all);
+    if (only !== undefined) return this.#attendedOf(new Set(only));
     for (let after = ''; ; ) {
       const page = read(listSchema, await this.#link.call('list', { after }, ANSWER_MS));
       if (page.kind !== 'seen') return page;
@@ -238,6 +239,17 @@ class Attendants implements AttendantDriver {
       all.push(...page.value);
       after = last.activation;
     }
+  }
+
+  async #attendedOf(targets: ReadonlySet<string>): Promise<Evidence<readonly Attended[]>> {
+    const found: Attended[] = [];
+    const lines = [...this.#lines.values()].filter(({ handle }) => targets.has(handle.target));
+    for (const activation of lines.map(({ handle }) => handle.activation).sort()) {
+      const view = read(attendedSchema.nullable(), await this.#link.call('view', { activation }, ANSWER_MS));
+      if (view.kind !== 'seen') return view;
+      if (view.value !== null) found.push(view.value);
+    }
+    return seen(found);
   }
 
   /** Asked for while a failure is told: whatever comes instead of an answer is `null`. */

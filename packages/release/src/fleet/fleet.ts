@@ -110,15 +110,16 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
 } {
   const faults: ConfigFault[] = [];
   const byTarget = new Map<string, BindingDocument>();
-  const places = new Map<string, ConfigLocation>();
-  const kinds = new Map<string, { readonly kind: string; readonly place: ConfigLocation }>();
+  // Finding a place parses its file again, so only a fault asks for one.
+  const places = new Map<string, () => ConfigLocation>();
+  const kinds = new Map<string, { readonly kind: string; readonly place: () => ConfigLocation }>();
   const claim = (binding: BindingDocument, path: readonly string[], key: string, message: string): boolean => {
     const earlier = places.get(key);
     if (earlier === undefined) {
-      places.set(key, binding.document.place(path));
+      places.set(key, () => binding.document.place(path));
       return true;
     }
-    faults.push(faultAt(binding.document, path, 'duplicate-name', message, earlier));
+    faults.push(faultAt(binding.document, path, 'duplicate-name', message, earlier()));
     return false;
   };
   for (const binding of bindings) {
@@ -132,10 +133,10 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
       const sharing = kinds.get(key.address);
       if (sharing !== undefined && sharing.kind !== kind) {
         const shared = `${key.address} is for ${sharing.kind} already; an address is shared by routes of one kind`;
-        faults.push(faultAt(binding.document, path, 'invalid-value', shared, sharing.place));
+        faults.push(faultAt(binding.document, path, 'invalid-value', shared, sharing.place()));
         return false;
       }
-      kinds.set(key.address, sharing ?? { kind, place: binding.document.place(path) });
+      kinds.set(key.address, sharing ?? { kind, place: () => binding.document.place(path) });
       return key.name === null || claim(binding, path, `listen ${key.address} ${key.name}`, message);
     });
     const disagreement = named && free ? checkSharedNames(binding, byTarget.values()) : null;

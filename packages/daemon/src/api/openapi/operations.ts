@@ -1,6 +1,14 @@
 import * as s from '@idunn/client/schemas';
 import { z } from 'zod';
-import { historyQuery, incidentsQuery, logsQuery, mainLogQuery, removalQuery, verifyQuery } from '../queries.ts';
+import {
+  historyQuery,
+  incidentsQuery,
+  logsQuery,
+  mainLogQuery,
+  removalQuery,
+  statusQuery,
+  verifyQuery,
+} from '../queries.ts';
 
 export interface ApiOperation {
   /** The method and the path, as Fastify has them. */
@@ -57,7 +65,7 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
   Status: {
     getVersion: get('/v1/version', 'The daemon and its helpers', s.version),
     getFleet: get('/v1/fleet', 'The fleet as its files stand now', s.fleet),
-    getStatus: get('/v1/status', 'Every target, read now', s.status),
+    getStatus: get('/v1/status', 'Every target or one, read now', s.status, { query: statusQuery }),
     followStatus: get('/v1/live', 'The status, and then what changes', s.liveMessage, { as: 'text/event-stream' }),
     followEvents: get(
       '/v1/events',
