@@ -37,8 +37,11 @@ function comparisons(figures: readonly Summary[]): string {
 
 function curves(result: Result): string {
   const sizes = [...new Set(result.figures.flatMap(({ size }) => size ?? []))].sort((a, b) => a - b);
-  const cell = (point: Summary | undefined): string =>
-    point === undefined ? '–' : shown(point.median) + (point.samples === 1 ? '' : ` (${shown(point.p99)})`);
+  const cell = (point: Summary | undefined): string => {
+    if (point === undefined) return '–';
+    const { median, p99, samples } = point;
+    return shown(median) + (samples === 1 ? '' : ` (${samples < 100 ? 'max ' : ''}${shown(p99)})`);
+  };
   const rows = curvesOf(result).flatMap((curve) =>
     [...Map.groupBy(curve, ({ of }) => of)].map(([of, points], at) => {
       const [first = 0, last = 0] = [points[0]?.median, points.at(-1)?.median];

@@ -4,7 +4,7 @@ import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
 import type { Fleet } from '../../tests/e2e/lib/fleet.ts';
 
 /** Targets of one repository: its whole tree is copied for each of them. */
-const PER_REPOSITORY = 50;
+const PER_REPOSITORY = 10;
 /** Deployments under way at once; the queue of each target is its own. */
 const AT_ONCE = 8;
 const GIVE_UP_MS = 900_000;
@@ -46,16 +46,17 @@ single_process = true
 
 /**
  * Adds targets that do nothing but live, each an attended `sleep` of its own, and deploys them. Answers their names;
- * throws when one is not admitted.
+ * throws when one is not admitted. `present` is how many an earlier call has added.
  */
 export async function addSleepers(
   fleet: Fleet,
   count: number,
   note: (text: string) => void,
+  present: number = 0,
 ): Promise<readonly string[]> {
-  const names = Array.from({ length: count }, (_, index) => `sleeper-${index + 1}`);
+  const names = Array.from({ length: count }, (_, index) => `sleeper-${present + index + 1}`);
   for (let from = 0; from < count; from += PER_REPOSITORY) {
-    await addRepository(fleet, from, names.slice(from, from + PER_REPOSITORY));
+    await addRepository(fleet, present + from, names.slice(from, from + PER_REPOSITORY));
   }
   await deployAll(fleet, names, note);
   return names;

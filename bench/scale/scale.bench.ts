@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { addSleepers } from '../../proofs/lib/sleepers.ts';
+import { withScope } from '../../proofs/lib/stage.ts';
+import { type Fleet, makeFleet } from '../../tests/e2e/lib/fleet.ts';
+import type { Benchmark, Figure, Outcome, Run } from '../lib/benchmark.ts';
+import { idleFigures, workFigures } from './idunn.ts';
+
+const FULL = { sizes: [10, 100, 1_000], most: 5_000, step: 250, spanMs: 120_000, peerMs: 5_000, rounds: 10 };
+const QUICK = { sizes: [10], most: 100, step: 90, spanMs: 3_000, peerMs: 1_000, rounds: 4 };
+const MINUTES = Number(process.env['IDUNN_BENCH_MINUTES'] ?? 12);
+/** What is kept of them for the last step of the growth, the measurements after it, and the end of the fleet. */
+const LAST_MINUTES = 3;
+
+export const benchmark: Benchmark = {
+  about: 'idle cost, status, a deployment and a restart among 10 to 5,000 services, beside systemd and Nomad',
+  prepare() {
+    const preparation = new URL('../../scripts/lib/preparation.mjs', import.meta.url);
+    const install = `(await import(${JSON.stringify(preparation)})).installNomad()`;
+    spawnSync(process.execPath, ['--eval', install], { stdio: ['ignore', 2, 2] });
+    return MINUTES > 0 ? undefined : 'IDUNN_BENCH_MINUTES is not a number of minutes';
+  },
+  run: (run) =>
+    withScope(async (scope) => {
+      const { quick, note } = run;
+      const { sizes, most, step, spanMs, rounds } = quick ? QUICK : FULL;
+      const growUntilMs = performance.now() + (MINUTES - LAST_MINUTES) * 60_000;
+      const fleets: { readonly fleet: Fleet; readonly size: number }[] = [];
+      for (const size of sizes) {
+        note(`deploying ${size} services`);
+        const fleet = await makeFleet(scope);
+        await fleet.daemon();
+        await addSleepers(fleet, size, note);
+        fleets.push({ fleet, size });
+      }
+      // A sleeper reports every 115 s. Fleets that were deployed faster than that are watched for a whole round.
+      note('watching the idle fleets, and measuring the peers');
+      const watching = Promise.all(fleets.map(({ fleet, size }) => idleFigures(fleet, size, spanMs)));
+      const [watched, peers] = await Promise.all([watching, measurePeers(run)]);
+      const figures = watched.flat();
+      for (const { fleet, size } of fleets) {
+        note(`working among ${size} services`);
+        figures.push(...(await workFigures(fleet, size, rounds)));
+        if (size !== sizes.at(-1)) await fleet.end();
+      }
+
+      const { fleet, size: from } = fleets.at(-1) ?? assert.fail('there is no fleet');
+      let size = from;
+      for (; size < most && performance.now() < growUntilMs; size += step) {
+        note(`growing to ${size + step} services`);
+        await addSleepers(fleet, step, () => undefined, size);
+      }
+      if (size > from) {
+        // The growth took several rounds, so the reports are spread evenly.
+        note(`watching ${size} idle services, then working among them`);
+        figures.push(...(await idleFigures(fleet, size, spanMs / 2)), ...(await workFigures(fleet, size, rounds)));
+      }
+      const conditions = [
+        'Every service is a `sleep` without a route, state or build step. Idunn probes each by a command every 115 s.',
+        `Idunn was watched idle for ${spanMs / 1_000} s; after the growth from ${from} services, for half as long.`,
+        ...(size < most ? [`${MINUTES} minutes were enough for ${size} of ${most} services.`] : []),
+        ...peers.conditions,
+      ];
+      return { ...peers, figures: [...figures, ...peers.figures], axis: 'services', conditions };
+    }),
+};
+
+async function measurePeers({ quick, note }: Run): Promise<Outcome> {
+  const { sizes, peerMs } = quick ? QUICK : FULL;
+  // It looks for Nomad as it is loaded.
+  const { measurePeer, PEERS } = await import('./peers.ts');
+  const figures: Figure[] = [];
+  const versions: Record<string, string> = {};
+  for (const peer of PEERS.filter(({ lack }) => lack === false)) {
+    const measured = await measurePeer(peer, sizes, peerMs, note);
+    figures.push(...measured.figures);
+    versions[peer.name] = measured.version;
+  }
+  const conditions = PEERS.map(({ name, lack }) =>
+    lack === false ? `${name} was watched idle for ${peerMs / 1_000} s.` : `${name} is left out: ${lack}.`,
+  );
+  return { figures, versions, conditions };
+}
