@@ -3,6 +3,8 @@ import { useSyncExternalStore } from 'react';
 const TICK_MS = 1_000;
 let aheadMs = 0;
 
+export const browserNow = (): number => Date.now();
+
 /** The daemon's time in milliseconds, as far as it is known. The browser's own clock may be wrong by minutes. */
 export const now = (): number => Date.now() + aheadMs;
 

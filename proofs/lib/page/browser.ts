@@ -1,10 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { AxeResults } from 'axe-core';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import { type Browser, chromium, type Page, type Request } from 'playwright-core';
 
 export const CHROMIUM = '/usr/bin/chromium';
 const AXE = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
+const STREAMS = /\/v1\/(?:live|events)|follow|[?&]after=/;
+const SETTLE_LIMIT_MS = 30_000;
+const QUIET_FRAMES = 4;
 
 export const launchBrowser = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM });
 
@@ -12,6 +15,8 @@ export interface Tab {
   readonly page: Page;
   /** Errors on the console, those of the content security policy among them, and requests to another origin. */
   readonly complaints: string[];
+  /** Waits until the view has its heading and all its answers, and is painted. */
+  settled(this: void): Promise<void>;
 }
 
 export async function openTab(browser: Browser, origin: string, width = 1360, height = 860): Promise<Tab> {
@@ -25,7 +30,20 @@ export async function openTab(browser: Browser, origin: string, width = 1360, he
   page.on('request', (request) => {
     if (new URL(request.url()).origin !== origin) complaints.push(`a request to ${request.url()}`);
   });
-  return { page, complaints };
+  const asked = new Set<Request>();
+  page.on('request', (request) => STREAMS.test(request.url()) || asked.add(request));
+  page.on('requestfinished', (request) => asked.delete(request));
+  page.on('requestfailed', (request) => asked.delete(request));
+  page.on('framenavigated', () => asked.clear());
+  const settled = async (): Promise<void> => {
+    await page.locator('main h1:not(.empty)').first().waitFor();
+    const signal = AbortSignal.timeout(SETTLE_LIMIT_MS);
+    for (let quiet = 0; quiet < QUIET_FRAMES; quiet = asked.size === 0 ? quiet + 1 : 0) {
+      if (signal.aborted) throw new Error(`no answer to ${[...asked].map((request) => request.url()).join(', ')}`);
+      await page.evaluate('new Promise(requestAnimationFrame)');
+    }
+  };
+  return { page, complaints, settled };
 }
 
 /** What axe finds on the page as it stands, with all rules that it enables by default. */

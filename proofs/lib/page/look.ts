@@ -35,12 +35,11 @@ async function serve(socket: string | undefined): Promise<void> {
 
 async function shoot(prefix: string): Promise<void> {
   const { axe, launchBrowser, openTab } = await import('./browser.ts');
-  await using browser = await launchBrowser();
+  const browser = await launchBrowser();
   for (const [index, url] of urls.entries()) {
-    const { page, complaints } = await openTab(browser, new URL(url).origin);
+    const { page, complaints, settled } = await openTab(browser, new URL(url).origin);
     await page.goto(url);
-    await page.locator('main h1:not(.empty)').first().waitFor();
-    await page.waitForTimeout(1_000);
+    await settled();
     for (const look of ['light', 'dark', 'phone'] as const) {
       await page.emulateMedia({ colorScheme: look === 'dark' ? 'dark' : 'light' });
       if (look === 'phone') await page.setViewportSize({ width: 390, height: 800 });
@@ -51,4 +50,5 @@ async function shoot(prefix: string): Promise<void> {
     }
     await page.close();
   }
+  await browser.close();
 }

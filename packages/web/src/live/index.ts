@@ -1,31 +1,11 @@
-import type { FleetStatus, LiveMessage, TargetStatus } from '@idunn/client';
+import type { FleetStatus, TargetStatus } from '@idunn/client';
 import { useSyncExternalStore } from 'react';
-import { stream } from '../api.ts';
-import { after, setDaemonTime } from '../clock.ts';
+import { followInto } from './follow.ts';
 import { type LiveConnection, LiveStore } from './store.ts';
-
-/** The daemon speaks every 2 s. */
-const SILENCE_LIMIT_MS = 6_000;
-const AFTER_REFUSAL_MS = 15_000;
 
 const store = new LiveStore();
 
-/** Keeps the store equal to the daemon's status until `signal` aborts. */
-export async function followFleet(signal: AbortSignal): Promise<void> {
-  const apply = (message: LiveMessage): void => {
-    setDaemonTime(message.at);
-    store.apply(message);
-  };
-  for (;;) {
-    const refusal = await stream('/v1/live', apply, signal, {
-      onLost: (why) => store.lose(why),
-      silenceLimitMs: SILENCE_LIMIT_MS,
-    });
-    if (refusal === null) return;
-    store.lose(refusal);
-    await new Promise<void>((resolve) => after(AFTER_REFUSAL_MS, resolve));
-  }
-}
+export const followFleet = (signal: AbortSignal): void => followInto(store, signal);
 
 /** A component is drawn again only if what it selects is another value than before. */
 export const useLive = <T>(select: (live: LiveStore) => T): T =>

@@ -2,3 +2,5 @@ export { Copy, Digest } from './copy.tsx';
 export { HEALTH_WORDS, Health, Shape } from './health.tsx';
 export { Prose, Refusal } from './refusal.tsx';
 export { Ago, Duration, durationText } from './time.tsx';
+
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -34,7 +34,7 @@ export function Shell({ account }: { readonly account?: ReactNode }) {
   const shown = useRef(path);
   useEffect(() => {
     const following = new AbortController();
-    void followFleet(following.signal);
+    followFleet(following.signal);
     return () => following.abort();
   }, []);
   useEffect(() => {

@@ -1,7 +1,7 @@
 import { useEffect } from 'react';
 import { useLive } from '../live/index.ts';
 import type { LiveStore } from '../live/store.ts';
-import { HEALTH_WORDS } from '../parts/index.ts';
+import { counted, HEALTH_WORDS } from '../parts/index.ts';
 
 const ICONS = {
   calm: new URL('./icons/calm.svg', import.meta.url),
@@ -12,8 +12,6 @@ const ICONS = {
 
 export const openIncidents = ({ fleet, targets }: LiveStore): number =>
   targets.reduce((sum, { incidents }) => sum + incidents.length, fleet?.incidents.length ?? 0);
-
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 function troubleOf(live: LiveStore): string {
   const parts = (['unhealthy', 'degraded', 'waiting', 'unknown'] as const).flatMap((health) => {

@@ -1,16 +1,108 @@
-import { Link } from 'wouter';
-import { useTargets } from '../../live/index.ts';
-import { Health } from '../../parts/index.ts';
+import './fleet.css';
+import { lazy, Suspense, useDeferredValue, useEffect, useMemo, useRef } from 'react';
+import { Link, useSearchParams } from 'wouter';
+import { ActionButton } from '../../actions/action-button.tsx';
+import { useFleet, useTargets } from '../../live/index.ts';
+import { counted, Health } from '../../parts/index.ts';
+import { mayOperate, useSession } from '../../session.ts';
+import { FleetNotices } from './notices.tsx';
+import { HEALTHS, isFleetWide, listed, OBSERVER } from './order.ts';
+import { ServiceTable } from './table.tsx';
+
+const Needs = lazy(() => import('./needs.tsx'));
 
 export default function Fleet() {
+  const fleet = useFleet();
+  const targets = useTargets();
+  const isOperator = mayOperate(useSession());
+  const [query, setQuery] = useSearchParams();
+  const [text, health] = [query.get('q') ?? '', query.get('health')];
+  const shown = useMemo(() => listed(targets, text, health), [targets, text, health]);
+  // The graph is drawn after the list, in a task of its own.
+  const related = useDeferredValue(useMemo(() => ({ targets, shown }), [targets, shown]));
+  const search = useRef<HTMLInputElement>(null);
+  useEffect(() => {
+    const focus = (event: KeyboardEvent): void => {
+      if (event.key !== '/' || (event.target as Element).closest('input, textarea, select, dialog')) return;
+      event.preventDefault();
+      search.current?.focus();
+    };
+    addEventListener('keydown', focus);
+    return () => removeEventListener('keydown', focus);
+  }, []);
+  const filter = (name: string, value: string): void => {
+    const next = new URLSearchParams(query);
+    if (value === '') next.delete(name);
+    else next.set(name, value);
+    setQuery(next, { replace: true });
+  };
+  if (fleet === null) return null;
+  const isEmpty = targets.every(({ target }) => target === OBSERVER);
+  const counts = Map.groupBy(targets, (target) => target.health);
+
   return (
     <>
-      <h1>Fleet</h1>
-      {useTargets().map(({ target, health }) => (
-        <p key={target}>
-          <Health health={health} /> <Link href={`/services/${target}`}>{target}</Link>
-        </p>
-      ))}
+      <div className="row">
+        <h1>Fleet</h1>
+        <span className="muted fleet-count">
+          {counted(isEmpty ? 0 : targets.length, 'service')} on {fleet.machine}
+        </span>
+        {isOperator && !isEmpty && (
+          <>
+            {!targets.some(({ freezes }) => freezes.some(isFleetWide)) && (
+              <ActionButton action={{ kind: 'freeze', verb: 'engage', target: null }}>Freeze the fleet</ActionButton>
+            )}
+            <Link href="/new" className="button">
+              New service
+            </Link>
+          </>
+        )}
+      </div>
+      <FleetNotices fleet={fleet} targets={targets} />
+      {isEmpty && (
+        <div className="card empty">
+          <h2>This fleet has no service yet</h2>
+          <p>Name a Git repository, and Idunn builds it, starts it and keeps it running.</p>
+          <Link href="/new" className="button primary">
+            Add your first service
+          </Link>
+        </div>
+      )}
+      {(!isEmpty || targets.some((one) => one.health !== 'healthy')) && (
+        <>
+          <search className="row fleet-filters">
+            {HEALTHS.filter((each) => counts.has(each) || each === health).map((each) => (
+              <button
+                key={each}
+                type="button"
+                aria-pressed={each === health}
+                onClick={() => filter('health', each === health ? '' : each)}
+              >
+                <Health health={each} /> <span className="number">{counts.get(each)?.length ?? 0}</span>
+              </button>
+            ))}
+            <input
+              ref={search}
+              type="search"
+              aria-label="Filter by name"
+              aria-keyshortcuts="/"
+              placeholder="Filter by name ( / )"
+              value={text}
+              onChange={(event) => filter('q', event.target.value)}
+            />
+          </search>
+          {shown.length > 0 ? (
+            <ServiceTable targets={shown} />
+          ) : (
+            <p className="card empty" role="status">
+              No service matches. <Link href="/">Show all</Link>
+            </p>
+          )}
+          <Suspense>
+            {related.targets.some(({ dependencies }) => dependencies !== undefined) && <Needs {...related} />}
+          </Suspense>
+        </>
+      )}
     </>
   );
 }

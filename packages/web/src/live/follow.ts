@@ -1,0 +1,80 @@
+import type { LiveMessage, RefusalAnswer } from '@idunn/client';
+import { stream } from '../api.ts';
+import { after, browserNow, setDaemonTime } from '../clock.ts';
+import type { LiveStore } from './store.ts';
+
+/** The daemon speaks every 2 s. */
+const SILENCE_LIMIT_MS = 6_000;
+/** The leading tab tells of a silent daemon, or of a failed try, within this. */
+const LEADER_SILENCE_LIMIT_MS = 10_000;
+const LEADER_GONE: RefusalAnswer = {
+  code: 'daemon-unreachable',
+  reason: 'the tab that held the connection has gone silent',
+  remedy: 'This tab connects by itself now.',
+};
+
+type News = { readonly message: LiveMessage } | { readonly lost: RefusalAnswer };
+
+/**
+ * Keeps `store` equal to the daemon's status until `signal` aborts. A browser has six connections to the daemon for all
+ * its tabs, so one tab leads: it reads the stream and passes it on. The highest term leads, which is the newest tab's.
+ */
+export function followInto(store: LiveStore, signal: AbortSignal): void {
+  const tabs = new BroadcastChannel('idunn.live/v1');
+  let term = 0;
+  let hasBeginning = false;
+  let leading = new AbortController();
+  let unwatch = (): void => undefined;
+
+  const take = (news: News): void => {
+    if ('lost' in news) return store.lose(news.lost);
+    setDaemonTime(news.message.at);
+    store.apply(news.message);
+  };
+  const stop = (): void => {
+    leading.abort();
+    unwatch();
+  };
+  const lead = (): void => {
+    stop();
+    leading = new AbortController();
+    // The fraction parts two tabs that begin in the same millisecond.
+    term = Math.max(term + 1, browserNow()) + (crypto.getRandomValues(new Uint16Array(1))[0] ?? 0) / 65_536;
+    const tell = (news: News): void => {
+      take(news);
+      tabs.postMessage({ term, news });
+    };
+    const options = { onLost: (lost: RefusalAnswer) => tell({ lost }), silenceLimitMs: SILENCE_LIMIT_MS };
+    const giveUp = (lost: RefusalAnswer | null): void => {
+      if (lost === null || signal.aborted) return;
+      tell({ lost });
+      unwatch = after(LEADER_SILENCE_LIMIT_MS, lead);
+    };
+    stream<LiveMessage>('/v1/live', (message) => tell({ message }), leading.signal, options).then(giveUp, (error) =>
+      giveUp({ ...LEADER_GONE, reason: `the live status cannot be read: ${String(error)}` }),
+    );
+  };
+
+  tabs.addEventListener('message', ({ data }: MessageEvent<{ term: number; news: News } | 'left'>) => {
+    if (data === 'left') return lead();
+    if (data.term < term) return;
+    stop();
+    if (data.term > term) hasBeginning = false;
+    term = data.term;
+    if ('message' in data.news) {
+      hasBeginning ||= data.news.message.reset === true;
+      if (!hasBeginning) return lead();
+    }
+    take(data.news);
+    unwatch = after(LEADER_SILENCE_LIMIT_MS, () => {
+      store.lose(LEADER_GONE);
+      lead();
+    });
+  });
+  addEventListener('pagehide', () => leading.signal.aborted || tabs.postMessage('left'), { signal });
+  signal.addEventListener('abort', () => {
+    stop();
+    tabs.close();
+  });
+  lead();
+}

@@ -1,0 +1,122 @@
+import type { TargetStatus } from '@idunn/client';
+import type { ReactNode } from 'react';
+import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
+import { Ago, Prose } from '../../parts/index.ts';
+import { isFleetWide, type StopStatus } from './order.ts';
+
+interface NoteProps {
+  readonly tone?: 'bad' | 'warn' | 'wait' | 'info';
+  readonly title: ReactNode;
+  readonly text?: string | null | undefined;
+  /** What to do about it. */
+  readonly remedy?: string;
+  /** What to press. */
+  readonly children?: ReactNode;
+}
+
+export function Note({ tone, title, text, remedy, children }: NoteProps) {
+  return (
+    <div className={`notice remark ${tone ?? 'plain'}`}>
+      <p>
+        <strong>{title}</strong> {text && <Prose text={text} />}
+        {remedy && (
+          <span className="remedy">
+            {/^idunn [^.,;`]+$/.test(remedy) ? <code>{remedy}</code> : <Prose text={remedy} />}
+          </span>
+        )}
+      </p>
+      {children}
+    </div>
+  );
+}
+
+export function StopNote(props: {
+  readonly kind: 'freeze' | 'hold';
+  readonly stop: StopStatus;
+  readonly target: string | null;
+}) {
+  const { kind, stop, target } = props;
+  const stopped = `${kind === 'freeze' ? 'Deployments' : 'Restarts'}${target === null ? ' of the whole fleet' : ''}`;
+  const title = (
+    <>
+      {stopped} {kind === 'freeze' ? 'frozen' : 'held'} by {stop.by} <Ago at={stop.since} />:
+    </>
+  );
+  return (
+    <Note tone={kind === 'freeze' ? 'info' : 'warn'} title={title} text={stop.reason}>
+      <RemedyButtons remedy={stop.clearedBy} target={target ?? ''} />
+    </Note>
+  );
+}
+
+const timed = (before: string, at: string, after = '', bare = false) => (
+  <>
+    {before} <Ago at={at} bare={bare} />
+    {after}
+  </>
+);
+
+/** All that a person should know of a service beyond its columns, the worst first. */
+export function notesOf(status: TargetStatus): readonly ReactNode[] {
+  const { target, transaction, continuity, down, away, adoption, hold, replicas } = status;
+  const notes: ReactNode[] = [];
+  const add = (note: NoteProps): void => {
+    const buttons = note.remedy && <RemedyButtons remedy={note.remedy} target={target} />;
+    notes.push(
+      <Note key={notes.length} {...note}>
+        {note.children ?? buttons}
+      </Note>,
+    );
+  };
+  const wait = transaction?.waitingOn;
+  const kind = transaction?.kind === 'deploy' ? 'deployment' : transaction?.kind;
+  const queued = status.queued.length > 0 ? ` (${status.queued.length} more in the queue)` : '';
+  for (const { code, since, detail, remedy } of status.incidents) {
+    add({ tone: 'bad', title: timed(`${code} for`, since, ':', true), text: detail, remedy });
+  }
+  if (wait) {
+    const title = timed(`Its ${kind} has waited`, wait.since, ' on', true);
+    add({ tone: 'wait', title, text: wait.what.replace(/ \(since \S+Z\)$/, '') + queued, remedy: wait.remedy });
+  } else if (transaction !== null) {
+    const title = timed(`Its ${kind} is in the phase ${transaction.phase} for`, transaction.since, '', true);
+    add({ tone: 'info', title, text: queued });
+  }
+  if (continuity.nextAttemptAt !== null) {
+    add({
+      tone: 'warn',
+      title: timed('Next restart', continuity.nextAttemptAt),
+      text: `(${continuity.streak} in a row)`,
+    });
+  }
+  for (const [title, text] of symptomsOf(status)) add({ tone: 'warn', title, text });
+  if (replicas?.each.some(({ state }) => state !== 'serving')) {
+    const { length } = replicas.each.filter(({ state }) => state === 'serving');
+    add({ tone: 'warn', title: `${length} of ${replicas.wanted} replicas serve` });
+  }
+  for (const [kind, stop] of [...status.freezes.map((one) => ['freeze', one] as const), ['hold', hold] as const]) {
+    // A wait on the stop has said it, and the whole fleet's stands above the list.
+    if (stop === null || isFleetWide(stop) || wait?.remedy === stop.clearedBy) continue;
+    notes.push(<StopNote key={notes.length} kind={kind} stop={stop} target={target} />);
+  }
+  if (adoption) add({ tone: 'info', title: `Adopting ${adoption.unit}:`, text: adoption.phase, remedy: adoption.next });
+  const deploy = <ActionButton action={{ kind: 'up', target }} small />;
+  if (away) add({ title: 'Not on this machine:', text: away.reason, remedy: away.remedy });
+  else if (down && transaction === null) {
+    const title = timed(`Taken down by ${down.actor}`, down.since, down.reason ? ':' : '');
+    add({ title, text: down.reason, children: deploy });
+  } else if (status.health === 'never-run') add({ title: 'Never deployed', children: deploy });
+  return notes;
+}
+
+function symptomsOf({ incarnations, attended, dependencies = [], route, admitted }: TargetStatus) {
+  const failed = attended.filter(({ state, reading }) => state !== 'warming' && reading?.good === false);
+  const lacking = dependencies.filter(({ ready }) => !ready);
+  const ended = admitted?.companions?.filter(({ state }) => state !== 'running') ?? [];
+  return [
+    ...incarnations.flatMap((one) => one.disagreements.map(({ code, detail }) => [`${code}:`, detail] as const)),
+    ...failed.map(({ reading }) => ['Its probe fails:', reading?.said] as const),
+    ...lacking.map((one) => [`Needs ${one.provider ?? one.capability}, which is not ready:`, one.because] as const),
+    ...ended.map(({ name, state, detail }) => [`Its process ${name} is ${state}`, detail] as const),
+    ...(route?.absent ?? []).map(({ backend, because }) => [`${backend} gets no requests:`, because] as const),
+  ];
+}

@@ -1,0 +1,142 @@
+import type { LiveMessage, Status, TargetHealth, TargetStatus } from '@idunn/client';
+import { liveMessage } from '@idunn/client/schemas';
+import type { Browser } from 'playwright-core';
+import { axe, openTab } from './browser.ts';
+import { preview } from './preview.ts';
+
+export const SERVICES = 1_000;
+const IN_A_MESSAGE = 100;
+const BEAT_MS = 2_000;
+const HEALTHS: readonly TargetHealth[] = [
+  'unhealthy',
+  'degraded',
+  'waiting',
+  'unknown',
+  'deploying',
+  'down',
+  'never-run',
+];
+
+/** `drawn(text)` answers when the first frame with the text is done. The task after a frame follows its paint. */
+const INSTRUMENTS = `
+  window.longTasks = [];
+  new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => duration)))
+    .observe({ type: 'longtask' });
+  window.drawn = (text) => new Promise((resolve) => {
+    const watch = new MutationObserver(() => {
+      if (!document.querySelector('.services')?.textContent.includes(text)) return;
+      watch.disconnect();
+      requestAnimationFrame(() => setTimeout(() => resolve(Date.now())));
+    });
+    watch.observe(document, { subtree: true, childList: true, characterData: true });
+  });`;
+
+export interface Timing {
+  /** From the write of a message to the painted frame. */
+  readonly drawnMs: readonly number[];
+  readonly longTasksMs: Readonly<Record<'load' | 'changes' | 'use' | 'planted', readonly number[]>>;
+  readonly rows: number;
+  readonly shapes: number;
+  readonly reachesLast: boolean;
+  readonly emptyLeadsOn: boolean;
+  readonly faults: readonly string[];
+}
+
+/**
+ * The built page before a feed of 1,000 services. They are renamed copies of one real service’s status, and no
+ * daemon sends them: this measures the page alone.
+ */
+export async function thousand(browser: Browser, real: Status, changes: number, shot?: string): Promise<Timing> {
+  const { targets: models, ...fleet } = real;
+  const targets = copiesOf(models);
+  let reader: { write(text: string): unknown } | undefined;
+  const send = (fields: Partial<LiveMessage>): number => {
+    const message = { schema: 'idunn.live/v1', at: new Date().toISOString(), targets: [], removed: [], complete: true };
+    const text = `data: ${JSON.stringify(liveMessage.parse({ ...message, ...fields }))}\n\n`;
+    const sentAt = Date.now();
+    reader?.write(text);
+    return sentAt;
+  };
+  const server = await preview((_asked, answer) => {
+    reader = answer.writeHead(200, { 'content-type': 'text/event-stream' });
+    for (let from = 0; from < SERVICES; from += IN_A_MESSAGE) {
+      const complete = from + IN_A_MESSAGE === SERVICES;
+      send({ ...(from === 0 && { reset: true, fleet }), targets: targets.slice(from, from + IN_A_MESSAGE), complete });
+    }
+  });
+  const beat = setInterval(() => send({}), BEAT_MS);
+  const { page, complaints, settled } = await openTab(browser, server.origin);
+  const longTasks = async (): Promise<number[]> => {
+    await settled();
+    return page.evaluate('longTasks.splice(0)');
+  };
+  try {
+    await page.addInitScript(INSTRUMENTS);
+    await page.goto('/');
+    await page.locator('.need').first().waitFor();
+    const load = await longTasks();
+
+    // Each change lifts another service from far down to the top, lets the last one sink, and so moves the graph too.
+    const drawnMs: number[] = [];
+    let before: TargetStatus[] = [];
+    for (let turn = 0; turn < changes; turn += 1) {
+      const one = targets[HEALTHS.length + ((turn * 137 + 500) % (SERVICES - HEALTHS.length))];
+      if (one === undefined) throw new Error('there is no such copy');
+      const since = new Date().toISOString();
+      const incident = { code: 'made-up', subject: one.target, since, detail: `change ${turn}.`, remedy: 'None.' };
+      await page.evaluate(`void (window.next = drawn('${incident.detail}'))`);
+      const sentAt = send({ targets: [...before, { ...one, health: 'unhealthy', incidents: [incident] }] });
+      drawnMs.push((await page.evaluate<number>('next')) - sentAt);
+      before = [one];
+      await settled();
+    }
+    const duringChanges = await longTasks();
+
+    // The proof's own queries would be long tasks too, so these steps use plain input and selectors.
+    await page.mouse.move(600, 500);
+    for (let step = 0; step < 10; step += 1) {
+      await page.mouse.wheel(0, 400);
+      await settled();
+    }
+    await page.keyboard.press('/');
+    await page.keyboard.type('ice-099', { delay: 50 });
+    const use = await longTasks();
+    const isLinked = page.url().endsWith('?q=ice-099');
+    await page.evaluate('setTimeout(() => { for (const end = Date.now() + 70; Date.now() < end; ); })');
+    const planted = await longTasks();
+
+    await page.goto('/');
+    await page.locator('.need').first().waitFor();
+    if (shot !== undefined) await page.screenshot({ path: shot });
+    const rows = await page.locator('[data-service]').count();
+    const shapes = await page.evaluate<number>(
+      `new Set([...document.querySelectorAll('search .shape')].map((shape) => shape.innerHTML)).size`,
+    );
+    const { violations } = await axe(page);
+    await page.locator('.services').press('End');
+    await page.locator(`[data-index="${SERVICES - 1}"]`).waitFor();
+    const reachesLast = isLinked && (await page.locator('[data-index="0"]').count()) === 0;
+
+    send({ reset: true, targets: models.filter(({ target }) => target === 'observer') });
+    const emptyLeadsOn = (await page.getByRole('link', { name: 'Add your first' }).getAttribute('href')) === '/new';
+    const faults = [...violations, ...(await axe(page)).violations, ...complaints];
+    const longTasksMs = { load, changes: duringChanges, use, planted };
+    return { drawnMs, longTasksMs, rows, shapes, reachesLast, emptyLeadsOn, faults };
+  } finally {
+    clearInterval(beat);
+    await page.context().close();
+    server.close();
+  }
+}
+
+/** Nine in ten need a service of their ten. The first seven have each health but `healthy`. */
+function copiesOf(models: readonly TargetStatus[]): readonly TargetStatus[] {
+  const model = models.find(({ target }) => target === 'storefront');
+  if (model?.health !== 'healthy') throw new Error('the model of the copies is not healthy');
+  const nameOf = (index: number): string => `service-${String(index).padStart(4, '0')}`;
+  return Array.from({ length: SERVICES }, (_, index) => {
+    const provider = nameOf(index - (index % 10));
+    const dependencies = index % 10 === 0 ? [] : (model.dependencies ?? []).map((one) => ({ ...one, provider }));
+    return { ...model, target: nameOf(index), health: HEALTHS[index] ?? 'healthy', dependencies };
+  });
+}

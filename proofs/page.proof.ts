@@ -1,0 +1,182 @@
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import type { Scope } from '../tests/e2e/lib/fleet.ts';
+import { CHROMIUM, launchBrowser, openTab } from './lib/page/browser.ts';
+import { demoFleet, targetsOf } from './lib/page/demo.ts';
+import { SERVICES, thousand } from './lib/page/thousand.ts';
+import {
+  type AxeReport,
+  deployAndGoBack,
+  firstView,
+  inspect,
+  linkOf,
+  rowOf,
+  staleness,
+  VIEWS,
+} from './lib/page/visit.ts';
+import { claim, type Proof, type ProofRun, spread } from './lib/proof.ts';
+import { withScope } from './lib/stage.ts';
+
+const FIRST_VIEW_LIMIT_BYTES = 200_000;
+const DRAWN_LIMIT_MS = 100;
+
+export const proof: Proof = {
+  name: 'page',
+  promise: 'In a real browser the page shows the fleet, says when it is stale, deploys, goes back, and stays quick.',
+  skip: !existsSync(CHROMIUM) && `${CHROMIUM} is missing`,
+  run: (options) =>
+    withScope(async (scope) => {
+      const { quick, note } = options;
+      const directory =
+        process.env['IDUNN_PAGE_REPORT'] ?? (quick ? undefined : await mkdtemp(join(tmpdir(), 'idunn-page-')));
+      if (directory !== undefined) await mkdir(directory, { recursive: true });
+      const browser = await launchBrowser();
+      scope.after(() => browser.close());
+      const real = await withScope((inner) => withRealFleet(browser, inner, options, directory));
+
+      note(`${SERVICES} made-up services`);
+      const crowd = await thousand(browser, real.status, quick ? 5 : 100, directory && join(directory, 'thousand.png'));
+      const drawnMs = spread(crowd.drawnMs);
+      const { planted, ...long } = crowd.longTasksMs;
+      const longest = Object.entries(long).map(([when, tasks]) => [when, Math.max(0, ...tasks)] as const);
+      const timed = [
+        claim(
+          `with ${SERVICES} services each change is drawn within ${DRAWN_LIMIT_MS} ms`,
+          drawnMs.max < DRAWN_LIMIT_MS,
+        ),
+        claim(
+          'no task takes over 50 ms while it loads, changes, scrolls and filters',
+          longest.every(([, ms]) => ms === 0),
+        ),
+      ];
+      for (const fault of crowd.faults) note(fault);
+      return {
+        figures: {
+          browser: browser.version(),
+          ...real.figures,
+          changes: crowd.drawnMs.length,
+          drawnMs,
+          longestTaskMs: Object.fromEntries(longest),
+          rowsInDocument: crowd.rows,
+          report: directory ?? null,
+        },
+        claims: [
+          ...real.claims,
+          claim(
+            'a long list holds few rows, reaches its end, and keeps its filter in the address',
+            crowd.rows < 60 && crowd.reachesLast,
+          ),
+          claim('the eight words for health have eight shapes', crowd.shapes === 8),
+          claim('an empty fleet leads to the first service', crowd.emptyLeadsOn),
+          claim('axe and the console find nothing in the long list and the empty one', crowd.faults.length === 0),
+          claim('a task of 70 ms that the proof plants is noticed', planted.length > 0),
+          // The quick form runs beside other work.
+          ...(quick ? [] : timed),
+        ],
+      };
+    }),
+};
+
+async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: ProofRun, directory?: string) {
+  const { fleet, shop, daemon } = await demoFleet(scope);
+  note('the services run; logging in by the link of idunn open');
+  const link = await linkOf(fleet, scope);
+  const tab = await openTab(browser, new URL(link).origin);
+  const { page, complaints, settled } = tab;
+  scope.after(() => page.context().close());
+  const first = await firstView(tab, link);
+
+  const clear = rowOf(page, 'orders').getByRole('button', { name: 'Clear freeze' });
+  await clear.waitFor();
+  await rowOf(page, 'payments').getByText('unhealthy', { exact: true }).waitFor();
+  const shown = await page.locator('[data-service] > tr:first-child > :nth-child(-n + 2)').allInnerTexts();
+  const isTroubleFirst = shown.slice(0, 4).join(' ').replaceAll(/\s+/g, ' ') === 'payments unhealthy orders waiting';
+  const namesTheWait = /waited .* on the freeze .*Stocktaking/.test(await rowOf(page, 'orders').innerText());
+  const title = await page.title();
+
+  note('every view, in both themes');
+  const report: AxeReport = {};
+  const look = (name: string) => inspect(page, name, report, directory);
+  for (const [name, [path, text]] of Object.entries(VIEWS)) {
+    await page.goto(path);
+    await page.locator('main').filter({ hasText: text }).waitFor();
+    await settled();
+    await look(name);
+  }
+
+  // More tabs than a browser has connections. The newest holds the stream, so the first hears all by way of it.
+  await page.goto('/');
+  const others = [];
+  for (let count = 0; count < (quick ? 1 : 7); count += 1) {
+    const other = await page.context().newPage();
+    await other.goto('/');
+    await rowOf(other, 'orders').waitFor();
+    others.push(other);
+  }
+  note('a deployment and a rollback, pressed in the page');
+  await page.bringToFront();
+  const pressed = await deployAndGoBack(page, fleet, shop, look);
+  for (const other of others) await other.close({ runBeforeUnload: true });
+  await page.getByRole('link', { name: 'Fleet', exact: true }).click();
+  await settled();
+  const beforeLoss = complaints.splice(0);
+
+  note('the daemon is stopped, then killed, then started again');
+  await page.locator('.connection.live').waitFor();
+  process.kill(daemon, 'SIGSTOP');
+  const silent = await staleness(page).finally(() => process.kill(daemon, 'SIGCONT'));
+  await page.locator('.connection.live').waitFor();
+  process.kill(daemon, 'SIGKILL');
+  const killed = await staleness(page);
+  await look('stale');
+  await fleet.daemon();
+  await page.locator('.connection.live').waitFor();
+  await clear.click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Clear freeze' }).click();
+  await rowOf(page, 'orders').getByText('healthy', { exact: true }).waitFor();
+  await rowOf(page, 'storefront').getByText('healthy', { exact: true }).waitFor();
+  const resumed = (await shop.ask('orders')).version === 2;
+
+  // The browser itself reports each try to reach a daemon that is away.
+  const errors = [...beforeLoss, ...complaints.filter((one) => !/^Failed to load resource.*\/v1\/live\)$/.test(one))];
+  const violations = Object.entries(report).flatMap(([name, found]) =>
+    found.violations.map((one) => `${name}: ${one}`),
+  );
+  for (const fault of [...violations, ...errors]) note(fault);
+  if (directory !== undefined) await writeFile(join(directory, 'axe.json'), `${JSON.stringify(report, null, 2)}\n`);
+  const status = await fleet.client.status();
+  if (!status.ok) throw new Error(status.refusal.reason);
+  return {
+    status: status.value,
+    figures: {
+      realServices: (await targetsOf(fleet)).length,
+      firstViewGzippedBytes: first.gzippedBytes,
+      firstViewSentBytes: first.sentBytes,
+      axeRuns: Object.keys(report).length,
+      axeViolations: violations.length,
+      staleAfterMs: { silent: silent.afterMs, killed: killed.afterMs },
+    },
+    claims: [
+      claim('the first view, with its graph, is under 200 KB gzipped', first.gzippedBytes < FIRST_VIEW_LIMIT_BYTES),
+      claim('trouble stands first, and a wait names its cause and its button', isTroubleFirst && namesTheWait),
+      claim('the tab’s title shows the trouble', title.startsWith('1 unhealthy, 1 waiting')),
+      claim(
+        'axe finds nothing in any view or dialog, in either theme',
+        violations.length === 0 && Object.values(report).every(({ passes }) => passes > 10),
+      ),
+      claim('no error on the console, and no request to another origin', errors.length === 0),
+      claim(
+        'a pressed deployment serves version 2, and a pressed rollback version 1',
+        pressed.versions.join() === '2,1' && pressed.wasRollback,
+      ),
+      claim(
+        'a silent daemon and a dead one each make the page say "stale since" and "was"',
+        silent.saysSo && killed.saysSo,
+      ),
+      claim('without a reload the page resumes, and clearing the freeze in it ends the wait', resumed),
+    ],
+  };
+}
