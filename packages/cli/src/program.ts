@@ -27,6 +27,7 @@ import { jobCommands } from './program-job.ts';
 import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { type Finish, reason, withTransactionOptions } from './program-options.ts';
+import { pageCommands } from './program-page.ts';
 import { regionCommands } from './program-region.ts';
 import { releaseCommands } from './program-release.ts';
 import { accessCommands } from './program-remote.ts';
@@ -42,6 +43,7 @@ First steps:
   idunn plan TARGET          preview the deployment
   idunn up TARGET            deploy
   idunn status               show which build serves and which process may write
+  idunn open                 see and operate the fleet in a browser
 
 The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above names, else ~/.config/idunn, else
 /etc/idunn. Exit codes: 0 done, 1 failed, 2 usage error, 3 refused, 4 in progress, 5 aborted, 6 rolled back.`;
@@ -293,6 +295,7 @@ export function program(environment: Environment, finish: Finish): Command {
   authorizeCommand(idunn, environment, finish);
   certificateCommands(idunn, environment, finish);
   jobCommands(idunn, environment, finish);
+  pageCommands(idunn, environment, finish);
   graphCommand(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);

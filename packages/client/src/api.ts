@@ -7,6 +7,9 @@ export const API_HEADER = 'idunn-api';
 /** The header in which the bridge of `--host` names the restricted ssh key that asks. */
 export const KEY_HEADER = 'idunn-key';
 
+/** Where the relay of `idunn open` sends a browser's request; the header holds the relay's port and the real path. */
+export const PAGE_RELAY = { path: '/v1/page/relay', header: 'idunn-relayed' } as const;
+
 /** File name of the operator's socket in the runtime directory. */
 export const OPERATOR_SOCKET = 'operator.sock';
 

@@ -1,4 +1,6 @@
+import type { IncomingMessage } from 'node:http';
 import type { Answer } from './answer.ts';
+import { PAGE_RELAY } from './api.ts';
 import type { AdoptionRequest, AdoptionResults } from './schemas/adoption.ts';
 import type { AuthorizationAnswer, Authorizations } from './schemas/authorization.ts';
 import type { BackupAnswer, BackupRequest, Backups } from './schemas/backup.ts';
@@ -44,6 +46,7 @@ import type {
   SecretList,
   SetSecretsRequest,
 } from './schemas/secrets.ts';
+import type { EndSessionsRequest, LinkRequest, PageAddress, PageLink, Sessions } from './schemas/session.ts';
 import type { Status } from './schemas/status.ts';
 import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
@@ -62,6 +65,16 @@ export type LogQuery = {
   readonly lines?: number;
   readonly follow?: boolean;
 };
+
+/** A browser's request to `port` of 127.0.0.1. */
+interface RelayedRequest {
+  readonly port: number;
+  readonly method: 'GET' | 'POST';
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+  readonly signal: AbortSignal;
+}
 
 /** The daemon's API. Every answer is a value or a refusal; nothing here throws for what a person can meet. */
 export interface Client {
@@ -155,6 +168,14 @@ export interface Client {
   region(): Promise<Answer<RegionAnswer>>;
   /** One action on the region. A move is answered once it is asked for; `region` shows what comes of it. */
   askRegion<R extends RegionRequest>(request: R): Promise<Answer<RegionResults[R['action']]>>;
+  /** Where the daemon listens for browsers. It first reads `[page]` of fleet.toml again. */
+  page(): Promise<Answer<PageAddress>>;
+  pageLink(request: LinkRequest): Promise<Answer<PageLink>>;
+  sessions(): Promise<Answer<Sessions>>;
+  /** Answers those that it has ended. */
+  endSessions(request: EndSessionsRequest): Promise<Answer<Sessions>>;
+  /** The daemon answers as it would answer the browser: with the rights of its session, or none. */
+  relayPage(request: RelayedRequest): Promise<Answer<IncomingMessage>>;
   /** Prometheus text. */
   metrics(): Promise<Answer<string>>;
 }
@@ -230,6 +251,20 @@ export function createClient(socket: DaemonAddress): Client {
     recordMaintenance: (request) => post('/v1/fleet/maintenance', request),
     region: () => get('/v1/region'),
     askRegion: (request) => post('/v1/region', request),
+    page: () => get('/v1/page'),
+    pageLink: (request) => post('/v1/page/links', request),
+    sessions: () => get('/v1/page/sessions'),
+    endSessions: (request) => post('/v1/page/sessions/end', request),
+    relayPage: ({ port, method, url, headers, body, signal }) =>
+      open({
+        socket,
+        method,
+        path: PAGE_RELAY.path,
+        headers: { ...headers, [PAGE_RELAY.header]: `${port} ${url}` },
+        signal,
+        // Node would not frame the body of a GET, and the daemon would read it as a request of the operator's.
+        ...(method === 'POST' && { bytes: process.getBuiltinModule('node:stream').Readable.from([body]) }),
+      }),
     metrics: () => askText({ socket, method: 'GET', path: '/metrics' }),
   };
 }

@@ -5,6 +5,7 @@ export {
   FLEET_ENDED_STATUS,
   KEY_HEADER,
   OPERATOR_SOCKET,
+  PAGE_RELAY,
   SOCKET_PATH_LIMIT_BYTES,
 } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';

@@ -30,6 +30,7 @@ import { createMigrations } from './migrations.ts';
 import { checkSecrets, createNotifiers } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/keeper.ts';
 import { selfConnection, withConnection } from './observer/self-connection.ts';
+import { pageRoutes } from './page/routes.ts';
 import { apiParts } from './parts.ts';
 import { RegionSlot } from './region/slot.ts';
 import { endingParts } from './removal/parts.ts';
@@ -139,6 +140,11 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   };
   const server = apiServer({ ...parts, adopt, adoptions, region }, events, ground.log);
   maintenanceRoute(server, parts, ground.store, ground.machine.clock);
+  const startPage = pageRoutes(server, parts, {
+    store: ground.store,
+    ids: ground.machine.ids,
+    fleet: () => ground.fleet.last.fleet,
+  });
   return ok({
     async start() {
       const begunMs = ground.machine.clock.monotonicMs();
@@ -161,6 +167,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       if (observer?.admitted) self.hold(observer.admitted.activation);
       keeper.ensure();
       adoptions.sweep();
+      await startPage();
       return ok('serving');
     },
     async stop() {

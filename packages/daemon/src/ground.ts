@@ -24,6 +24,7 @@ import type { Logger } from 'pino';
 import { EXEC_KINDS } from './exec/record.ts';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
 import { type Keyring, openKeyring } from './keys/keyring.ts';
+import { PAGE_KINDS } from './page/record.ts';
 import { checkSocketPath } from './sockets.ts';
 
 /** The target that correlates all others; its name is taken in every fleet. */
@@ -34,6 +35,7 @@ export const DAEMON_KINDS = [
   AUTHORIZATION_KIND,
   BOOTSTRAP_KIND,
   ...EXEC_KINDS,
+  ...PAGE_KINDS,
   ...SECRET_KINDS,
   ...REGION_RECORD_KINDS,
 ] as const;

@@ -44,3 +44,15 @@ export interface Ids {
 /** A fresh id that is greater, as text, than those made before: of operations, whose newest receipts are kept. */
 export const risingId = (ids: Ids, clock: Clock, prefix: string): string =>
   ids.fresh(`${prefix}-${Math.trunc(clock.wallMs()).toString(16).padStart(12, '0')}`);
+
+/** How far a caller's clock may be ahead of the server's. */
+const AHEAD_MS = 10 * 60_000;
+
+/**
+ * Whether `risingId` may have made this id by now. A target keeps the greatest operation ids and refuses those below
+ * them (I12), so a caller with few rights who could choose its ids could shut the operator's commands out.
+ */
+export function isTimelyOperationId(id: unknown, nowMs: number): boolean {
+  const [, madeMs] = (typeof id === 'string' ? /^op-([\da-f]{12})-[\da-f]{32}$/.exec(id) : null) ?? [];
+  return madeMs !== undefined && Number.parseInt(madeMs, 16) <= nowMs + AHEAD_MS;
+}

@@ -40,6 +40,7 @@ export { type Directories, type DirectoryOwner, resolveDirectories } from './fle
 export { type AcmeAuthority, type Fleet, routeName } from './fleet/fleet.ts';
 export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
 export { type NomadSettings, nomadSettingsOf } from './fleet/nomad.ts';
+export type { PageSettings } from './fleet/page.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, regionSettings } from './fleet/region.ts';

@@ -1,3 +1,4 @@
+import { isTimelyOperationId } from '@idunn/kernel';
 import { jsonOf } from './greeting.ts';
 
 /** What the line in `authorized_keys` says of a key. Its holder has no say in it. */
@@ -39,9 +40,6 @@ const UP_FIELDS: ReadonlySet<string> = new Set([
   'noCache',
 ]);
 
-/** How far a pipeline's clock may be ahead of the server's. */
-const AHEAD_MS = 10 * 60_000;
-
 /** What a restricted key may ask: `up` of its target, and how that goes. Every other route and field is denied. */
 export async function permit({ name, target }: Restriction, asking: Asking): Promise<Permitted> {
   const denied = { denied: `the key ${name} may only run idunn up ${target}` };
@@ -61,7 +59,7 @@ export async function permit({ name, target }: Restriction, asking: Asking): Pro
   if (route === 'POST /v1/commands' && hasOnly([])) {
     const json = jsonOf((await asking.text()) ?? '');
     if (!isUpOf(target, json)) return denied;
-    if (isOwnId(json['operationId'], asking.nowMs)) return { path, body: { json } };
+    if (isTimelyOperationId(json['operationId'], asking.nowMs)) return { path, body: { json } };
     return { denied: `the key ${name} may only use an operation id that Idunn made, by a clock that is not ahead` };
   }
   const own = Object.entries(OF_THE_TARGET).find(([one]) => route === one.replace(' ', ` /v1/targets/${target}/`));
@@ -73,13 +71,4 @@ function isUpOf(target: string, json: unknown): json is Readonly<Record<string, 
   if (typeof json !== 'object' || json === null) return false;
   const { kind, target: asked } = json as { readonly kind?: unknown; readonly target?: unknown };
   return kind === 'up' && asked === target && Object.keys(json).every((field) => UP_FIELDS.has(field));
-}
-
-/**
- * A target keeps the greatest operation ids and refuses those below them (I12). A key that could choose its ids could
- * shut the operator's commands out.
- */
-function isOwnId(id: unknown, nowMs: number): boolean {
-  const [, madeMs] = (typeof id === 'string' ? /^op-([\da-f]{12})-[\da-f]{32}$/.exec(id) : null) ?? [];
-  return madeMs !== undefined && Number.parseInt(madeMs, 16) <= nowMs + AHEAD_MS;
 }

@@ -8,7 +8,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['up', 'plan', 'rollback', 'release list', 'restart', 'down', 'remove', 'takeover', 'cancel', 'expire'],
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
-    ['scale', 'graph'],
+    ['scale', 'open', 'session list', 'session end', 'graph'],
     ['certificate list', 'certificate renew'],
     ['region init', 'region join', 'region code', 'region ended', 'region leave', 'region dismiss'],
     ['drain', 'move', 'rebalance', 'update begin'],

@@ -23,6 +23,7 @@ export * from './releases.ts';
 export * from './removal.ts';
 export * from './sealed.ts';
 export * from './secrets.ts';
+export * from './session.ts';
 export * from './status.ts';
 export * from './stop.ts';
 export * from './transaction.ts';

@@ -1,16 +1,26 @@
 import { readFile } from 'node:fs/promises';
-import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Requester } from '@idunn/authority';
 import { KEY_HEADER } from '@idunn/client';
-import type { Evidence } from '@idunn/kernel';
+import type { Evidence, Refusal } from '@idunn/kernel';
 import type { PeerCredentials } from '@idunn/kernel/ownership';
+import type { FastifyRequest } from 'fastify';
 
 /** `(uid_t) -1`: nobody logged in. */
 const NO_LOGIN = 4_294_967_295;
 
 /** Whoever may open the operator's socket and of whom nothing else can be proven. */
 export const OPERATOR = 'operator';
+
+/** A session of the page. Its checks get the request once the API has routed it. */
+interface Visitor extends Requester {
+  whyNotListed(request: FastifyRequest): Refusal | null;
+  whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
+}
+
+/** The requests that came through the page's gate. All others came from the operator. */
+export const visitors = new WeakMap<IncomingMessage, Visitor>();
 
 /**
  * Who sent a request, and why. Whoever reaches the operator's socket (mode 0600) may ask for everything; who it was is
@@ -22,15 +32,22 @@ export async function whoAsks(
     socket,
     body,
     headers,
-  }: { readonly socket: Socket; readonly body: unknown; readonly headers?: IncomingHttpHeaders },
+    raw,
+  }: {
+    readonly socket: Socket;
+    readonly body: unknown;
+    readonly headers?: IncomingHttpHeaders;
+    readonly raw?: IncomingMessage;
+  },
 ): Promise<Requester> {
   const reason = (body as { readonly reason?: unknown } | null | undefined)?.reason;
   // The bridge takes the name from the key's line in authorized_keys. It adds to what is proven, and replaces nothing.
   const key = headers?.[KEY_HEADER];
   const through = typeof key === 'string' && /^[a-z0-9-]{1,63}$/.test(key) ? `/key:${key}` : '';
+  const visitor = raw && visitors.get(raw);
   return {
-    actor: (await parts.requester(socket)) + through,
-    tenant: 'local',
+    actor: visitor?.actor ?? (await parts.requester(socket)) + through,
+    tenant: visitor?.tenant ?? 'local',
     ...(typeof reason === 'string' ? { reason } : {}),
   };
 }

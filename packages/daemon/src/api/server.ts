@@ -38,8 +38,8 @@ import { historyOf, receiptAnswerOf, transactionAnswerOf } from './views.ts';
 
 const BODY_LIMIT_BYTES = 64 * 1024;
 
-/** The API over one role's socket. It decides nothing: it checks, asks and answers. */
-export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBaseLogger): FastifyInstance {
+/** A server without routes, which answers every fault with a refusal. */
+export function bareServer(logger: FastifyBaseLogger): FastifyInstance {
   const server = fastify({
     loggerInstance: logger,
     logController: new LogController({ disableRequestLogging: true }),
@@ -55,6 +55,12 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return send(reply, refused(refusal('daemon-failed', error.message ?? 'a fault without a message')));
   });
   server.setNotFoundHandler((request, reply) => invalid(reply, `there is no ${request.method} ${request.url}`));
+  return server;
+}
+
+/** The API over one role's socket. It decides nothing: it checks, asks and answers. */
+export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBaseLogger): FastifyInstance {
+  const server = bareServer(logger);
   // No answer depends on a parameter twice: which of the two was meant would be a guess.
   server.addHook('preValidation', async (request, reply) => {
     const twice = Object.entries(request.query as object).find(([, value]) => typeof value !== 'string');

@@ -6,6 +6,7 @@ import type { Directories } from './directories.ts';
 import type { HaproxySettings } from './haproxy.ts';
 import type { NginxSettings } from './nginx.ts';
 import type { NomadSettings } from './nomad.ts';
+import type { PageSettings } from './page.ts';
 import type { FleetDocument } from './parse.ts';
 import { type RegionSettings, regionSettings } from './region.ts';
 import type { NotifierFile } from './schema.ts';
@@ -43,6 +44,8 @@ export interface Fleet {
   /** Profile name to its targets. */
   readonly profiles: Readonly<Record<string, readonly string[]>>;
   readonly nomad?: NomadSettings;
+  /** Absent: the daemon listens on no TCP port. */
+  readonly page?: PageSettings;
   /** By target. */
   readonly bindings: ReadonlyMap<string, BindingDocument>;
 }
@@ -95,6 +98,7 @@ export function assembleFleet(
       ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
+      ...(fleet.page === undefined ? {} : { page: fleet.page }),
       profiles,
       bindings: byTarget,
       ...(fleet.nomad === undefined ? {} : { nomad: fleet.nomad }),

@@ -3,6 +3,7 @@ import { id, port, positive, target, word } from '../configuration/fields.ts';
 import { haproxyTable } from './haproxy.ts';
 import { nginxTable } from './nginx.ts';
 import { nomadTable } from './nomad.ts';
+import { pageTable } from './page.ts';
 import { regionTable } from './region.ts';
 
 /** An absolute path, or one relative to the fleet directory. */
@@ -89,6 +90,7 @@ export const fleetShape = {
   nginx: nginxTable.optional(),
   notify: z.array(notifier).max(16).default([]),
   nomad: nomadTable.optional(),
+  page: pageTable.optional(),
   profiles: z
     .record(
       id,

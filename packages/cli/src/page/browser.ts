@@ -1,0 +1,64 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import type { Environment } from '../edge/environment.ts';
+
+/** How long a browser may take to start. */
+const START_LIMIT_MS = 60_000;
+
+/** The program that opens an address where the person sits; `null` if none can. */
+export function browserOf(environment: Pick<Environment, 'variable' | 'root'>): string | null {
+  const given = (name: string): string | null => environment.variable(name) || null;
+  // Under sudo it would be root's browser.
+  if (environment.root && given('SUDO_USER') !== null) return null;
+  const hasDesktop = (given('DISPLAY') ?? given('WAYLAND_DISPLAY')) !== null && given('SSH_CONNECTION') === null;
+  return given('BROWSER') ?? (hasDesktop ? 'xdg-open' : null);
+}
+
+/** The user at the other end of a connection on 127.0.0.1, from the text of /proc/net/tcp. */
+export function peerUidIn(table: string, { localPort, remotePort }: Pick<Socket, 'localPort' | 'remotePort'>) {
+  const at = (port = 0): string => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+  const rows = table.split('\n').map((row) => row.trim().split(/\s+/));
+  // 01: established. The kernel shows user 0 for a socket that is closed already.
+  const peer = rows.find(([, from, to, state]) => from === at(remotePort) && to === at(localPort) && state === '01');
+  return peer === undefined ? null : Number(peer[7]);
+}
+
+/**
+ * Sends a browser to the link, and answers whether one came for it. Every user of the machine can read a program's
+ * arguments, so the browser gets an address without the secret, which redirects one connection of our own user.
+ */
+export async function sendBrowser(
+  environment: Pick<Environment, 'after' | 'user'>,
+  program: string,
+  link: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const came = Promise.withResolvers<boolean>();
+  const server = createServer(({ socket }, answer) => {
+    void readFile('/proc/net/tcp', 'utf8')
+      .catch(() => '')
+      .then((table) => {
+        if (peerUidIn(table, socket) !== environment.user.uid) {
+          return void answer.writeHead(403).end('Open the link that idunn open has printed.\n');
+        }
+        answer.writeHead(303, { location: link, 'cache-control': 'no-store' }).end(() => came.resolve(true));
+      });
+  });
+  await once(server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
+  const giveUp = (): void => came.resolve(false);
+  const withdraw = environment.after(START_LIMIT_MS, giveUp);
+  if (signal.aborted) giveUp();
+  signal.addEventListener('abort', giveUp, { once: true });
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  // In a session of its own, so that Ctrl-C here does not end the browser.
+  const child = spawn(program, [address], { stdio: 'ignore', detached: true });
+  child.on('error', giveUp).on('exit', (code) => code === 0 || giveUp());
+  child.unref();
+  const result = await came.promise;
+  withdraw();
+  server.close().closeAllConnections();
+  return result;
+}

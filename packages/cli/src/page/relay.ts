@@ -1,0 +1,62 @@
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { pipeline } from 'node:stream';
+import { type Answer, answered, type Client, declined, type RefusalAnswer } from '@idunn/client';
+import { digestBytes } from '@idunn/kernel';
+import { readUpTo } from '../edge/secret-input.ts';
+
+/** Below the ports that a fleet gives its services, and those that Linux gives to clients. */
+const PORTS = { from: 17_000, count: 2_900, tries: 20 };
+const BODY_LIMIT_BYTES = 256 * 1024;
+const CONNECTIONS_LIMIT = 128;
+
+/** All that goes on to the daemon. Nothing in it frames a request or names who asks. */
+const PASSED = /^(?:host|origin|cookie|accept-encoding|content-type|last-event-id|sec-fetch-site|idunn-session-key)$/;
+
+export interface Relay {
+  readonly port: number;
+  close(): void;
+}
+
+/** The ports that a relay tries. They follow from the fleet, so an open tab finds the next relay where this one was. */
+export function portsFor(fleet: string): readonly number[] {
+  const first = PORTS.from + (Number.parseInt(digestBytes(Buffer.from(fleet)).slice(-8), 16) % PORTS.count);
+  return Array.from({ length: PORTS.tries }, (_, more) => first + more);
+}
+
+/** Carries the requests of browsers from the first free port of 127.0.0.1 to the daemon. It grants them nothing. */
+export async function startRelay(client: Pick<Client, 'relayPage'>, ports: readonly number[]): Promise<Answer<Relay>> {
+  let why = '';
+  for (const port of ports) {
+    const server = createServer((asked, answer) => void carry(client, port, asked, answer).catch(() => answer.destroy()));
+    server.maxConnections = CONNECTIONS_LIMIT;
+    try {
+      await once(server.listen({ host: '127.0.0.1', port }), 'listening');
+      return answered({ port, close: () => server.close().closeAllConnections() });
+    } catch (error) {
+      why = (error as Error).message;
+    }
+  }
+  return declined('page-listen-failed', `The relay cannot listen: ${why}.`, 'Name a free port with --port.');
+}
+
+async function carry(client: Pick<Client, 'relayPage'>, port: number, asked: IncomingMessage, answer: ServerResponse) {
+  const { method, url = '' } = asked;
+  if (method !== 'GET' && method !== 'POST') return void answer.writeHead(405, { allow: 'GET, POST' }).end();
+  const gone = new AbortController();
+  answer.on('close', () => gone.abort());
+  const body = await readUpTo(asked.iterator({ destroyOnReturn: false }), BODY_LIMIT_BYTES);
+  if (body.length > BODY_LIMIT_BYTES) return void answer.writeHead(413, { connection: 'close' }).end();
+  const passed = Object.entries(asked.headers).filter(([name]) => PASSED.test(name));
+  const headers = Object.fromEntries(passed.map(([name, value]) => [name, String(value)]));
+  const opened = await client.relayPage({ port, method, url, headers, body, signal: gone.signal });
+  if (!opened.ok) return unreachable(answer, opened.refusal);
+  const { connection: _, 'keep-alive': __, ...others } = opened.value.headers;
+  answer.writeHead(opened.value.statusCode ?? 500, others).flushHeaders();
+  pipeline(opened.value, answer, () => undefined);
+}
+
+function unreachable(answer: ServerResponse, refusal: RefusalAnswer): void {
+  answer.writeHead(502, { 'content-type': 'application/json', 'cache-control': 'no-store' });
+  answer.end(JSON.stringify({ schema: 'idunn.refusal/v1', refusal }));
+}

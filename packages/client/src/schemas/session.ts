@@ -1,0 +1,81 @@
+import { z } from 'zod';
+import { name, reasonShape } from './command.ts';
+import { instant, refusal } from './common.ts';
+
+const role = z.union([z.enum(['view', 'operate']), z.templateLiteral(['steward:', name])]);
+
+/** Who is logged in to the page, with which rights. */
+export const session = z.object({
+  schema: z.literal('idunn.session/v1'),
+  actor: z.string(),
+  tenant: z.string(),
+  roles: z.array(role),
+  expiresAt: instant,
+});
+
+export const sessions = z.object({
+  schema: z.literal('idunn.sessions/v1'),
+  sessions: z.array(
+    session.omit({ schema: true }).extend({
+      id: z.string(),
+      /** `link`: nobody has logged in with it yet. */
+      state: z.enum(['link', 'open']),
+      origin: z.string(),
+      createdAt: instant,
+    }),
+  ),
+});
+
+/** Where the daemon itself listens for browsers; `problem` says why it does not, although fleet.toml asks for it. */
+export const pageAddress = z.object({
+  schema: z.literal('idunn.page/v1'),
+  fleet: z.string(),
+  origin: z.string().nullable(),
+  problem: refusal.nullable(),
+});
+
+export const linkRequest = z.strictObject({
+  ...reasonShape,
+  roles: z.array(role).min(1).max(64),
+  /** Whom the link is for. */
+  person: z.exactOptional(z.string().regex(/^[\p{L}\p{M}\p{N}._@+' -]{1,64}$/u, 'up to 64 letters, digits and ._@+-')),
+  /** The page opens at this target. */
+  target: z.exactOptional(name),
+  /** Of the relay on 127.0.0.1. Without it the link leads to the daemon's own listener. */
+  port: z.exactOptional(z.int().min(1).max(65_535)),
+  lifetimeMs: z.exactOptional(
+    z
+      .int()
+      .min(1_000, 'a session must end in the future')
+      .max(30 * 86_400_000, 'a session lasts at most 30 days'),
+  ),
+});
+
+export const pageLink = z.object({
+  schema: z.literal('idunn.page-link/v1'),
+  id: z.string(),
+  url: z.string(),
+  actor: z.string(),
+  roles: z.array(role),
+  /** Of the link. */
+  expiresAt: instant,
+  /** Of the session, from the login on. */
+  lifetimeMs: z.int(),
+});
+
+export const loginRequest = z.strictObject({ secret: z.string().max(256) });
+
+/** `key` is the half of the credential that the page keeps; the cookie is the other. */
+export const login = z.object({ schema: z.literal('idunn.login/v1'), key: z.string(), session });
+
+/** An `id` of `null` ends all. */
+export const endSessionsRequest = z.strictObject({ ...reasonShape, id: z.string().max(128).nullable() });
+
+export type Role = z.infer<typeof role>;
+export type Session = z.infer<typeof session>;
+export type Sessions = z.infer<typeof sessions>;
+export type PageAddress = z.infer<typeof pageAddress>;
+export type LinkRequest = z.infer<typeof linkRequest>;
+export type PageLink = z.infer<typeof pageLink>;
+export type Login = z.infer<typeof login>;
+export type EndSessionsRequest = z.infer<typeof endSessionsRequest>;

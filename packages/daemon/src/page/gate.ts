@@ -1,0 +1,134 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { DeepReadonly, Login, Session } from '@idunn/client';
+import { loginRequest } from '@idunn/client/schemas';
+import { type Clock, type Code, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import type { FastifyBaseLogger, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { readBody, send } from '../api/answer.ts';
+import { visitors } from '../api/requester.ts';
+import { bareServer } from '../api/server.ts';
+import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
+import { type Asked, whyNotListed, whyNotPermitted } from './permit.ts';
+import type { SessionRecord } from './record.ts';
+import type { SessionBook } from './sessions.ts';
+import { siteOf } from './site.ts';
+
+export const FAILURES_LIMIT = 20;
+export const FAILURES_WINDOW_MS = 60_000;
+export const OPEN_REQUESTS_LIMIT = 64;
+/** The longest delay that a timer takes. */
+const TIMER_LIMIT_MS = 2 ** 31 - 1;
+
+export interface GateOptions extends Pick<Asked, 'targetOf'> {
+  /** Gets the requests of sessions. */
+  readonly api: Pick<FastifyInstance, 'routing'>;
+  readonly book: SessionBook;
+  readonly site: string;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: FastifyBaseLogger;
+  /** The page's address at the listener or relay by which a request came. */
+  originOf(request: IncomingMessage): string;
+}
+
+export const sessionOf = ({ actor, tenant, roles, expiresAtMs }: SessionRecord): Omit<Session, 'schema'> => ({
+  actor,
+  tenant,
+  roles,
+  expiresAt: new Date(expiresAtMs).toISOString(),
+});
+
+const answerOf = (record: SessionRecord): Session => ({ schema: 'idunn.session/v1', ...sessionOf(record) });
+const fieldsOf = (value: unknown): Asked['body'] => (typeof value === 'object' ? { ...value } : {});
+const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
+
+/** All that a browser can reach: the page's files, the login, and for a session the API. */
+export function pageGate(options: GateOptions): FastifyInstance {
+  const { api, book, clock, timers, log } = options;
+  const gate = bareServer(log);
+  const site = siteOf(options.site);
+  const open = new Map<string, Set<ServerResponse>>();
+  const cutOff = (id: string): void => open.get(id)?.forEach((response) => void response.destroy());
+  book.onEnd(cutOff);
+  gate.addHook('preClose', async () => [...open.keys()].forEach(cutOff));
+
+  let failures = { count: 0, sinceMs: Number.NEGATIVE_INFINITY };
+  /** Only what has failed is counted and throttled, so no stranger can keep a valid link or session out. */
+  function fail(reply: FastifyReply, code: Code, reason: string): FastifyReply {
+    const nowMs = clock.monotonicMs();
+    if (nowMs - failures.sinceMs >= FAILURES_WINDOW_MS) failures = { count: 0, sinceMs: nowMs };
+    if (++failures.count <= FAILURES_LIMIT) {
+      log.warn({ part: 'page', code, peer: reply.request.socket.remoteAddress }, 'a credential was refused');
+      return send(reply, refused(refusal(code, reason)));
+    }
+    const seconds = Math.ceil((failures.sinceMs + FAILURES_WINDOW_MS - nowMs) / 1_000);
+    void reply.header('retry-after', seconds).header('connection', 'close');
+    return send(reply, refused(refusal('login-throttled', reason)));
+  }
+
+  function passOn(record: SessionRecord, request: FastifyRequest, reply: FastifyReply): FastifyReply {
+    const { id, actor, tenant, roles } = record;
+    const responses = open.get(id) ?? new Set();
+    if (responses.size >= OPEN_REQUESTS_LIMIT) {
+      const reason = `The session has ${OPEN_REQUESTS_LIMIT} requests open.`;
+      return send(reply, refused(refusal('session-limit', reason, { remedy: 'Close some tabs of the page.' })));
+    }
+    open.set(id, responses.add(reply.raw));
+    const withdraw = timers.after(Math.min(record.expiresAtMs - clock.wallMs(), TIMER_LIMIT_MS), () => cutOff(id));
+    reply.raw.once('close', () => {
+      withdraw();
+      if (responses.delete(reply.raw) && responses.size === 0) open.delete(id);
+    });
+    visitors.set(request.raw, {
+      actor,
+      tenant,
+      whyNotListed: (routed) => whyNotListed(routeOf(routed)),
+      whyNotPermitted: (routed): Promise<Refusal | null> =>
+        whyNotPermitted(roles, routeOf(routed), {
+          params: fieldsOf(routed.params),
+          query: fieldsOf(routed.query),
+          body: fieldsOf(routed.body),
+          nowMs: clock.wallMs(),
+          targetOf: (transaction) => options.targetOf(transaction),
+        }),
+    });
+    void reply.hijack();
+    api.routing(request.raw, reply.raw);
+    return reply;
+  }
+
+  gate.addHook('onRequest', async (request, reply) => {
+    const { method, url, headers } = request;
+    // On the raw answer, since the API writes its own.
+    for (const [name, value] of Object.entries(PAGE_HEADERS)) reply.raw.setHeader(name, value);
+    const origin = options.originOf(request.raw);
+    const isFile = (method === 'GET' || method === 'HEAD') && !/^\/(?:v1\/|metrics\b)/.test(url);
+    const foreign = whyNotOurHost(origin, headers) ?? (isFile ? null : whyNotOurOrigin(origin, method, headers));
+    if (foreign !== null) return send(reply, refused(foreign));
+    if (isFile) return site(request, reply);
+    if (routeOf(request) === 'POST /v1/session') return undefined;
+    const credential = credentialOf(origin, headers);
+    if (credential === null) return send(reply, refused(refusal('login-needed', 'This browser is not logged in.')));
+    const record = await book.find(credential);
+    if (record === null) return fail(reply, 'login-needed', 'The session has expired, or was ended.');
+    if (`${method} ${url}` === 'GET /v1/session') return send(reply, ok(answerOf(record)));
+    if (`${method} ${url}` !== 'POST /v1/session/end') return passOn(record, request, reply);
+    await book.end(record.id, record);
+    return send(reply.header('set-cookie', cookieLine(origin, '', 0)), ok({ ended: true }));
+  });
+
+  gate.post('/v1/session', { bodyLimit: 1_024 }, async (request, reply) => {
+    const body = readBody(loginRequest, request.body);
+    if (!body.ok) return send(reply, body);
+    const origin = options.originOf(request.raw);
+    const opened = await book.logIn(origin, body.value.secret);
+    if (opened === null) return fail(reply, 'login-link-invalid', 'This link was used already, or has expired.');
+    const { record, cookie, key } = opened;
+    // The browser is about to forget the session that it had.
+    const credential = credentialOf(origin, request.headers);
+    const replaced = credential === null ? null : await book.find(credential);
+    if (replaced !== null) await book.end(replaced.id, { ...record, reason: `replaced by ${record.id}` });
+    void reply.header('set-cookie', cookieLine(origin, cookie, record.expiresAtMs - clock.wallMs()));
+    return send(reply, ok<DeepReadonly<Login>>({ schema: 'idunn.login/v1', key, session: answerOf(record) }));
+  });
+  return gate;
+}

@@ -1,0 +1,63 @@
+import { once } from 'node:events';
+import type { RequestListener } from 'node:http';
+import { type Outcome, ok, readPlainFile, refusal, refused, type Timers } from '@idunn/kernel';
+import type { PageSettings } from '@idunn/release';
+
+const CONNECTIONS_LIMIT = 512;
+const PEM_LIMIT_BYTES = 256 * 1024;
+const REREAD_MS = 3_600_000;
+/** A request must be there whole after this. An answer may go on for as long as its session. */
+const LIMITS = { headersTimeout: 10_000, requestTimeout: 30_000, connectionsCheckingInterval: 5_000 };
+
+export interface Listener {
+  readonly origin: string;
+  close(): void;
+}
+
+export function originOfSettings({ origin, listen: { host, port } }: PageSettings): string {
+  return new URL(origin ?? `http://${host.includes(':') ? `[${host}]` : host}:${port}`).origin;
+}
+
+async function readPem(file: string): Promise<Buffer> {
+  const bytes = await readPlainFile(file, { limitBytes: PEM_LIMIT_BYTES, followLink: true });
+  if (bytes === null) throw new Error(`${file} is not there`);
+  return bytes;
+}
+
+/** Listens where `[page]` says. A certificate is read again every hour, so a renewal needs no restart. */
+export async function listenForPage(
+  settings: PageSettings,
+  answer: RequestListener,
+  { timers, onFault }: { readonly timers: Timers; onFault(fault: unknown): void },
+): Promise<Outcome<Listener>> {
+  const { listen, cert_file, key_file = '' } = settings;
+  const readPair = async (cert: string) => ({ cert: await readPem(cert), key: await readPem(key_file) });
+  try {
+    const secure =
+      cert_file === undefined
+        ? null
+        : process.getBuiltinModule('node:https').createServer({ ...LIMITS, ...(await readPair(cert_file)) }, answer);
+    const server = secure ?? process.getBuiltinModule('node:http').createServer(LIMITS, answer);
+    server.maxConnections = CONNECTIONS_LIMIT;
+    await once(server.listen({ ...listen }), 'listening');
+    server.on('error', onFault);
+    let withdraw = (): void => undefined;
+    const reread = (file: string): void => {
+      withdraw = timers.after(REREAD_MS, () => {
+        reread(file);
+        readPair(file)
+          .then((pair) => secure?.setSecureContext(pair))
+          .catch(onFault);
+      });
+    };
+    if (cert_file !== undefined) reread(cert_file);
+    const close = (): void => {
+      withdraw();
+      server.close().closeAllConnections();
+    };
+    return ok({ origin: originOfSettings(settings), close });
+  } catch (error) {
+    const reason = `The page is not served on port ${listen.port} of ${listen.host}: ${(error as Error).message}.`;
+    return refused(refusal('page-listen-failed', reason));
+  }
+}

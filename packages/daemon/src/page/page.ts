@@ -1,0 +1,92 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { fileURLToPath } from 'node:url';
+import type { Requester } from '@idunn/authority';
+import type { LinkRequest, PageAddress, PageLink, Sessions } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { PageSettings } from '@idunn/release';
+import { type GateOptions, pageGate, sessionOf } from './gate.ts';
+import { type Listener, listenForPage, originOfSettings } from './listener.ts';
+import type { SessionRecord } from './record.ts';
+import { SessionBook, type SessionMeans } from './sessions.ts';
+
+const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
+
+export interface PageOptions extends SessionMeans, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf'> {
+  /** The directory of the built page, if it is not the one of this installation. */
+  readonly site?: string;
+}
+
+const relayOrigin = (port: number): string => new URL(`http://127.0.0.1:${port}`).origin;
+
+const listOf = (records: readonly SessionRecord[]): Sessions => ({
+  schema: 'idunn.sessions/v1',
+  sessions: records
+    .toSorted((a, b) => a.createdAtMs - b.createdAtMs)
+    .map((one) => {
+      const { id, origin, proof, createdAtMs } = one;
+      return { id, state: proof.state, ...sessionOf(one), origin, createdAt: new Date(createdAtMs).toISOString() };
+    }),
+});
+
+/** The way in for browsers, and what the operator asks about it. */
+export async function openPage(options: PageOptions) {
+  const { site = fileURLToPath(new URL('../../../web/site', import.meta.url)), timers, log } = options;
+  const book = new SessionBook(options);
+  const origins = new WeakMap<IncomingMessage, string>();
+  const gate = pageGate({ ...options, book, site, originOf: (request) => origins.get(request) ?? '' });
+  await gate.ready();
+  const enter = (origin: string, request: IncomingMessage, response: ServerResponse): void => {
+    origins.set(request, origin);
+    gate.routing(request, response);
+  };
+  const onFault = (err: unknown): void => log.error({ part: 'page', err }, 'the listener of the page has a fault');
+
+  let listening: Promise<Outcome<Listener | null>> = Promise.resolve(ok(null));
+  let listeningAs = JSON.stringify(null);
+  /** Makes the listener what the settings say, and tries again where it had failed. */
+  const listen = (settings: PageSettings | null): typeof listening =>
+    (listening = listening.then((now) => {
+      if (now.ok && listeningAs === JSON.stringify(settings)) return now;
+      if (now.ok) now.value?.close();
+      listeningAs = JSON.stringify(settings);
+      if (settings === null) return ok(null);
+      const origin = originOfSettings(settings);
+      return listenForPage(settings, (request, response) => enter(origin, request, response), { timers, onFault });
+    }));
+
+  return {
+    /** A request that the relay of `idunn open` took on this port. */
+    relayed: (port: number, request: IncomingMessage, response: ServerResponse): void =>
+      enter(relayOrigin(port), request, response),
+    async address(fleet: string, settings: PageSettings | null): Promise<PageAddress> {
+      const now = await listen(settings);
+      const [origin, problem] = now.ok ? [now.value?.origin ?? null, null] : [null, now.refusal];
+      return { schema: 'idunn.page/v1', fleet, origin, problem: problem as PageAddress['problem'] };
+    },
+    async link(asked: LinkRequest, by: Requester): Promise<Outcome<PageLink>> {
+      const { person, target, port, lifetimeMs = DEFAULT_LIFETIME_MS } = asked;
+      const now = await listening;
+      const origin = port === undefined ? (now.ok ? now.value?.origin : undefined) : relayOrigin(port);
+      if (origin === undefined) return refused(refusal('request-invalid', 'port: the daemon itself does not listen'));
+      const actor = `${by.actor}/page${person === undefined ? '' : `:${person}`}`;
+      const roles = [...new Set(asked.roles)];
+      const made = await book.link(by, { actor, roles, origin, lifetimeMs });
+      if (!made.ok) return made;
+      const { record, secret } = made.value;
+      // A browser sends no fragment anywhere, so no log, referrer or preview sees the secret.
+      const url = `${origin}/${target === undefined ? '' : `services/${target}`}#${secret}`;
+      const { expiresAt } = sessionOf(record);
+      return ok({ schema: 'idunn.page-link/v1', id: record.id, url, actor, roles, expiresAt, lifetimeMs });
+    },
+    sessions: async (): Promise<Sessions> => listOf(await book.list()),
+    async end(id: string | null, by: Requester): Promise<Outcome<Sessions>> {
+      const ended = await book.end(id, by);
+      if (id === null || ended.length > 0) return ok(listOf(ended));
+      return refused(refusal('session-unknown', `There is no session or unused link ${id}.`));
+    },
+    async close(): Promise<void> {
+      await listen(null);
+      await gate.close();
+    },
+  };
+}

@@ -1,0 +1,105 @@
+import type { Role } from '@idunn/client';
+import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A request as the API has routed and parsed it, so that what is judged is what is done. */
+export interface Asked {
+  readonly params: Fields;
+  readonly query: Fields;
+  readonly body: Fields;
+  readonly nowMs: number;
+  /** The target of a transaction; `null` if there is no such transaction. */
+  targetOf(transaction: string): Promise<string | null>;
+}
+
+/** The least role that allows a request. `null`: none does. */
+type Need = Role | null;
+
+const stewardOf = (target: unknown): Role => (typeof target === 'string' ? `steward:${target}` : 'operate');
+const ofPath = ({ params }: Asked): Need => stewardOf(params['target']);
+const ofBody = ({ body }: Asked): Need => stewardOf(body['target']);
+const isOneOf = (value: unknown, ...words: readonly string[]): boolean => words.some((word) => word === value);
+/** An artifact makes the daemon fetch an address that the caller chose. */
+const bringsArtifacts = (asked: unknown): boolean => Object.hasOwn(asked ?? {}, 'artifacts');
+const targetsIn = ({ targets }: Fields): readonly (Fields | null)[] => (Array.isArray(targets) ? targets : []);
+
+/** Every route that a session may call, and the role that it needs. All else is refused. */
+export const ROUTES: Readonly<Record<string, Role | ((asked: Asked) => Need | Promise<Need>)>> = {
+  'GET /v1/version': 'view',
+  'GET /v1/fleet': 'view',
+  'GET /v1/status': 'view',
+  'GET /v1/live': 'view',
+  'GET /v1/events': 'view',
+  'GET /v1/history': 'view',
+  'GET /v1/incidents': 'view',
+  'GET /v1/graph': 'view',
+  'GET /v1/doctor': 'view',
+  'GET /v1/region': 'view',
+  'GET /v1/certificates': 'view',
+  'GET /v1/inspect/:id': 'view',
+  'GET /v1/builds/:build': 'view',
+  'GET /v1/transactions/:id': 'view',
+  'GET /v1/batches/:id': 'view',
+  'GET /v1/targets/:target/releases': 'view',
+  'GET /v1/targets/:target/authorizations': 'view',
+  'GET /v1/targets/:target/certificates': 'view',
+  'GET /v1/targets/:target/backups': 'view',
+  'GET /v1/targets/:target/jobs': 'view',
+  // A log holds what a service knows of its own users.
+  'GET /v1/targets/:target/logs': ofPath,
+  'GET /v1/targets/:target/logs/follow': ofPath,
+  'GET /v1/targets/:target/logs/entries': ofPath,
+  'GET /v1/verify/:target': ofPath,
+  'POST /v1/plan': (asked) => (bringsArtifacts(asked.body) ? null : ofBody(asked)),
+  'POST /v1/plan/rollback': ofBody,
+  'POST /v1/commands': ofCommand,
+  'POST /v1/job-runs': ofBody,
+  'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
+  'POST /v1/stops': ofBody,
+  'POST /v1/batches/plan': ({ body }) => {
+    const targets = targetsIn(body);
+    return targets.some(bringsArtifacts) ? null : stewardOf(targets.length === 1 ? targets[0]?.['target'] : null);
+  },
+  // Even a batch that names one target deploys the providers that it lacks, so no steward has one.
+  'POST /v1/batches': ({ body }) =>
+    isOneOf(body['kind'], 'up', 'restart', 'down') && !targetsIn(body).some(bringsArtifacts) ? 'operate' : null,
+  'POST /v1/batches/:id/cancel': 'operate',
+  'POST /v1/certificates/renew': 'operate',
+  'POST /v1/region': ({ body }) =>
+    isOneOf(body['action'], 'drain', 'end-drain', 'move', 'rebalance') ? 'operate' : null,
+};
+
+async function ofCommand(asked: Asked): Promise<Need> {
+  const { kind, transaction } = asked.body;
+  if (isOneOf(kind, 'cancel', 'expire')) {
+    const target = typeof transaction === 'string' ? await asked.targetOf(transaction) : null;
+    // A further replica has the record TARGET~N.
+    return stewardOf(target?.replace(/~\d+$/, ''));
+  }
+  if (kind === 'takeover') return 'operate';
+  const isListed = isOneOf(kind, 'up', 'restart', 'rollback', 'scale', 'down');
+  return isListed && !bringsArtifacts(asked.body) ? ofBody(asked) : null;
+}
+
+/** `route` is the method and the API's own pattern, such as `GET /v1/inspect/:id`. */
+export const whyNotListed = (route: string): Refusal | null => (Object.hasOwn(ROUTES, route) ? null : notOnPage());
+
+const notOnPage = (): Refusal =>
+  refusal('role-insufficient', 'No role of the page allows this request.', { remedy: 'Use the command line.' });
+
+/** Why a session with these roles may not ask this; `null` if it may. */
+export async function whyNotPermitted(roles: readonly Role[], route: string, asked: Asked): Promise<Refusal | null> {
+  const rule = Object.hasOwn(ROUTES, route) ? ROUTES[route] : null;
+  const need = (typeof rule === 'function' ? await rule(asked) : rule) ?? null;
+  if (need === null) return notOnPage();
+  if (need !== 'view' && !roles.includes('operate') && !roles.includes(need)) {
+    return refusal('role-insufficient', `This needs the role ${need}, and the session has ${roles.join(', ')}.`, {
+      remedy: `Ask an operator for a link with that role: idunn open --role ${need}.`,
+    });
+  }
+  if (!('operationId' in asked.body) || isTimelyOperationId(asked.body['operationId'], asked.nowMs)) return null;
+  return refusal('request-invalid', 'The operation id was not made by the page, or by a clock that is ahead.', {
+    remedy: 'Set the clock of this computer, or the server’s, to the right time.',
+  });
+}

@@ -1,0 +1,90 @@
+import { KEY_HEADER, PAGE_RELAY } from '@idunn/client';
+import { endSessionsRequest, linkRequest } from '@idunn/client/schemas';
+import { ok, refusal, refused } from '@idunn/kernel';
+import type { PageSettings } from '@idunn/release';
+import type { FastifyInstance } from 'fastify';
+import { invalid, readBody, send } from '../api/answer.ts';
+import type { ApiParts } from '../api/parts.ts';
+import { visitors, whoAsks } from '../api/requester.ts';
+import type { openPage, PageOptions } from './page.ts';
+
+export interface PageGround extends Pick<PageOptions, 'store' | 'ids' | 'site'> {
+  /** As the fleet's files were last read. */
+  fleet(): { readonly id: string; readonly page?: PageSettings };
+}
+
+/**
+ * The operator's routes for the page, and the check of every request of a session. The rest is loaded on first use.
+ * The function that it answers starts the listener, if fleet.toml names one.
+ */
+export function pageRoutes(
+  api: FastifyInstance,
+  parts: Pick<ApiParts, 'requester' | 'engine' | 'fleet' | 'clock' | 'timers'>,
+  ground: PageGround,
+): () => Promise<void> {
+  const { clock, timers } = parts;
+  const targetOf = async (id: string): Promise<string | null> => (await parts.engine.transaction(id))?.target ?? null;
+  let loaded: ReturnType<typeof openPage> | null = null;
+  const page = (): ReturnType<typeof openPage> =>
+    (loaded ??= import('./page.ts').then((one) =>
+      one.openPage({ ...ground, api, clock, timers, log: api.log, targetOf }),
+    ));
+  const address = async () => (await page()).address(ground.fleet().id, ground.fleet().page ?? null);
+  api.addHook('preClose', async () => (await loaded)?.close());
+
+  // The route is judged before a byte of the body is read, and the body before the route's handler sees it.
+  api.addHook('onRequest', (request, reply, next) => {
+    const why = visitors.get(request.raw)?.whyNotListed(request) ?? null;
+    if (why === null) next();
+    else void send(reply, refused(why));
+  });
+  api.addHook('preHandler', async (request, reply) => {
+    const why = (await visitors.get(request.raw)?.whyNotPermitted(request)) ?? null;
+    return why === null ? undefined : send(reply, refused(why));
+  });
+
+  api.get('/v1/page', async (_request, reply) => {
+    await parts.fleet();
+    return send(reply, ok(await address()));
+  });
+  api.post('/v1/page/links', async (request, reply) => {
+    const body = readBody(linkRequest, request.body);
+    if (!body.ok) return send(reply, body);
+    // The bridge refuses it first. Every role may do more than such a key.
+    if (KEY_HEADER in request.headers) {
+      return send(reply, refused(refusal('access-denied', 'A restricted key gets no link to the page.')));
+    }
+    const fleet = await parts.fleet();
+    const stewarded = body.value.roles.flatMap((role) => /^steward:(.*)/.exec(role)?.[1] ?? []);
+    for (const target of [body.value.target ?? [], stewarded].flat()) {
+      if (!fleet.ok || fleet.value.targets.includes(target) || (await parts.engine.target(target)) !== null) continue;
+      const reason = `the fleet ${fleet.value.fleet} has no target ${target}`;
+      return send(reply, refused(refusal('target-unknown', reason, { detail: { targets: fleet.value.targets } })));
+    }
+    return send(reply, await (await page()).link(body.value, await whoAsks(parts, request)));
+  });
+  api.get('/v1/page/sessions', async (_request, reply) => send(reply, ok(await (await page()).sessions())));
+  api.post('/v1/page/sessions/end', async (request, reply) => {
+    const body = readBody(endSessionsRequest, request.body);
+    return send(reply, body.ok ? await (await page()).end(body.value.id, await whoAsks(parts, request)) : body);
+  });
+  // The relay puts all of a browser's requests on this one path, so none can reach a route with the operator's rights.
+  api.route({
+    method: ['GET', 'POST'],
+    url: PAGE_RELAY.path,
+    async onRequest({ raw, headers }, reply) {
+      const [, port, url] = /^([1-9]\d{0,4}) (\/.*)$/.exec(String(headers[PAGE_RELAY.header])) ?? [];
+      if (url === undefined || Number(port) > 65_535) return invalid(reply, `${PAGE_RELAY.header} is PORT PATH`);
+      const opened = await page();
+      void reply.hijack();
+      opened.relayed(Number(port), Object.assign(raw, { url }), reply.raw);
+      return reply;
+    },
+    handler: () => undefined,
+  });
+
+  return async () => {
+    const problem = ground.fleet().page === undefined ? null : (await address()).problem;
+    if (problem !== null) api.log.error({ part: 'page', refusal: problem }, problem.reason);
+  };
+}

@@ -1,0 +1,169 @@
+import { askedEntry, type Requester } from '@idunn/authority';
+import {
+  type Clock,
+  digestBytes,
+  type HistoryDraft,
+  type Ids,
+  type JsonObject,
+  type Outcome,
+  ok,
+  type RecordStore,
+  refusal,
+  refused,
+  StoreFault,
+} from '@idunn/kernel';
+import { SESSION_KIND, type SessionRecord } from './record.ts';
+
+export const LINK_LIFETIME_MS = 10 * 60_000;
+/** Sessions and unused links together. */
+export const SESSIONS_LIMIT = 256;
+/** The subject of their entries in the history; no target can have this name. */
+const SUBJECT = '_page';
+const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
+
+/** What a browser shows. It may hold several cookies of one name, as other ports and sibling hosts can set them. */
+export interface Credential {
+  readonly origin: string;
+  readonly key: string;
+  readonly cookies: readonly string[];
+}
+
+export interface SessionMeans {
+  readonly store: Pick<RecordStore, 'list' | 'commit'>;
+  readonly clock: Clock;
+  readonly ids: Ids;
+}
+
+type Grant = Pick<SessionRecord, 'actor' | 'roles' | 'origin'> & { readonly lifetimeMs: number };
+type Change = { readonly id: string; readonly next: SessionRecord | null; readonly entry: HistoryDraft };
+
+const digestOf = (secret: string): string => digestBytes(Buffer.from(secret));
+
+/** The links and sessions of the page. They are held in memory too, so that a stranger costs no read of the store. */
+export class SessionBook {
+  readonly #means: SessionMeans;
+  readonly #onEnd = new Set<(id: string) => void>();
+  #held: Promise<Map<string, SessionRecord>> | null = null;
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(means: SessionMeans) {
+    this.#means = means;
+  }
+
+  onEnd(listener: (id: string) => void): void {
+    this.#onEnd.add(listener);
+  }
+
+  async list(): Promise<readonly SessionRecord[]> {
+    const all = [...(await this.#records()).values()];
+    return all.filter(({ expiresAtMs }) => expiresAtMs > this.#means.clock.wallMs());
+  }
+
+  async find({ origin, key, cookies }: Credential): Promise<SessionRecord | null> {
+    const [ofKey, ofCookies] = [digestOf(key), cookies.map(digestOf)];
+    const fits = ({ proof }: SessionRecord): boolean =>
+      proof.state === 'open' && proof.key === ofKey && ofCookies.includes(proof.cookie);
+    return (await this.list()).find((one) => one.origin === origin && fits(one)) ?? null;
+  }
+
+  link(by: Requester, { lifetimeMs, ...grant }: Grant): Promise<Outcome<{ record: SessionRecord; secret: string }>> {
+    return this.#inTurn(async () => {
+      if ((await this.list()).length >= SESSIONS_LIMIT) {
+        return refused(refusal('session-limit', `The fleet has ${SESSIONS_LIMIT} sessions and unused links.`));
+      }
+      const { clock, ids } = this.#means;
+      const secret = ids.fresh('link');
+      const record: SessionRecord = {
+        schema: 'idunn.page-session/v1',
+        id: ids.fresh('ses').slice(0, 16),
+        ...grant,
+        tenant: by.tenant,
+        createdAtMs: clock.wallMs(),
+        expiresAtMs: clock.wallMs() + LINK_LIFETIME_MS,
+        proof: { state: 'link', secret: digestOf(secret), lifetimeMs },
+      };
+      const { actor, roles, origin } = grant;
+      await this.#commit([this.#change('link.made', by, record, record, { for: actor, roles, origin })]);
+      return ok({ record, secret });
+    });
+  }
+
+  /** Spends a link. `null`: there is no such link for this origin. */
+  logIn(origin: string, secret: string): Promise<{ record: SessionRecord; cookie: string; key: string } | null> {
+    return this.#inTurn(async () => {
+      const digest = digestOf(secret);
+      const link = (await this.list()).find(({ proof }) => proof.state === 'link' && proof.secret === digest);
+      if (link?.proof.state !== 'link' || link.origin !== origin) return null;
+      const { clock, ids } = this.#means;
+      const [cookie, key] = [ids.fresh('cookie'), ids.fresh('key')];
+      const record: SessionRecord = {
+        ...link,
+        expiresAtMs: clock.wallMs() + link.proof.lifetimeMs,
+        proof: { state: 'open', cookie: digestOf(cookie), key: digestOf(key) },
+      };
+      const expiresAt = new Date(record.expiresAtMs).toISOString();
+      await this.#commit([this.#change('session.opened', link, link, record, { roles: link.roles, expiresAt })]);
+      return { record, cookie, key };
+    });
+  }
+
+  /** Ends one, or with `null` all, and answers those that it ended. */
+  end(id: string | null, by: Requester): Promise<readonly SessionRecord[]> {
+    return this.#inTurn(async () => {
+      const ended = (await this.list()).filter((one) => id === null || one.id === id);
+      await this.#commit(ended.map((one) => this.#ending(one, 'ended', by)));
+      return ended;
+    });
+  }
+
+  #ending(record: SessionRecord, how: 'ended' | 'expired', by: Requester): Change {
+    const noun = record.proof.state === 'link' ? 'link' : 'session';
+    return this.#change(`${noun}.${how}`, by, record, null, { for: record.actor });
+  }
+
+  #change(kind: string, by: Requester, { id }: SessionRecord, next: Change['next'], body: JsonObject): Change {
+    const atMs = this.#means.clock.wallMs();
+    return { id, next, entry: askedEntry(by, { kind, subject: SUBJECT, atMs, body: { name: id, ...body } }) };
+  }
+
+  /** Every write also deletes what has expired. */
+  async #commit(asked: readonly Change[]): Promise<void> {
+    const { store, clock } = this.#means;
+    const records = await this.#records();
+    const changes = [...records.values()]
+      .filter(({ id, expiresAtMs }) => expiresAtMs <= clock.wallMs() && !asked.some((one) => one.id === id))
+      .map((one) => this.#ending(one, 'expired', IDUNN))
+      .concat(asked);
+    if (changes.length === 0) return;
+    const { space, kind } = SESSION_KIND;
+    const result = await store.commit({
+      mutations: changes.map(({ id, next }) => ({ key: { space, kind, id }, expect: 'any', next })),
+      history: changes.map(({ entry }) => entry),
+    });
+    for (const { id, next } of changes) {
+      if (next !== null) records.set(id, next);
+      else if (records.delete(id)) for (const listener of this.#onEnd) listener(id);
+    }
+    if (result.kind === 'committed') return;
+    this.#held = null;
+    throw new StoreFault('store-write-failed', `It is not known whether a session was recorded: ${result.kind}.`);
+  }
+
+  #records(): Promise<Map<string, SessionRecord>> {
+    this.#held ??= this.#means.store.list(SESSION_KIND.space, SESSION_KIND.kind, { limit: 2 * SESSIONS_LIMIT }).then(
+      (stored) => new Map(stored.map(({ key, value }) => [key.id, value as SessionRecord])),
+      (fault: unknown) => {
+        this.#held = null;
+        throw fault;
+      },
+    );
+    return this.#held;
+  }
+
+  /** One change at a time: of two browsers with one link, only the first finds it. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+}
