@@ -2,6 +2,7 @@ import type { Answer, Problem, RefusalAnswer } from '@idunn/client';
 import { EventStreamParser } from '@idunn/client/event-stream';
 import { useEffect, useState } from 'react';
 import { after } from './clock.ts';
+import { noteRefusal, withKey } from './login/key.ts';
 
 const RETRY_FIRST_MS = 250;
 const RETRY_LIMIT_MS = 3_000;
@@ -14,10 +15,11 @@ const unreachable = (reason: string): RefusalAnswer => ({
 
 /** Every request of the page. Answers a response only if it is a success. */
 export async function request(path: string, init: RequestInit = {}): Promise<Answer<Response>> {
-  const response = await fetch(path, init).catch(() => null);
+  const response = await fetch(path, withKey(init)).catch(() => null);
   if (response === null) return { ok: false, refusal: unreachable('the daemon does not answer') };
   if (response.ok) return { ok: true, value: response };
   const problem = (await response.json().catch(() => null)) as Partial<Problem> | null;
+  if (problem?.refusal !== undefined) noteRefusal(path, problem.refusal);
   return { ok: false, refusal: problem?.refusal ?? unreachable(`the answer has the status ${response.status}`) };
 }
 

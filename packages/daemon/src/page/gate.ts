@@ -85,7 +85,6 @@ export function pageGate(options: GateOptions): FastifyInstance {
       whyNotPermitted: (routed): Promise<Refusal | null> =>
         whyNotPermitted(roles, routeOf(routed), {
           params: fieldsOf(routed.params),
-          query: fieldsOf(routed.query),
           body: fieldsOf(routed.body),
           nowMs: clock.wallMs(),
           targetOf: (transaction) => options.targetOf(transaction),

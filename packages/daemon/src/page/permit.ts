@@ -6,7 +6,6 @@ type Fields = Readonly<Record<string, unknown>>;
 /** A request as the API has routed and parsed it, so that what is judged is what is done. */
 export interface Asked {
   readonly params: Fields;
-  readonly query: Fields;
   readonly body: Fields;
   readonly nowMs: number;
   /** The target of a transaction; `null` if there is no such transaction. */
@@ -36,6 +35,7 @@ export const ROUTES: Readonly<Record<string, Role | ((asked: Asked) => Need | Pr
   'GET /v1/graph': 'view',
   'GET /v1/doctor': 'view',
   'GET /v1/region': 'view',
+  'GET /v1/ladder': 'view',
   'GET /v1/certificates': 'view',
   'GET /v1/inspect/:id': 'view',
   'GET /v1/builds/:build': 'view',
@@ -56,7 +56,8 @@ export const ROUTES: Readonly<Record<string, Role | ((asked: Asked) => Need | Pr
   'POST /v1/commands': ofCommand,
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
-  'POST /v1/stops': ofBody,
+  // It is the fleet's own record: a steward who could clear it would overrule the operator.
+  'POST /v1/stops': (asked) => (asked.body['state'] === 'engaged' ? ofBody(asked) : 'operate'),
   'POST /v1/batches/plan': ({ body }) => {
     const targets = targetsIn(body);
     return targets.some(bringsArtifacts) ? null : stewardOf(targets.length === 1 ? targets[0]?.['target'] : null);

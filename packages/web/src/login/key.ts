@@ -1,0 +1,48 @@
+import type { RefusalAnswer } from '@idunn/client';
+
+/**
+ * The half of the credential that is no cookie. A cookie also goes to other ports of this host; the storage is this
+ * origin's alone, and all its tabs share it.
+ */
+const STORED_AS = 'idunn.session-key';
+/** Where the browser refuses its storage, the login lasts as long as the tab. */
+let unstored: string | null = null;
+
+export function sessionKey(): string | null {
+  try {
+    return unstored ?? localStorage.getItem(STORED_AS);
+  } catch {
+    return unstored;
+  }
+}
+
+export function keepKey(key: string | null): void {
+  try {
+    if (key === null) localStorage.removeItem(STORED_AS);
+    else localStorage.setItem(STORED_AS, key);
+    unstored = null;
+  } catch {
+    unstored = key;
+  }
+}
+
+export function withKey(init: RequestInit): RequestInit {
+  const headers = new Headers(init.headers);
+  const key = sessionKey();
+  if (key !== null) headers.set('idunn-session-key', key);
+  return { ...init, headers };
+}
+
+export const isLoggedOut = ({ code }: RefusalAnswer): boolean => code.startsWith('login-');
+
+const doubts = new EventTarget();
+
+export function noteRefusal(path: string, refusal: RefusalAnswer): void {
+  if (isLoggedOut(refusal) && path !== '/v1/session') doubts.dispatchEvent(new Event('doubt'));
+}
+
+/** Calls `check` when the daemon has refused the session, or another tab has logged in or out. */
+export function onDoubt(check: () => void, signal: AbortSignal): void {
+  doubts.addEventListener('doubt', check, { signal });
+  addEventListener('storage', ({ key }) => (key === null || key === STORED_AS) && check(), { signal });
+}
