@@ -1,6 +1,15 @@
 export { canonicalJson } from './canonical.ts';
 export { type CatalogueEntry, type Code, catalogue, catalogueByRoom, isCode } from './catalogue/index.ts';
-export { type Clock, elapsedMs, type Ids, isTimelyOperationId, type Moment, moment, risingId, type Timers } from './clock.ts';
+export {
+  type Clock,
+  elapsedMs,
+  type Ids,
+  isTimelyOperationId,
+  type Moment,
+  moment,
+  risingId,
+  type Timers,
+} from './clock.ts';
 export {
   type Envelope,
   type Header,

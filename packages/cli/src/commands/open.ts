@@ -5,7 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { browserOf, sendBrowser } from '../page/browser.ts';
 import { portsFor, startRelay } from '../page/relay.ts';
-import { printJson, printLines, printable } from '../render/print.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
 import { instantMs } from '../when.ts';
 
@@ -118,7 +118,10 @@ export async function listSessions(environment: Environment, options: CommonOpti
 export async function endSessions(environment: Environment, id: string | null, options: OpenOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const ended = opened.value.client.endSessions({ id, ...(options.reason !== undefined && { reason: options.reason }) });
+  const ended = opened.value.client.endSessions({
+    id,
+    ...(options.reason !== undefined && { reason: options.reason }),
+  });
   return show(opened.value, ended, ({ sessions }) =>
     sessions.length === 0 ? ['Nobody was logged in.'] : sessions.map((one) => `ended ${one.id} of ${one.actor}`),
   );

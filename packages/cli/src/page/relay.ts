@@ -28,7 +28,9 @@ export function portsFor(fleet: string): readonly number[] {
 export async function startRelay(client: Pick<Client, 'relayPage'>, ports: readonly number[]): Promise<Answer<Relay>> {
   let why = '';
   for (const port of ports) {
-    const server = createServer((asked, answer) => void carry(client, port, asked, answer).catch(() => answer.destroy()));
+    const server = createServer(
+      (asked, answer) => void carry(client, port, asked, answer).catch(() => answer.destroy()),
+    );
     server.maxConnections = CONNECTIONS_LIMIT;
     try {
       await once(server.listen({ host: '127.0.0.1', port }), 'listening');

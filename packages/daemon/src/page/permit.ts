@@ -56,8 +56,9 @@ export const ROUTES: Readonly<Record<string, Role | ((asked: Asked) => Need | Pr
   'POST /v1/commands': ofCommand,
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
-  // It is the fleet's own record: a steward who could clear it would overrule the operator.
-  'POST /v1/stops': (asked) => (asked.body['state'] === 'engaged' ? ofBody(asked) : 'operate'),
+  // It is the fleet's own record: a steward who could clear or replace it would overrule the operator.
+  'POST /v1/stops': (asked) =>
+    asked.body['state'] === 'engaged' && asked.body['since'] === null ? ofBody(asked) : 'operate',
   'POST /v1/batches/plan': ({ body }) => {
     const targets = targetsIn(body);
     return targets.some(bringsArtifacts) ? null : stewardOf(targets.length === 1 ? targets[0]?.['target'] : null);

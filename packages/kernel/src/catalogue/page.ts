@@ -9,7 +9,8 @@ export const pageErrors = entries({
   },
   'login-link-invalid': {
     reason: 'The link was used already, has expired, or was made for another address.',
-    remedy: 'Run idunn open for a new link. If you did not use this one, idunn session list shows whether somebody did.',
+    remedy:
+      'Run idunn open for a new link. If you did not use this one, idunn session list shows whether somebody did.',
     blame: 'user',
     retry: 'final',
   },
