@@ -33,7 +33,7 @@ export async function open(environment: Environment, target: string | undefined,
   const { origin, problem } = page.value;
   if (problem !== null) printLines(environment.err, [`${problem.code}: ${problem.reason} A relay takes its place.`]);
   // A server's loopback is not ours.
-  const isDirect = origin !== null && options.port === undefined && (server === undefined || /^https/.test(origin));
+  const isDirect = options.port === undefined && origin?.startsWith(server === undefined ? 'http' : 'https') === true;
   const ports = options.port === undefined ? portsFor(located.directory) : [options.port];
   const relay = isDirect ? null : await startRelay(client, ports);
   if (relay?.ok === false) return refuse(environment, json, relay.refusal);

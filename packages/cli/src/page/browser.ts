@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Environment } from '../edge/environment.ts';
 
@@ -28,7 +28,7 @@ export function peerUidIn(table: string, { localPort, remotePort }: Pick<Socket,
 
 /**
  * Sends a browser to the link, and answers whether one came for it. Every user of the machine can read a program's
- * arguments, so the browser gets an address without the secret, which redirects one connection of our own user.
+ * arguments, so the browser gets an address without the secret, which redirects only our own user.
  */
 export async function sendBrowser(
   environment: Pick<Environment, 'after' | 'user'>,
@@ -37,16 +37,13 @@ export async function sendBrowser(
   signal: AbortSignal,
 ): Promise<boolean> {
   const came = Promise.withResolvers<boolean>();
-  const server = createServer(({ socket }, answer) => {
-    void readFile('/proc/net/tcp', 'utf8')
-      .catch(() => '')
-      .then((table) => {
-        if (peerUidIn(table, socket) !== environment.user.uid) {
-          return void answer.writeHead(403).end('Open the link that idunn open has printed.\n');
-        }
-        answer.writeHead(303, { location: link, 'cache-control': 'no-store' }).end(() => came.resolve(true));
-      });
-  });
+  const redirect = async (socket: Socket, answer: ServerResponse): Promise<void> => {
+    const table = await readFile('/proc/net/tcp', 'utf8').catch(() => '');
+    if (peerUidIn(table, socket) === environment.user.uid) {
+      answer.writeHead(303, { location: link, 'cache-control': 'no-store' }).end(() => came.resolve(true));
+    } else answer.writeHead(403).end('Open the link that idunn open has printed.\n');
+  };
+  const server = createServer(({ socket }, answer) => void redirect(socket, answer));
   await once(server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
   const giveUp = (): void => came.resolve(false);
   const withdraw = environment.after(START_LIMIT_MS, giveUp);

@@ -28,7 +28,7 @@ async function readPem(file: string): Promise<Buffer> {
 export async function listenForPage(
   settings: PageSettings,
   answer: RequestListener,
-  { timers, onFault }: { readonly timers: Timers; onFault(fault: unknown): void },
+  { timers, onFault }: { readonly timers: Timers; readonly onFault: (fault: unknown) => void },
 ): Promise<Outcome<Listener>> {
   const { listen, cert_file, key_file = '' } = settings;
   const readPair = async (cert: string) => ({ cert: await readPem(cert), key: await readPem(key_file) });

@@ -32,15 +32,16 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
     const { signal } = mounted;
     let turn = Promise.resolve();
     let withdraw: (() => void) | undefined;
+    const attempt = async (secret: string | null): Promise<void> => {
+      withdraw?.();
+      const answer = await enter(secret);
+      const isFinal = answer.ok || isLoggedOut(answer.refusal);
+      // A page that is shown says by itself that it is stale.
+      setState((before) => (!isFinal && before?.answer.ok ? before : { answer, key: sessionKey() }));
+      if (!isFinal && !signal.aborted) withdraw = after(RETRY_MS, () => check(secret));
+    };
     const check = (secret: string | null): void => {
-      turn = turn.then(async () => {
-        withdraw?.();
-        const answer = await enter(secret);
-        const isFinal = answer.ok || isLoggedOut(answer.refusal);
-        // A page that is shown says by itself that it is stale.
-        setState((before) => (!isFinal && before?.answer.ok ? before : { answer, key: sessionKey() }));
-        if (!isFinal && !signal.aborted) withdraw = after(RETRY_MS, () => check(secret));
-      });
+      turn = turn.then(() => attempt(secret));
     };
     const follow = (): void => {
       const secret = takeSecret();
