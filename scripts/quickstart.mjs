@@ -117,6 +117,7 @@ Try next, from this directory:${untrusted === null ? '' : `\n  export IDUNN_FLEE
   npx idunn history ghostlight      what happened, and who asked for it
   npx idunn up ghostlight           again: nothing to do. Change a file in
                                     ${place(repository)}, commit it, and deploy under load
+  npx idunn open                    see and operate all of it in your browser
 
 Everything is in ${used.join(' and ')}; npm run quickstart -- --stop ends it.`);
 }

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { PageLink, Role, Sessions } from '@idunn/client';
+import type { PageLink, PageRole, Sessions } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse, show, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -10,7 +10,7 @@ import { table } from '../render/table.ts';
 import { instantMs } from '../when.ts';
 
 export interface OpenOptions extends CommonOptions {
-  readonly role?: readonly Role[];
+  readonly role?: readonly PageRole[];
   readonly for?: string;
   readonly expires?: string;
   readonly port?: number;

@@ -71,8 +71,8 @@ export const login = z.object({ schema: z.literal('idunn.login/v1'), key: z.stri
 /** An `id` of `null` ends all. */
 export const endSessionsRequest = z.strictObject({ ...reasonShape, id: z.string().max(128).nullable() });
 
-export type Role = z.infer<typeof role>;
-export type Session = z.infer<typeof session>;
+export type PageRole = z.infer<typeof role>;
+export type SessionAnswer = z.infer<typeof session>;
 export type Sessions = z.infer<typeof sessions>;
 export type PageAddress = z.infer<typeof pageAddress>;
 export type LinkRequest = z.infer<typeof linkRequest>;

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { DeepReadonly, Login, Session } from '@idunn/client';
+import type { DeepReadonly, Login, SessionAnswer } from '@idunn/client';
 import { loginRequest } from '@idunn/client/schemas';
 import { type Clock, type Code, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import type { FastifyBaseLogger, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -7,7 +7,7 @@ import { readBody, send } from '../api/answer.ts';
 import { visitors } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
 import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
-import { type Asked, whyNotListed, whyNotPermitted } from './permit.ts';
+import { type Routed, whyNotListed, whyNotPermitted } from './permit.ts';
 import type { SessionRecord } from './record.ts';
 import type { SessionBook } from './sessions.ts';
 import { siteOf } from './site.ts';
@@ -18,7 +18,7 @@ export const OPEN_REQUESTS_LIMIT = 64;
 /** The longest delay that a timer takes. */
 const TIMER_LIMIT_MS = 2 ** 31 - 1;
 
-export interface GateOptions extends Pick<Asked, 'targetOf'> {
+export interface GateOptions extends Pick<Routed, 'targetOf'> {
   /** Gets the requests of sessions. */
   readonly api: Pick<FastifyInstance, 'routing'>;
   readonly book: SessionBook;
@@ -30,15 +30,15 @@ export interface GateOptions extends Pick<Asked, 'targetOf'> {
   originOf(request: IncomingMessage): string;
 }
 
-export const sessionOf = ({ actor, tenant, roles, expiresAtMs }: SessionRecord): Omit<Session, 'schema'> => ({
+export const sessionOf = ({ actor, tenant, roles, expiresAtMs }: SessionRecord): Omit<SessionAnswer, 'schema'> => ({
   actor,
   tenant,
   roles,
   expiresAt: new Date(expiresAtMs).toISOString(),
 });
 
-const answerOf = (record: SessionRecord): Session => ({ schema: 'idunn.session/v1', ...sessionOf(record) });
-const fieldsOf = (value: unknown): Asked['body'] => (typeof value === 'object' ? { ...value } : {});
+const answerOf = (record: SessionRecord): SessionAnswer => ({ schema: 'idunn.session/v1', ...sessionOf(record) });
+const fieldsOf = (value: unknown): Routed['body'] => (typeof value === 'object' ? { ...value } : {});
 const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
 
 /** All that a browser can reach: the page's files, the login, and for a session the API. */

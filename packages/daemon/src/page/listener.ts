@@ -9,7 +9,7 @@ const REREAD_MS = 3_600_000;
 /** A request must be there whole after this. An answer may go on for as long as its session. */
 const LIMITS = { headersTimeout: 10_000, requestTimeout: 30_000, connectionsCheckingInterval: 5_000 };
 
-export interface Listener {
+export interface PageListener {
   readonly origin: string;
   close(): void;
 }
@@ -29,7 +29,7 @@ export async function listenForPage(
   settings: PageSettings,
   answer: RequestListener,
   { timers, onFault }: { readonly timers: Timers; readonly onFault: (fault: unknown) => void },
-): Promise<Outcome<Listener>> {
+): Promise<Outcome<PageListener>> {
   const { listen, cert_file, key_file = '' } = settings;
   const readPair = async (cert: string) => ({ cert: await readPem(cert), key: await readPem(key_file) });
   try {

@@ -5,7 +5,7 @@ import type { LinkRequest, PageAddress, PageLink, Sessions } from '@idunn/client
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PageSettings } from '@idunn/release';
 import { type GateOptions, pageGate, sessionOf } from './gate.ts';
-import { type Listener, listenForPage, originOfSettings } from './listener.ts';
+import { listenForPage, originOfSettings, type PageListener } from './listener.ts';
 import type { SessionRecord } from './record.ts';
 import { SessionBook, type SessionMeans } from './sessions.ts';
 
@@ -41,7 +41,7 @@ export async function openPage(options: PageOptions) {
   };
   const onFault = (err: unknown): void => log.error({ part: 'page', err }, 'the listener of the page has a fault');
 
-  let listening: Promise<Outcome<Listener | null>> = Promise.resolve(ok(null));
+  let listening: Promise<Outcome<PageListener | null>> = Promise.resolve(ok(null));
   let listeningAs = JSON.stringify(null);
   /** Makes the listener what the settings say, and tries again where it had failed. */
   const listen = (settings: PageSettings | null): typeof listening =>

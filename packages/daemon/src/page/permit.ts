@@ -1,10 +1,10 @@
-import type { Role } from '@idunn/client';
+import type { PageRole } from '@idunn/client';
 import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** A request as the API has routed and parsed it, so that what is judged is what is done. */
-export interface Asked {
+export interface Routed {
   readonly params: Fields;
   readonly body: Fields;
   readonly nowMs: number;
@@ -13,18 +13,18 @@ export interface Asked {
 }
 
 /** The least role that allows a request. `null`: none does. */
-type Need = Role | null;
+type Need = PageRole | null;
 
-const stewardOf = (target: unknown): Role => (typeof target === 'string' ? `steward:${target}` : 'operate');
-const ofPath = ({ params }: Asked): Need => stewardOf(params['target']);
-const ofBody = ({ body }: Asked): Need => stewardOf(body['target']);
+const stewardOf = (target: unknown): PageRole => (typeof target === 'string' ? `steward:${target}` : 'operate');
+const ofPath = ({ params }: Routed): Need => stewardOf(params['target']);
+const ofBody = ({ body }: Routed): Need => stewardOf(body['target']);
 const isOneOf = (value: unknown, ...words: readonly string[]): boolean => words.some((word) => word === value);
 /** An artifact makes the daemon fetch an address that the caller chose. */
 const bringsArtifacts = (asked: unknown): boolean => Object.hasOwn(asked ?? {}, 'artifacts');
 const targetsIn = ({ targets }: Fields): readonly (Fields | null)[] => (Array.isArray(targets) ? targets : []);
 
 /** Every route that a session may call, and the role that it needs. All else is refused. */
-export const ROUTES: Readonly<Record<string, Role | ((asked: Asked) => Need | Promise<Need>)>> = {
+export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need | Promise<Need>)>> = {
   'GET /v1/version': 'view',
   'GET /v1/fleet': 'view',
   'GET /v1/status': 'view',
@@ -72,7 +72,7 @@ export const ROUTES: Readonly<Record<string, Role | ((asked: Asked) => Need | Pr
     isOneOf(body['action'], 'drain', 'end-drain', 'move', 'rebalance') ? 'operate' : null,
 };
 
-async function ofCommand(asked: Asked): Promise<Need> {
+async function ofCommand(asked: Routed): Promise<Need> {
   const { kind, transaction } = asked.body;
   if (isOneOf(kind, 'cancel', 'expire')) {
     const target = typeof transaction === 'string' ? await asked.targetOf(transaction) : null;
@@ -91,7 +91,11 @@ const notOnPage = (): Refusal =>
   refusal('role-insufficient', 'No role of the page allows this request.', { remedy: 'Use the command line.' });
 
 /** Why a session with these roles may not ask this; `null` if it may. */
-export async function whyNotPermitted(roles: readonly Role[], route: string, asked: Asked): Promise<Refusal | null> {
+export async function whyNotPermitted(
+  roles: readonly PageRole[],
+  route: string,
+  asked: Routed,
+): Promise<Refusal | null> {
   const rule = Object.hasOwn(ROUTES, route) ? ROUTES[route] : null;
   const need = (typeof rule === 'function' ? await rule(asked) : rule) ?? null;
   if (need === null) return notOnPage();

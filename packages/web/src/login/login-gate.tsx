@@ -1,5 +1,5 @@
 import './login.css';
-import type { Answer, Login, Session } from '@idunn/client';
+import type { Answer, Login, SessionAnswer } from '@idunn/client';
 import { type ReactNode, useEffect, useState } from 'react';
 import { get, post } from '../api.ts';
 import { after } from '../clock.ts';
@@ -17,8 +17,8 @@ function takeSecret(): string | null {
   return secret;
 }
 
-async function enter(secret: string | null): Promise<Answer<Session>> {
-  if (secret === null) return get<Session>('/v1/session');
+async function enter(secret: string | null): Promise<Answer<SessionAnswer>> {
+  if (secret === null) return get<SessionAnswer>('/v1/session');
   const login = await post<Login>('/v1/session', { secret });
   if (login.ok) keepKey(login.value.key);
   return login.ok ? { ok: true, value: login.value.session } : login;
@@ -26,7 +26,7 @@ async function enter(secret: string | null): Promise<Answer<Session>> {
 
 /** Spends the link in the address, and shows its children for as long as there is a session. */
 export function LoginGate({ children }: { readonly children: ReactNode }) {
-  const [state, setState] = useState<{ answer: Answer<Session>; key: string | null } | null>(null);
+  const [state, setState] = useState<{ answer: Answer<SessionAnswer>; key: string | null } | null>(null);
   useEffect(() => {
     const mounted = new AbortController();
     const { signal } = mounted;
