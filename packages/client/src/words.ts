@@ -77,3 +77,6 @@ export function runEnd(run: { outcome: string; durationMs: number | null; detail
   const took = run.durationMs === null ? '' : ` after ${duration(run.durationMs)}`;
   return `${run.outcome}${took}${run.outcome === 'succeeded' ? '' : ` (${run.detail})`}`;
 }
+
+/** A text with its digests and commits cut short. The id of an activation stays whole: commands take it. */
+export const abridged = (text: string): string => text.replaceAll(/([0-9a-f]{8})[0-9a-f]{32,}/g, '$1…');

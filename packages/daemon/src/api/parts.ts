@@ -131,7 +131,7 @@ export interface ApiParts {
   readonly adopt?: (request: AdoptionRequest, by: Requester, signal: AbortSignal) => Promise<Outcome<unknown>>;
   readonly adoptions?: Pick<OpenAdoptions, 'admit' | 'look' | 'doctor'>;
   readonly region?: RegionParts;
-  readonly ladder?: () => Promise<Outcome<LadderAnswer>>;
+  ladder(): Promise<Outcome<LadderAnswer>>;
   readonly logs: LogReader;
   readonly changeStop: ChangeStop;
   readonly execs: ExecService;

@@ -232,8 +232,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);
   if (parts.graphViews !== undefined) graphRoute(server, parts.graphViews);
-  const { ladder } = parts;
-  if (ladder !== undefined) server.get('/v1/ladder', async (_request, reply) => send(reply, await ladder()));
+  server.get('/v1/ladder', async (_request, reply) => send(reply, await parts.ladder()));
   eventsRoute(server, parts.engine, events);
   liveRoute(server, parts, events);
   return server;

@@ -276,6 +276,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
     },
     requester: () => Promise.resolve('operator'),
     attended: () => Promise.resolve({}),
+    ladder: async () => refused(refusal('ladder-not-named', 'fleet.toml names no ladder.')),
     doctor: () =>
       Promise.resolve([{ check: 'record-store', verdict: 'good', detail: 'integrity checked', remedy: null }]),
     keys: () =>

@@ -81,6 +81,7 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
     inspect: get('/v1/inspect/:id', 'What is on record under an id', s.inspect),
     verify: get('/v1/verify/:target', 'Check what is admitted, from its bytes', s.verify, { query: verifyQuery }),
     getDoctor: get('/v1/doctor', 'Check the machine and the fleet', s.doctor),
+    getLadder: get('/v1/ladder', 'Observe the ladder that fleet.toml names', s.ladderAnswer),
     getMetrics: get('/metrics', 'Metrics for Prometheus', z.string(), { as: 'text/plain' }),
     getOpenApi: get('/v1/openapi.json', 'This document', z.looseObject({})),
   },

@@ -1,3 +1,112 @@
+import type { Doctor, FleetStatus, Version } from '@idunn/client';
+import { timeOf } from '@idunn/client/words';
+import { useMemo } from 'react';
+import { useAnswer } from '../../api.ts';
+import { useAsked, useHistoryHead } from '../../asking.ts';
+import { now } from '../../clock.ts';
+import { useFleet, useLive } from '../../live/index.ts';
+import { FleetCommand } from '../../parts/command.tsx';
+import { Ago, Health, Prose, Refusal } from '../../parts/index.ts';
+import { Table } from '../../parts/table.tsx';
+import { Region } from './region.tsx';
+
+const SEPARATIONS = {
+  'same-user': 'Some programs share a user, so leases and seals protect against crashes and bugs only.',
+  'user-per-target': 'Each target runs as its own user; a candidate may have its incumbent’s.',
+  'user-per-workload': 'Each workload runs as its own user.',
+} as const;
+/** The worst first. */
+const VERDICTS = { bad: 'unhealthy', unknown: 'unknown', note: 'degraded', good: 'healthy' } as const;
+const severity = (verdict: string): number => Object.keys(VERDICTS).indexOf(verdict);
+
 export default function Machines() {
-  return <h1>Machines</h1>;
+  const fleet = useFleet();
+  if (fleet === null) return null;
+  return (
+    <>
+      <h1>Machines</h1>
+      {fleet.region && <Region region={fleet.region} />}
+      <ThisMachine fleet={fleet} />
+      <Checks />
+      {!fleet.region && (
+        <p className="muted">
+          This machine is in no region, so no other takes its services over. <code>idunn region init</code> makes one;
+          see <code>docs/region.md</code>.
+        </p>
+      )}
+    </>
+  );
+}
+
+function ThisMachine({ fleet: { machine, daemon, directory, separation } }: { readonly fleet: FleetStatus }) {
+  const answer = useAnswer<Version>('/v1/version', `${daemon.startedAt} ${useHistoryHead()}`);
+  const { node, outdated = [] } = answer?.ok ? answer.value : {};
+  // Without a service, the daemon reports the weakest separation, which describes no program.
+  const hasService = useLive(({ targets }) => targets.some((one) => one.target !== 'observer' && one.admitted));
+  return (
+    <section className="card" aria-labelledby="machine">
+      <h2 id="machine">
+        This machine <span className="muted">{machine}</span>
+      </h2>
+      <dl className="facts">
+        <dt>Daemon</dt>
+        <dd>
+          pid {daemon.pid}, started <Ago at={daemon.startedAt} />
+        </dd>
+        <dt>Version</dt>
+        <dd>
+          {[daemon.version, daemon.build && `build ${daemon.build}`, node && `Node ${node}`].filter(Boolean).join(', ')}
+          {outdated.length > 0 && <p className="is-degraded">Not seen to run this build: {outdated.join(', ')}</p>}
+        </dd>
+        <dt>Fleet</dt>
+        <dd className="mono">{directory}</dd>
+        <dt>Separation</dt>
+        <dd>{hasService ? SEPARATIONS[separation] : 'No service runs yet.'}</dd>
+      </dl>
+    </section>
+  );
+}
+
+function Checks() {
+  const { answer, isAsking, ask } = useAsked<Doctor>('/v1/doctor', false);
+  const checks = answer?.ok ? answer.value.checks.toSorted((a, b) => severity(a.verdict) - severity(b.verdict)) : [];
+  const askedAt = useMemo(() => new Date(now()).toISOString(), [answer]);
+  return (
+    <section className="stack" aria-labelledby="checks">
+      <div className="row">
+        <h2 id="checks">Checks</h2>
+        <button type="button" className="small" onClick={ask}>
+          Run the checks
+        </button>
+        <span className="muted" role="status">
+          {isAsking ? 'Checking…' : answer?.ok && `${checks.length} checks at ${timeOf(askedAt)}`}
+        </span>
+      </div>
+      {answer?.ok === false && <Refusal refusal={answer.refusal} />}
+      {checks.length > 0 && (
+        <Table head={['Verdict', 'Check', 'What was seen, and what to do']}>
+          {checks.map(({ check, verdict, detail, remedy }) => (
+            <tr key={`${check} ${detail}`}>
+              <td>
+                <Health health={VERDICTS[verdict]} word={verdict} />
+              </td>
+              <th scope="row">{check}</th>
+              <td className="wide">
+                <p className={verdict === 'good' ? 'muted' : ''}>{detail}</p>
+                {remedy !== null && (
+                  <strong>
+                    <Prose text={remedy} />
+                  </strong>
+                )}
+              </td>
+            </tr>
+          ))}
+        </Table>
+      )}
+      <p className="muted">
+        The daemon’s checks read the whole history, so they run only when you ask. The command also checks disks,
+        programs and the setup: <FleetCommand line="idunn doctor" />
+      </p>
+    </section>
+  );
 }

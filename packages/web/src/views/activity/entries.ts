@@ -1,0 +1,43 @@
+import type { History, HistoryEntryAnswer, RefusalAnswer } from '@idunn/client';
+import { useEffect, useState } from 'react';
+import { get, useAnswer } from '../../api.ts';
+import { useHistoryHead } from '../../asking.ts';
+import { withNewest } from './chain.ts';
+
+const HELD_LIMIT = 3_000;
+
+/**
+ * The history from its newest entry, or from `before`, back as far as `older` has read. It holds one unbroken stretch:
+ * a summary that lacked the newer entries would show a finished deployment as running.
+ */
+export function useEntries(subject: string | null, before: string | null, size: number) {
+  const query = new URLSearchParams({ limit: `${size}`, ...(subject && { subject }) });
+  const pathOf = (from: string | null): string =>
+    `/v1/history?${query}${from ? `&before=${encodeURIComponent(from)}` : ''}`;
+  const newest = useAnswer<History>(pathOf(before), useHistoryHead());
+  const [entries, setEntries] = useState<readonly HistoryEntryAnswer[] | null>(null);
+  const [first, setFirst] = useState(1);
+  const [refusal, setRefusal] = useState<RefusalAnswer | null>(null);
+  useEffect(() => {
+    if (!newest?.ok) return;
+    const page = newest.value.entries;
+    if (page.length < size) setFirst(page.at(-1)?.sequence ?? 1);
+    setEntries((held) => withNewest(held ?? [], page).slice(0, HELD_LIMIT));
+  }, [newest]);
+  const last = entries?.at(-1)?.sequence ?? 0;
+  async function older(): Promise<void> {
+    const answer = await get<History>(pathOf(`${last}`));
+    setRefusal(answer.ok ? null : answer.refusal);
+    if (!answer.ok) return;
+    const page = answer.value.entries;
+    if (page.length < size) setFirst(page.at(-1)?.sequence ?? last);
+    setEntries((held) => (held?.at(-1)?.sequence === last ? [...held, ...page] : held));
+  }
+  return {
+    entries,
+    refusal: newest?.ok === false ? newest.refusal : refusal,
+    /** The sequence before which there may be more. */
+    more: last > first ? last : null,
+    older: (entries?.length ?? 0) + size > HELD_LIMIT ? null : older,
+  };
+}

@@ -1,0 +1,34 @@
+import type { FleetStatus } from '@idunn/client';
+
+export type OpenIncident = FleetStatus['incidents'][number];
+
+export const keyOf = ({ subject, code, detail }: OpenIncident): string => `${subject} ${code} ${detail}`;
+
+/**
+ * The status has what is too recent to be on record; the record has subjects that are no target here, such as a silent
+ * machine. The whole fleet's come first, then the oldest: it is the likeliest cause of the others.
+ */
+export function openOnes(live: readonly OpenIncident[], recorded: readonly OpenIncident[]): readonly OpenIncident[] {
+  const shown = new Set(live.map(({ subject, code }) => `${subject} ${code}`));
+  const all = [...live, ...recorded.filter(({ subject, code }) => !shown.has(`${subject} ${code}`))];
+  const order = ({ subject, since }: OpenIncident): string => `${subject === '_fleet' ? 0 : 1} ${since}`;
+  return [...new Map(all.map((one) => [keyOf(one), one])).values()].sort((a, b) => order(a).localeCompare(order(b)));
+}
+
+const OF_TARGET = /^(?:logs|restart|rollback|up|down|remove|backup|inspect|history)$/;
+const OF_ID = /^(?:expire|cancel|certificate renew)$/;
+const OF_FLEET = /^(?:doctor|status|certificate list)$/;
+/** The command, the word after it, and its options with their placeholders. */
+const NAMED = /\bidunn ((?:certificate )?[a-z]+)(?: (\w(?:[\w:.-]*\w)?))?((?: --[a-z-]+(?: [A-Z]{3,})?)*)/g;
+
+/** The commands that a remedy names, completed by the subject. One that would lack a word is left out. */
+export function commandsIn(remedy: string, subject: string, isTarget: (word: string) => boolean): readonly string[] {
+  const lines = [...remedy.matchAll(NAMED)].flatMap(([, verb = '', next = '', options = '']) => {
+    if (OF_FLEET.test(verb)) return `idunn ${verb}`;
+    if (OF_ID.test(verb)) return /^tx-|^batch:|\./.test(next) ? `idunn ${verb} ${next}` : [];
+    // In "idunn up publishes the route" the next word is no target.
+    const target = isTarget(next) ? next : subject;
+    return OF_TARGET.test(verb) && isTarget(target) ? `idunn ${verb} ${target}${options}` : [];
+  });
+  return [...new Set(lines)];
+}

@@ -1,0 +1,135 @@
+import type { RegionAnswer, RegionMachineAnswer, RegionServiceAnswer } from '@idunn/client';
+import { bytes } from '@idunn/client/words';
+import { useMemo } from 'react';
+import { now } from '../../clock.ts';
+import { CommandLine } from '../../parts/command.tsx';
+import { durationText, Health } from '../../parts/index.ts';
+import { Subject } from '../../parts/subject.tsx';
+import { Table } from '../../parts/table.tsx';
+import { lossText, serviceStanding, standingOf, timeText } from './standing.ts';
+
+const COPIES = { fetching: 'fetching to', warm: 'warm on', ready: 'ready on', unable: 'none on' } as const;
+const CAME = { released: 'Moved from', ended: 'Taken over from', rebooted: 'Back after a reboot of' } as const;
+
+export function Region({ region }: { readonly region: RegionAnswer }) {
+  const { name, bucket, machines, services, headroomBytes, standing, troubles } = region;
+  const lacking = machines.length > 1 ? -(headroomBytes ?? 0) : 0;
+  const warnings = [
+    standing === 'displaced' && `${region.machine} was declared off, or copied. Reboot it.`,
+    standing === 'unknown' && 'The bucket has not answered yet, so nothing is known of the other machines.',
+    bucket.problem !== null &&
+      `The bucket has been away for ${durationText(bucket.awayForMs ?? 0)}, so this may be old: ${bucket.problem}`,
+    lacking > 0 && `If a machine is lost, the others lack ${bytes(lacking)} of memory.`,
+    ...troubles.map(({ subject, detail }) => `${subject}: ${detail}`),
+  ].filter((text) => text !== false);
+  return (
+    <section className="stack" aria-labelledby="region">
+      <h2 id="region">
+        Region {name} <span className="muted">{bucket.url}</span>
+      </h2>
+      {warnings.map((text) => (
+        <p key={text} className="notice warn">
+          {text}
+        </p>
+      ))}
+      <div className="columns">
+        {machines
+          .toSorted((a, b) => Number(a.state === 'alive') - Number(b.state === 'alive'))
+          .map((member) => (
+            <Member key={member.name} member={member} region={region} />
+          ))}
+      </div>
+      {services.length === 0 ? (
+        <p className="muted">No service takes part yet. Add [region] to a binding, and deploy it.</p>
+      ) : (
+        <Table head={['Service', 'State', 'Home', 'Bucket’s copy', 'Other copies', 'Notes']}>
+          {services.map((service) => (
+            <Service key={service.service} one={service} region={region} />
+          ))}
+        </Table>
+      )}
+    </section>
+  );
+}
+
+function Member({ member, region }: { readonly member: RegionMachineAnswer; readonly region: RegionAnswer }) {
+  const { name, address, state, services, silentForMs, freePercent, kept } = member;
+  const { health, word, said, next } = standingOf(member, region);
+  const sinceMs = useMemo(() => now() - silentForMs, [silentForMs]);
+  const copies = region.services.filter((one) =>
+    one.copies.some((copy) => copy.machine === name && (copy.state === 'warm' || copy.state === 'ready')),
+  );
+  return (
+    <article className="card">
+      <div className="row">
+        <h3>{name}</h3>
+        <Health health={health} word={word} />
+        {name === region.machine && <span className="tag info">this machine</span>}
+        {member.updating && <span className="tag warn">updating Idunn</span>}
+        <span className="muted">
+          {address}
+          {state === 'alive' && freePercent !== null && ` · ${Math.round(freePercent)} % free`}
+        </span>
+      </div>
+      {said !== undefined && (
+        <p>
+          {word === 'silent' && `No beat for ${durationText(silentForMs)}, since at least ${timeText(sinceMs)}. `}
+          {said}
+        </p>
+      )}
+      <dl className="facts">
+        <dt>Home of</dt>
+        <dd>{services.join(', ') || 'no service'}</dd>
+        <dt>Warm copies</dt>
+        <dd>{state === 'alive' ? copies.map(({ service }) => service).join(', ') || 'none' : 'unknown'}</dd>
+      </dl>
+      {next && (
+        <p>
+          {next[0]} <CommandLine line={next[1]} />
+        </p>
+      )}
+      {kept.map(({ service, path }) => (
+        <p key={path}>
+          It keeps old data of {service} in <code>{path}</code>. To delete that, run there:{' '}
+          <CommandLine line={`idunn region dismiss ${service}`} />
+        </p>
+      ))}
+    </article>
+  );
+}
+
+function Service({ one, region }: { readonly one: RegionServiceAnswer; readonly region: RegionAnswer }) {
+  const { service, home, next, wanted, copiedAgoMs, firstCopy, copies, came } = one;
+  const { health, word } = serviceStanding(one, region);
+  const troubles = [
+    ...one.losses.map(lossText),
+    one.copyProblem && `Copying: ${one.copyProblem}`,
+    one.stays && `It stays: ${one.stays}`,
+    ...copies.map(({ machine, problem }) => problem && `${machine}: ${problem}`),
+  ].filter(Boolean);
+  const lag = copiedAgoMs === null ? 'none' : `${durationText(copiedAgoMs)} behind`;
+  const percent = typeof firstCopy?.percent === 'number' ? `${Math.floor(firstCopy.percent)} %` : 'under way';
+  return (
+    <tr>
+      <th scope="row">
+        <Subject name={service} />
+      </th>
+      <td>
+        <Health health={health} word={wanted === 'running' || wanted === word ? word : `${word}, ${wanted}`} />
+      </td>
+      <td data-label="home">{`${home ?? 'none'}${next === null ? '' : ` → ${next}`}`}</td>
+      <td data-label="bucket’s copy">{firstCopy === null ? lag : `first copy ${percent}`}</td>
+      <td data-label="copies">{copies.map((copy) => `${COPIES[copy.state]} ${copy.machine}`).join(', ') || 'none'}</td>
+      <td className="wide">
+        {troubles.map((text) => (
+          <p key={text} className="is-degraded">
+            {text}
+          </p>
+        ))}
+        {came && home !== null && (
+          <p className="muted">{`${CAME[came.how]} ${came.from} at ${timeText(came.atMs)}.`}</p>
+        )}
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,69 @@
+import type { RegionAnswer, RegionMachineAnswer, RegionServiceAnswer, TargetHealth } from '@idunn/client';
+import { dateTimeOf } from '@idunn/client/words';
+
+export const timeText = (atMs: number): string => dateTimeOf(new Date(atMs).toISOString());
+
+export interface RegionStanding {
+  readonly health: TargetHealth;
+  readonly word: string;
+  readonly said?: string;
+  /** What to do, and the command for it. */
+  readonly next?: readonly [string, string];
+}
+
+/** Silence proves nothing (R4): only an end proof makes a machine "off". */
+export function standingOf(member: RegionMachineAnswer, { bucket, machine }: RegionAnswer): RegionStanding {
+  const { name, state, end, services, routerAnswers, wanted } = member;
+  if (end?.ended && state !== 'alive') {
+    const { by, seenMs, how } = end.ended;
+    return { health: 'down', word: 'off', said: `${by} saw it off at ${timeText(seenMs)} (${how}).` };
+  }
+  if (bucket.problem !== null && name !== machine) {
+    return { health: 'unknown', word: 'unknown', said: `It was ${state} when the bucket last answered.` };
+  }
+  if (state === 'joined') return { health: 'never-run', word: 'joined', said: 'It has sent no beat yet.' };
+  if (state === 'unknown') return { health: 'unknown', word: 'unknown', said: 'Its beat cannot be read.' };
+  if (state === 'ended') return { health: 'down', word: 'off' };
+  if (state === 'alive') {
+    if (wanted !== 'draining') return { health: 'healthy', word: 'alive' };
+    return { health: 'waiting', word: 'draining', next: ['To let it take services:', `idunn drain ${name} --end`] };
+  }
+  const silent = { health: 'degraded', word: 'silent' } as const;
+  if (routerAnswers === true) {
+    return { ...silent, said: 'Its router answers.', next: ['Start its daemon, there:', 'idunn daemon --detach'] };
+  }
+  const waiting = services.length === 0 ? '' : `, so no other machine takes ${services.join(', ')}`;
+  const asked = end === null ? '' : ` ${end.asked.by} asked for its end at ${timeText(end.asked.atMs)}.`;
+  return {
+    ...silent,
+    said: `Nothing proves that it is off${waiting}.${asked}`,
+    next: ['Only if you know that it is off:', `idunn region ended ${name}`],
+  };
+}
+
+const SERVICE_LOOKS: Readonly<Record<RegionServiceAnswer['state'], TargetHealth>> = {
+  serving: 'healthy',
+  arriving: 'deploying',
+  leaving: 'deploying',
+  down: 'down',
+  failing: 'unhealthy',
+  open: 'waiting',
+  unplaced: 'unhealthy',
+  unknown: 'unknown',
+};
+
+/** Another home's word comes through the bucket, so it is old while that is away. */
+export function serviceStanding(
+  { state, home }: RegionServiceAnswer,
+  { bucket, machine }: RegionAnswer,
+): RegionStanding {
+  const word = bucket.problem !== null && home !== machine ? 'unknown' : state;
+  return { health: SERVICE_LOOKS[word], word };
+}
+
+/** `null`: the old data was seen again, and no write is missing. */
+export function lossText({ machine, fromMs, untilMs, exact }: RegionServiceAnswer['losses'][number]): string | null {
+  if (exact && untilMs <= fromMs) return null;
+  const end = exact ? 'its old data was last touched' : 'it was seen off';
+  return `Writes on ${machine} may be lost from ${timeText(fromMs)} until ${timeText(untilMs)}, when ${end}.`;
+}
