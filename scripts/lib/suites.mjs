@@ -172,5 +172,11 @@ export const DEBIAN_PACKAGES = [
   { package: 'python3-pip', program: '/usr/bin/pip', because: 'a published app is installed from PyPI' },
   { package: 'chromium', program: 'chromium', because: 'the page is used in a real browser' },
   { package: 'sqlite3', program: 'sqlite3', because: 'the manual dumps a database with it' },
+  {
+    package: 'prometheus',
+    program: 'promtool',
+    because: 'it reads the metrics, the alert rules and the queries of the dashboard',
+    unit: 'prometheus',
+  },
   { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
 ];

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { codeWords, fieldPaths, undocumented } from './lib/documented.ts';
+import { fieldPaths, undocumented } from './lib/documented.ts';
 import { ROOT } from './lib/repository.ts';
 import { fileEntries } from './lib/surface/files.ts';
 
@@ -30,16 +30,4 @@ test('a field that the docs leave out, or name elsewhere only, is seen', () => {
   ]);
   const text = 'A `path`.\n## `[route]`\n| `name` | … |\n## `[slots]`\n```yaml\nslots:\n  key: …\n```\n';
   assert.deepEqual(undocumented(paths, text), ['route.tls.key', 'slots.path']);
-});
-
-test('docs/metrics.md lists the metrics that there are, and no others', () => {
-  const sources = ['', 'attendant', 'api', 'certificates', 'region'].flatMap((folder) => {
-    const directory = join(ROOT, 'packages/daemon/src', folder);
-    const files = readdirSync(directory).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'));
-    return files.map((name) => readFileSync(join(directory, name), 'utf8'));
-  });
-  const made = new Set(sources.flatMap((text) => [...text.matchAll(/'(idunn_\w+)'/g)].map(([, name]) => name)));
-  const listed = new Set([...codeWords(page('metrics.md'))].filter((word) => word.startsWith('idunn_')));
-  assert.ok(made.size > 10);
-  assert.deepEqual(listed, made);
 });

@@ -18,6 +18,7 @@ import { EventLog } from './api/event-log.ts';
 import { maintenanceRoute } from './api/maintenance-route.ts';
 import type { ApiParts } from './api/parts.ts';
 import { apiServer } from './api/server.ts';
+import { type ReadTarget, readTargets } from './api/status.ts';
 import { attendWatched } from './attendant/attending.ts';
 import { composeBackups } from './backups/parts.ts';
 import { composeCertificates } from './certificates/parts.ts';
@@ -25,7 +26,6 @@ import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { probeExternal } from './graph/probe.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
-import { metricsOf } from './metrics.ts';
 import { createMigrations } from './migrations.ts';
 import { checkSecrets, createNotifiers } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/keeper.ts';
@@ -37,6 +37,7 @@ import { endingParts } from './removal/parts.ts';
 import { createRemoval } from './removal/port.ts';
 import { releaseIfDown } from './removal/release-state.ts';
 import { listenForRole } from './sockets.ts';
+import { composeTelemetry } from './telemetry/compose.ts';
 import { admittedOf } from './verify/dossier.ts';
 
 export interface Daemon {
@@ -66,7 +67,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     engine,
     emit(event) {
       events.append(event);
-      metrics.hear(event);
+      telemetry.hear(event);
     },
   }));
   const engine = await engineOver(
@@ -78,7 +79,8 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   );
   const events = new EventLog(ground.machine.ids.fresh('life'));
   const certificates = composeCertificates(ground, drivers, engine);
-  const metrics = metricsOf(engine, drivers.attendant, drivers.router, certificates, region);
+  const targets = (): Promise<ReadTarget[]> => readTargets({ ...parts, adoptions });
+  const telemetry = composeTelemetry(ground, { ...drivers, engine, certificates, region, targets });
   const keeper = observerKeeper({
     target: OBSERVER_TARGET,
     engine,
@@ -115,21 +117,14 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
     notifiers.hear(event);
     events.append(event);
-    metrics.hear(event);
+    telemetry.hear(event);
     keeper.hear(event);
     // Everything else waits for the link to the observer that has just come up.
     if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
     if (event.event !== 'progress') ground.log.info({ event }, event.event);
   });
   const parts = {
-    ...apiParts(
-      ground,
-      drivers,
-      engine,
-      certificates,
-      () => metrics.text(),
-      () => keeper.isCurrent(),
-    ),
+    ...apiParts(ground, drivers, engine, certificates, telemetry, () => keeper.isCurrent()),
     backups: backups.parts,
     ending,
   };
@@ -163,6 +158,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
       if (!listening.ok) return listening;
+      await telemetry.start();
       const observer = await engine.target(OBSERVER_TARGET);
       if (observer?.admitted) self.hold(observer.admitted.activation);
       keeper.ensure();
@@ -175,7 +171,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       notifiers.stop();
       self.stop();
       const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
-      await server.close();
+      await Promise.all([server.close(), telemetry.stop()]);
       adoptions.stop();
       await bindings.stop();
       await certificates.stop();

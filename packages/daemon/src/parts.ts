@@ -32,6 +32,7 @@ import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
 import { fileServerChecks } from './sites.ts';
 import { stopChanger } from './stops.ts';
+import type { Telemetry } from './telemetry/compose.ts';
 import { driverChecks, proxyChecks } from './trials.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
@@ -43,7 +44,7 @@ export function apiParts(
   drivers: Drivers,
   engine: EngineApi,
   certificates: CertificateService,
-  metrics: () => Promise<string>,
+  telemetry: Telemetry,
   isObserverCurrent: () => boolean,
 ): Omit<ApiParts, 'backups' | 'ending'> {
   const { machine, fleet, store, keyring, directories, authority } = ground;
@@ -178,6 +179,7 @@ export function apiParts(
       ...(await proxyChecks(ground, drivers.routes)),
       ...(await drivers.routes.allowChecks()),
       ...(await certificates.doctor()),
+      ...telemetry.doctor(),
     ],
     async keys() {
       const { keys, unreadable } = await keyring.list();
@@ -190,7 +192,8 @@ export function apiParts(
     ...authorizationParts(ground, drivers.authorizations),
     ...buildParts(ground, drivers.builds),
     ...releaseParts(ground, drivers),
-    metrics,
+    metrics: telemetry.text,
+    noteRefusal: telemetry.noteRefusal,
   };
 }
 

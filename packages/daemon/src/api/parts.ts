@@ -159,4 +159,6 @@ export interface ApiParts {
   takeBuild(target: string, directory: string): Promise<Outcome<BuildAnswer>>;
   /** Prometheus text. */
   metrics(): Promise<string>;
+  /** Counts a request that was refused. */
+  readonly noteRefusal?: (code: string) => void;
 }

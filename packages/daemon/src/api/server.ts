@@ -1,5 +1,5 @@
 import { hasNoProcess, type Requester, WHOLE_FLEET } from '@idunn/authority';
-import type { DeepReadonly, Doctor, Incidents, Keys } from '@idunn/client';
+import type { DeepReadonly, Doctor, Incidents, Keys, Problem } from '@idunn/client';
 import {
   authorizationRequest,
   commandRequest,
@@ -65,6 +65,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   server.addHook('preValidation', async (request, reply) => {
     const twice = Object.entries(request.query as object).find(([, value]) => typeof value !== 'string');
     if (twice !== undefined) await invalid(reply, `${twice[0]} is given more than once`);
+  });
+  server.addHook('preSerialization', (_request, reply, payload: Partial<Problem>, done) => {
+    if (reply.statusCode >= 400 && payload.refusal !== undefined) parts.noteRefusal?.(payload.refusal.code);
+    done(null, payload);
   });
 
   const knows = async (target: string): Promise<Outcome<'known'>> => {

@@ -10,6 +10,7 @@ import type { PageSettings } from './page.ts';
 import type { FleetDocument } from './parse.ts';
 import { type RegionSettings, regionSettings } from './region.ts';
 import type { NotifierFile } from './schema.ts';
+import type { TelemetrySettings } from './telemetry.ts';
 
 /** The certificate authority of a fleet. Its operator has agreed to the terms. */
 export interface AcmeAuthority {
@@ -29,6 +30,7 @@ export interface Fleet {
   readonly daemon: { readonly queueDepth: number; readonly parallel?: number; readonly latenessMs?: number };
   /** Who is told of incidents. */
   readonly notify: readonly NotifierFile[];
+  readonly telemetry?: TelemetrySettings;
   /** Who reads repositories for a root daemon, where one is named, and whose local repositories are read. */
   readonly source: { readonly reader: string | null; readonly originOwners: readonly string[] };
   /** Absent: the engine's socket is at one of its usual places. */
@@ -89,6 +91,7 @@ export function assembleFleet(
         ...(daemon.lateness_ms === undefined ? {} : { latenessMs: daemon.lateness_ms }),
       },
       notify,
+      ...(fleet.telemetry === undefined ? {} : { telemetry: fleet.telemetry }),
       source: { reader: source.reader ?? null, originOwners: source.origin_owners },
       ...(fleet.containers === undefined ? {} : { containers: fleet.containers }),
       ...(acme === undefined

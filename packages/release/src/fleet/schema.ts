@@ -5,6 +5,7 @@ import { nginxTable } from './nginx.ts';
 import { nomadTable } from './nomad.ts';
 import { pageTable } from './page.ts';
 import { regionTable } from './region.ts';
+import { telemetryTable } from './telemetry.ts';
 
 /** An absolute path, or one relative to the fleet directory. */
 const directory = word.min(1).max(4_096);
@@ -91,6 +92,7 @@ export const fleetShape = {
   notify: z.array(notifier).max(16).default([]),
   nomad: nomadTable.optional(),
   page: pageTable.optional(),
+  telemetry: telemetryTable.optional(),
   profiles: z
     .record(
       id,

@@ -22,6 +22,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   readonly #head: RequestHead;
   readonly #body: KeptBody;
   readonly #nonce: string | null;
+  readonly #begunMs: number;
   #member: Upstream | null = null;
   #backend: Backend | null = null;
   /** Once the client has the head. */
@@ -42,6 +43,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#route = route;
     this.#client = client;
     this.#head = head;
+    this.#begunMs = route.clock.monotonicMs();
     this.#body = new KeptBody(route.budget);
     if (!head.hasBody) this.#body.trailers = '';
     this.#nonce = head.nonce !== null && route.observations.begin(route.name, head.nonce) ? head.nonce : null;
@@ -290,6 +292,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   #relay(head: AnswerHead, member: Upstream | null): void {
     this.#body.forget();
     if (head.rejectedBeforeEffect) this.#route.counts.failed();
+    else this.#route.counts.answered(head.status, this.#route.clock.monotonicMs() - this.#begunMs);
     const identity = member?.identity ?? null;
     if (this.#nonce !== null && identity !== null) {
       this.#route.observations.note(this.#nonce, { member: identity, status: head.status });

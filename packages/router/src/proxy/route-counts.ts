@@ -4,6 +4,19 @@ export interface SwitchReport {
   readonly longestHoldMs: number;
 }
 
+/** The upper bounds of the buckets of `AnswerCounts`. */
+const LATENCY_BOUNDS_MS = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000];
+
+/** The answers that members gave, by the time from the head of the request to the head of the answer. */
+export interface AnswerCounts {
+  readonly boundsMs: readonly number[];
+  /** One for each bound, and a last one for all above. They do not add up the earlier ones. */
+  readonly buckets: readonly number[];
+  readonly sumMs: number;
+  /** With a status of 500 or more. */
+  readonly serverErrors: number;
+}
+
 export interface RouteMetrics {
   readonly route: string;
   readonly target: string;
@@ -12,6 +25,8 @@ export interface RouteMetrics {
   readonly failed: number;
   /** Exchanges and streams that a fault of the router's own ended; routers of an earlier build do not count them. */
   readonly faulted?: number;
+  /** Absent until the first answer, and from routers of an earlier build. */
+  readonly answers?: AnswerCounts;
   readonly held: number;
   readonly heldNow: number;
   readonly keptBytes: number;
@@ -24,6 +39,25 @@ export class RouteCounts {
   readonly totals = { requests: 0, failed: 0, held: 0 };
   #switch = { held: 0, failed: 0, longestHoldMs: 0 };
   #switchIsOver = true;
+  #answers: { boundsMs: number[]; buckets: number[]; sumMs: number; serverErrors: number } | undefined;
+
+  get answers(): AnswerCounts | undefined {
+    return this.#answers;
+  }
+
+  answered(status: number, tookMs: number): void {
+    const answers = (this.#answers ??= {
+      boundsMs: LATENCY_BOUNDS_MS,
+      buckets: [...LATENCY_BOUNDS_MS.map(() => 0), 0],
+      sumMs: 0,
+      serverErrors: 0,
+    });
+    let bucket = 0;
+    while (tookMs > (LATENCY_BOUNDS_MS[bucket] ?? Infinity)) bucket++;
+    answers.buckets[bucket] = (answers.buckets[bucket] ?? 0) + 1;
+    answers.sumMs += tookMs;
+    if (status >= 500) answers.serverErrors++;
+  }
 
   accepted(): void {
     this.totals.requests++;

@@ -56,7 +56,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly counts = new RouteCounts();
   readonly leaving: LeavingMembers;
   readonly #drained: RouteSurroundings['drained'];
-  readonly #clock: Clock;
+  readonly clock: Clock;
   #served: Snapshot | null = null;
   #staged: Snapshot | null = null;
   #edge: RouteEdge | null = null;
@@ -77,7 +77,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   constructor(name: string, target: string, surroundings: RouteSurroundings) {
     this.name = name;
     this.target = target;
-    this.#clock = surroundings.clock;
+    this.clock = surroundings.clock;
     this.timers = surroundings.timers;
     this.log = surroundings.log;
     this.observations = surroundings.observations;
@@ -149,7 +149,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   #addressOf(member: StagedMember): BackendAddress {
     const ahead = this.#stagedAddresses.find((address) => address.member === member);
-    return ahead ?? new BackendAddress(member, this.#clock.bootId, this.timers);
+    return ahead ?? new BackendAddress(member, this.clock.bootId, this.timers);
   }
 
   /** Names the process of each member that has none, by activation. */
@@ -356,6 +356,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
       target: this.target,
       generation: this.#served?.generation ?? 0,
       ...this.counts.totals,
+      ...(this.counts.answers && { answers: this.counts.answers }),
       faulted: this.faults.total,
       heldNow: this.line.length,
       keptBytes: this.budget.used,

@@ -1,4 +1,4 @@
-import type { Timers } from '@idunn/kernel';
+import type { Clock, Timers } from '@idunn/kernel';
 import type { RouteLimits } from '@idunn/release';
 import type { Log } from '../log.ts';
 import type { Budget } from './budget.ts';
@@ -11,6 +11,7 @@ import type { WaitingLine } from './waiting-line.ts';
 /** What an exchange or a stream needs of its route. */
 export interface ServingRoute {
   readonly name: string;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Log;
   readonly observations: Observations;
