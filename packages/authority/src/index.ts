@@ -12,6 +12,7 @@ export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } f
 export type * from './engine/api.ts';
 export type * from './engine/batches-api.ts';
 export { createEngine } from './engine/create-engine.ts';
+export { inSlices } from './engine/in-slices.ts';
 export type * from './engine/moves-api.ts';
 export type * from './engine/site-api.ts';
 export {

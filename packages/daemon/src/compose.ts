@@ -5,6 +5,7 @@ import {
   type EngineApi,
   type FreezePort,
   type HomePort,
+  inSlices,
   type MachinePorts,
   makeStopDirectory,
   standingStops,
@@ -105,12 +106,12 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   const backups = composeBackups(ground, drivers, engine);
   const bindings: BindingWatch = new BindingWatch(ground, engine);
   const ending = endingParts({ ground, drivers, engine, keeper, region, exit });
-  const release = (target: string): void =>
-    void releaseIfDown(ground.store, drivers.lease, target).catch((err: unknown) =>
+  const release = (target: string): Promise<void> =>
+    releaseIfDown(ground.store, drivers.lease, target).catch((err: unknown) =>
       ground.log.warn({ err, target }, 'the state could not be closed'),
     );
   engine.subscribe((event) => {
-    if (event.event === 'outcome') release(event.target);
+    if (event.event === 'outcome') void release(event.target);
     if (event.event === 'outcome') drivers.backup.discard(event.transaction);
     bindings.hear(event);
     certificates.hear(event);
@@ -150,7 +151,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       const tookMs = ground.machine.clock.monotonicMs() - begunMs;
       ground.log.info({ part: 'engine', tookMs }, 'took up what runs');
       attending.begin();
-      for (const target of ground.fleet.last.targets) release(target);
+      void inSlices(ground.fleet.last.targets, release);
       await parts.execs.recover();
       notifiers.start();
       bindings.start();

@@ -22,6 +22,7 @@ import { BatchBook } from './batch-book.ts';
 import { BuildGate, recordCollected, releasesToKeep } from './collect.ts';
 import type { EngineCore } from './core.ts';
 import { GraphBook } from './graph-book.ts';
+import { inSlices } from './in-slices.ts';
 import { type Causes, IncidentBook } from './incident-book.ts';
 import { takeIn } from './intake.ts';
 import { JobBook } from './job-book.ts';
@@ -238,7 +239,10 @@ export function createEngine(
 
     async targets() {
       const names = [...new Set([...options.targets(), ...[...actors.keys()].filter(isRecorded)])].sort();
-      return Promise.all(names.filter((name) => !isFurther(name)).map(viewOf));
+      return inSlices(
+        names.filter((name) => !isFurther(name)),
+        viewOf,
+      );
     },
 
     async transaction(id) {

@@ -8,6 +8,7 @@ import { isAfterBoot, type TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
 import { ExternalProbes } from './external-probes.ts';
+import { inSlices } from './in-slices.ts';
 import type { ReplicaBook } from './replicas/replica-book.ts';
 
 /** Reads other targets for the gates of a transaction, and wakes it when one of those changes. */
@@ -117,7 +118,7 @@ export class GraphBook {
   /** Once for each engine. From then on every release is added at its own gate. */
   #index(): Promise<void> {
     const read = async (): Promise<void> => {
-      const all = await Promise.all([...this.#actors.keys()].map((target) => this.#releases(target)));
+      const all = await inSlices([...this.#actors.keys()], (target) => this.#releases(target));
       for (const { node } of all.flat()) this.#neighbours.add(node);
     };
     this.#indexing ??= read().catch((fault: unknown) => {

@@ -1,0 +1,11 @@
+/** Far below what may wait for the record store, so that several readers of a large fleet leave room for a commit. */
+const AT_ONCE = 250;
+
+/** `Promise.all` over every target of a fleet, a slice at a time. */
+export async function inSlices<T>(targets: readonly string[], read: (target: string) => Promise<T>): Promise<T[]> {
+  const all: T[] = [];
+  for (let from = 0; from < targets.length; from += AT_ONCE) {
+    all.push(...(await Promise.all(targets.slice(from, from + AT_ONCE).map((target) => read(target)))));
+  }
+  return all;
+}
