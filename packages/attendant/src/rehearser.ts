@@ -3,6 +3,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { type Listener, listenerOf } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
+import { LIMITS } from './limits.ts';
 import { healthOf, judge } from './model/health.ts';
 import { bad, type ProbeResult } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
@@ -82,7 +83,7 @@ async function look(): Promise<void> {
   const longestMs = Math.min(orders.intervalMs, LONGEST_PAUSE_MS);
   const { probe, endpoint, socket, probeTimeoutMs: timeoutMs, successes } = orders;
   let health = healthOf('unproven');
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, longestMs)) {
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LIMITS.quickMs.growth * pauseMs, longestMs)) {
     newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return accompany();
