@@ -6,6 +6,7 @@ import { contents, linkFault } from '../../scripts/lib/manual.mjs';
 import { referencePages } from '../../scripts/lib/reference.ts';
 import { keysOf } from '../../scripts/lib/reference-keys.ts';
 import { ROOT } from './lib/repository.ts';
+import { fileSchemas } from './lib/surface/files.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
@@ -53,4 +54,25 @@ test('a key has its type, default and limits, and says which form of its table h
 test('the site’s generator is no dependency of Idunn, and its lock names no registry', () => {
   assert.doesNotMatch(read('package-lock.json'), /vitepress|"site"/);
   assert.doesNotMatch(read('site/package-lock.json'), /"resolved"/);
+});
+
+test('a default that a page repeats beside its explanation is the schema’s', async () => {
+  const schemas = await fileSchemas();
+  const plain = (text: string): string => text.replace(/[`"]|(?<=\d)[,_](?=\d)/g, '');
+  const compared = ['recipe', 'binding', 'fleet'].flatMap((file) => {
+    const rows = [...read(`docs/${file}.md`).matchAll(/^\| `([\w.]+)` *\| (`[^`|]+`|[\d,]+) *\|/gm)];
+    const keys = keysOf(schemas[file] ?? {});
+    return rows.flatMap(([, name = '', said = '']) => {
+      const meant = keys.filter(({ path }) => `.${path}`.endsWith(`.${name}`));
+      const defaults = meant.flatMap(({ otherwise }) => otherwise.split(' or '));
+      // The page also has defaults that Idunn applies after the schema.
+      if (defaults.length === 0 || defaults.some((one) => !one.startsWith('`'))) return [];
+      return [{ file, name, said, agrees: defaults.map(plain).includes(plain(said)) }];
+    });
+  });
+  assert.ok(compared.length > 30, `${compared.length} defaults`);
+  assert.deepEqual(
+    compared.filter(({ agrees }) => !agrees),
+    [],
+  );
 });
