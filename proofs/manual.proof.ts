@@ -11,6 +11,8 @@ import { withScope } from './lib/stage.ts';
 const PROGRAMS = ['sudo', 'script', 'sqlite3', 'psql', 'npm'].map((name) => `/usr/bin/${name}`);
 const SERVERS = ['sshd', 'nginx', 'haproxy'].map((name) => `/usr/sbin/${name}`);
 const MISSING = [...PROGRAMS, ...SERVERS].find((program) => !existsSync(program));
+/** The other two boot five servers between them. */
+const QUICK = ['promises', 'operation', 'shop', 'several', 'names'];
 
 export const proof: Proof = {
   name: 'manual',
@@ -19,8 +21,8 @@ export const proof: Proof = {
   run: (options) => withScope((scope) => manual(scope, options)),
 };
 
-async function manual(scope: Scope, { note }: ProofRun): ReturnType<Proof['run']> {
-  const chosen = process.env['IDUNN_MANUAL']?.split(',') ?? Object.keys(CHAPTERS);
+async function manual(scope: Scope, { quick, note }: ProofRun): ReturnType<Proof['run']> {
+  const chosen = process.env['IDUNN_MANUAL']?.split(',') ?? (quick ? QUICK : Object.keys(CHAPTERS));
   const chapters = Object.entries(CHAPTERS).filter(([name]) => chosen.includes(name));
   const machines = await makeMachines(scope);
   const wrong: string[] = [];
