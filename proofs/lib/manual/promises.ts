@@ -3,7 +3,7 @@ import type { Chapter } from './step.ts';
 const page = 'docs/promises.md';
 const HEALTHY = `eventually "status_has '^notes .*healthy'"`;
 
-/** The checks that a reader can make of each promise. */
+/** The checks that a reader can make of each promise, and the way to the page. */
 export const promises: Chapter = [
   {
     page,
@@ -33,4 +33,11 @@ export const promises: Chapter = [
     after: HEALTHY,
   },
   { page, begins: 'idunn plan', shows: /^what to do: /m },
+  { page: 'docs/page-access.md', begins: 'idunn open', shows: /http:\/\/\S+:\d+\/\S+/ },
+  {
+    page: 'docs/page-access.md',
+    begins: 'idunn session list',
+    shows: /user:root/,
+    after: 'test -z "$(idunn session list | grep user:root)"',
+  },
 ];

@@ -48,7 +48,7 @@ async function type(machine: Machine, text: string, step: Step): Promise<{ code:
   const child = spawn(program, words, { stdio: ['pipe', 'pipe', 'inherit'] });
   child.stdin.on('error', () => undefined);
   const questions = new Map(Object.entries(step.answers ?? {}));
-  const follows = /^idunn .* (?:-f|--watch)$/.test(text);
+  const follows = /^idunn (?:open|.* -f|.* --watch)$/.test(text);
   let screen = '';
   child.stdout.setEncoding('utf8').on('data', (more: string) => {
     if (follows && screen === '') child.stdin.write(CTRL_C);
