@@ -10,7 +10,7 @@ const FULL = { sizes: [10, 100, 1_000], most: 5_000, step: 250, spanMs: 120_000,
 const QUICK = { sizes: [10], most: 100, step: 90, spanMs: 3_000, peerMs: 1_000, rounds: 4 };
 const MINUTES = Number(process.env['IDUNN_BENCH_MINUTES'] ?? 12);
 /** What is kept of them for the last step of the growth, the measurements after it, and the end of the fleet. */
-const LAST_MINUTES = 3;
+const LAST_MINUTES = 3.5;
 
 export const benchmark: Benchmark = {
   about: 'idle cost, status, a deployment and a restart among 10 to 5,000 services, beside systemd and Nomad',
@@ -46,19 +46,24 @@ export const benchmark: Benchmark = {
 
       const { fleet, size: from } = fleets.at(-1) ?? assert.fail('there is no fleet');
       let size = from;
-      for (; size < most && performance.now() < growUntilMs; size += step) {
-        note(`growing to ${size + step} services`);
-        await addSleepers(fleet, step, () => undefined, size);
-      }
-      if (size > from) {
-        // The growth took several rounds, so the reports are spread evenly.
-        note(`watching ${size} idle services, then working among them`);
-        figures.push(...(await idleFigures(fleet, size, spanMs / 2)), ...(await workFigures(fleet, size, rounds)));
-      }
+      const failure = await failureOf(`The fleet beyond ${from} services`, async () => {
+        for (; size < most && performance.now() < growUntilMs; size += step) {
+          note(`growing to ${size + step} services`);
+          await addSleepers(fleet, step, () => undefined, size);
+        }
+        if (size > from) {
+          // The growth took several rounds, so the reports are spread evenly.
+          note(`watching ${size} idle services, then working among them`);
+          figures.push(...(await idleFigures(fleet, size, spanMs / 2)), ...(await workFigures(fleet, size, rounds)));
+        }
+      });
       const conditions = [
         'Every service is a `sleep` without a route, state or build step. Idunn probes each by a command every 115 s.',
         `Idunn was watched idle for ${spanMs / 1_000} s; after the growth from ${from} services, for half as long.`,
-        ...(size < most ? [`${MINUTES} minutes were enough for ${size} of ${most} services.`] : []),
+        ...failure,
+        ...(size < most && failure.length === 0
+          ? [`${MINUTES} minutes were enough for ${size} of ${most} services.`]
+          : []),
         ...peers.conditions,
       ];
       return { ...peers, figures: [...figures, ...peers.figures], axis: 'services', conditions };
@@ -71,13 +76,27 @@ async function measurePeers({ quick, note }: Run): Promise<Outcome> {
   const { measurePeer, PEERS } = await import('./peers.ts');
   const figures: Figure[] = [];
   const versions: Record<string, string> = {};
-  for (const peer of PEERS.filter(({ lack }) => lack === false)) {
-    const measured = await measurePeer(peer, sizes, peerMs, note);
-    figures.push(...measured.figures);
-    versions[peer.name] = measured.version;
+  const conditions = [`Each peer was watched idle for ${peerMs / 1_000} s.`];
+  for (const peer of PEERS) {
+    const measure = async (): Promise<void> => {
+      const measured = await measurePeer(peer, sizes, peerMs, note);
+      figures.push(...measured.figures);
+      versions[peer.name] = measured.version;
+    };
+    if (peer.lack === false) conditions.push(...(await failureOf(peer.name, measure)));
+    else conditions.push(`${peer.name} is left out: ${peer.lack}.`);
   }
-  const conditions = PEERS.map(({ name, lack }) =>
-    lack === false ? `${name} was watched idle for ${peerMs / 1_000} s.` : `${name} is left out: ${lack}.`,
-  );
   return { figures, versions, conditions };
+}
+
+/** A part that fails takes no other figure with it. The command fails, and the result names the part. */
+async function failureOf(part: string, measure: () => Promise<void>): Promise<readonly string[]> {
+  try {
+    await measure();
+    return [];
+  } catch (error) {
+    console.error(`${part} failed:`, error);
+    process.exitCode = 1;
+    return [`${part} FAILED, and some of its figures are missing.`];
+  }
 }
