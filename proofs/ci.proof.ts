@@ -26,6 +26,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   backup: ['notes'],
   'certificate renew': ['notes.test'],
   takeover: ['notes', '--confirm', 'other/notes'],
+  'session end': ['--all'],
   'secret rotate': ['notes', 'TOKEN'],
 };
 /** What the key is for, and what never connects. */

@@ -18,7 +18,7 @@ export function browserOf(environment: Pick<Environment, 'variable' | 'root'>): 
 }
 
 /** The user at the other end of a connection on 127.0.0.1, from the text of /proc/net/tcp. */
-export function peerUidIn(table: string, { localPort, remotePort }: Pick<Socket, 'localPort' | 'remotePort'>) {
+function peerUidIn(table: string, { localPort, remotePort }: Pick<Socket, 'localPort' | 'remotePort'>) {
   const at = (port = 0): string => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const rows = table.split('\n').map((row) => row.trim().split(/\s+/));
   // 01: established. The kernel shows user 0 for a socket that is closed already.

@@ -67,6 +67,8 @@ export function pageGate(options: GateOptions): FastifyInstance {
 
   function passOn(record: SessionRecord, request: FastifyRequest, reply: FastifyReply): FastifyReply {
     const { id, actor, tenant, roles } = record;
+    // Its close has passed, and nothing would take it off the list.
+    if (reply.raw.destroyed) return reply.hijack();
     const responses = open.get(id) ?? new Set();
     if (responses.size >= OPEN_REQUESTS_LIMIT) {
       const reason = `The session has ${OPEN_REQUESTS_LIMIT} requests open.`;

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { test } from 'node:test';
+import { PAGE_RELAY } from '@idunn/client';
+import { randomIds } from '@idunn/kernel';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { FastifyInstance } from 'fastify';
 import { pino } from 'pino';
+import { pageRoutes } from '../../page/routes.ts';
 import { FakeEngine, fakeParts } from '../../testing/fake-parts.ts';
 import { readBody } from '../answer.ts';
 import { EventLog } from '../event-log.ts';
@@ -21,7 +24,8 @@ function wholeServer() {
   const routes: string[] = [];
   const listen = (message: unknown) =>
     (message as { fastify: FastifyInstance }).fastify.addHook('onRoute', ({ method, url }) => {
-      if (method !== 'HEAD') routes.push(`${String(method)} ${url}`);
+      // The relay's path only wraps the requests of browsers.
+      if (method !== 'HEAD' && url !== PAGE_RELAY.path) routes.push(`${String(method)} ${url}`);
     });
   subscribe('fastify.initialization', listen);
   const never = () => Promise.reject(new Error('not asked here'));
@@ -30,6 +34,8 @@ function wholeServer() {
   const server = apiServer(parts, new EventLog('life'), pino({ level: 'silent' }));
   unsubscribe('fastify.initialization', listen);
   maintenanceRoute(server, parts, { history: never, commit: never }, parts.clock);
+  const store = { list: () => Promise.resolve([]), commit: never };
+  pageRoutes(server, parts, { store, ids: randomIds, fleet: () => ({ id: 'home' }) });
   return { server, routes };
 }
 

@@ -171,6 +171,12 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
       s.certificateAnswer,
     ),
   },
+  'The page': {
+    getPage: get('/v1/page', 'Where the daemon listens for browsers', s.pageAddress),
+    makeLink: post('/v1/page/links', 'Make a link that logs in once', s.linkRequest, s.pageLink),
+    listSessions: get('/v1/page/sessions', 'Sessions and unused links', s.sessions),
+    endSessions: post('/v1/page/sessions/end', 'End one session, or all', s.endSessionsRequest, s.sessions),
+  },
   'Fleet and region': {
     endFleet: post('/v1/fleet/end', 'End the helpers and the daemon', s.fleetEndRequest, s.fleetEnding),
     recordMaintenance: post(
