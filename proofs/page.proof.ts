@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import type { Scope } from '../tests/e2e/lib/fleet.ts';
 import { CHROMIUM, launchBrowser, openTab } from './lib/page/browser.ts';
-import { demoFleet, targetsOf } from './lib/page/demo.ts';
+import { demoFleet } from './lib/page/demo.ts';
 import { SERVICES, thousand } from './lib/page/thousand.ts';
 import {
   type AxeReport,
@@ -35,7 +35,7 @@ export const proof: Proof = {
       if (directory !== undefined) await mkdir(directory, { recursive: true });
       const browser = await launchBrowser();
       scope.after(() => browser.close());
-      const real = await withScope((inner) => withRealFleet(browser, inner, options, directory));
+      const real = await withRealFleet(browser, scope, options, directory);
 
       note(`${SERVICES} made-up services`);
       const crowd = await thousand(browser, real.status, quick ? 5 : 100, directory && join(directory, 'thousand.png'));
@@ -86,7 +86,6 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   const link = await linkOf(fleet, scope);
   const tab = await openTab(browser, new URL(link).origin);
   const { page, complaints, settled } = tab;
-  scope.after(() => page.context().close());
   const first = await firstView(tab, link);
 
   const clear = rowOf(page, 'orders').getByRole('button', { name: 'Clear freeze' });
@@ -99,10 +98,14 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
 
   note('every view, in both themes');
   const report: AxeReport = {};
-  const look = (name: string) => inspect(page, name, report, directory);
+  const look = async (name: string): Promise<void> => {
+    await inspect(page, name, report, directory);
+    note(`${name}: ${report[`${name}-light`]?.violations.join('; ') || 'clean'}`);
+  };
   for (const [name, [path, text]] of Object.entries(VIEWS)) {
     await page.goto(path);
-    await page.locator('main').filter({ hasText: text }).waitFor();
+    const drawn = page.locator('main').filter({ hasText: text });
+    await drawn.waitFor({ timeout: 30_000 }).catch(() => complaints.push(`${path} does not show "${text}"`));
     await settled();
     await look(name);
   }
@@ -149,10 +152,12 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   if (directory !== undefined) await writeFile(join(directory, 'axe.json'), `${JSON.stringify(report, null, 2)}\n`);
   const status = await fleet.client.status();
   if (!status.ok) throw new Error(status.refusal.reason);
+  await page.context().close();
+  await fleet.end();
   return {
     status: status.value,
     figures: {
-      realServices: (await targetsOf(fleet)).length,
+      realServices: status.value.targets.length,
       firstViewGzippedBytes: first.gzippedBytes,
       firstViewSentBytes: first.sentBytes,
       axeRuns: Object.keys(report).length,
@@ -167,7 +172,7 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
         'axe finds nothing in any view or dialog, in either theme',
         violations.length === 0 && Object.values(report).every(({ passes }) => passes > 10),
       ),
-      claim('no error on the console, and no request to another origin', errors.length === 0),
+      claim('each view is drawn, with no error on the console and no request to another origin', errors.length === 0),
       claim(
         'a pressed deployment serves version 2, and a pressed rollback version 1',
         pressed.versions.join() === '2,1' && pressed.wasRollback,

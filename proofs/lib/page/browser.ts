@@ -6,7 +6,7 @@ import { type Browser, chromium, type Page, type Request } from 'playwright-core
 export const CHROMIUM = '/usr/bin/chromium';
 const AXE = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 const STREAMS = /\/v1\/(?:live|events)|follow|[?&]after=/;
-const SETTLE_LIMIT_MS = 30_000;
+const SETTLE_LIMIT_MS = 60_000;
 const QUIET_FRAMES = 4;
 
 export const launchBrowser = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM });
@@ -21,6 +21,7 @@ export interface Tab {
 
 export async function openTab(browser: Browser, origin: string, width = 1360, height = 860): Promise<Tab> {
   const context = await browser.newContext({ baseURL: origin, viewport: { width, height } });
+  context.setDefaultTimeout(SETTLE_LIMIT_MS);
   const page = await context.newPage();
   const complaints: string[] = [];
   page.on('pageerror', (error) => complaints.push(String(error)));

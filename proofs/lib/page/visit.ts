@@ -19,7 +19,7 @@ export const VIEWS = {
   ladder: ['/ladder', 'production'],
   machines: ['/machines', 'local'],
   activity: ['/activity', 'Stocktaking until noon'],
-  'new-service': ['/new', 'repository'],
+  'new-service': ['/new', 'service'],
 } as const;
 
 /** Runs `idunn open`, which relays the page until the scope ends. Answers its link. */
@@ -56,7 +56,8 @@ export async function inspect(page: Page, name: string, report: AxeReport, direc
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme });
     report[`${name}-${colorScheme}`] = await axe(page);
-    if (directory !== undefined) await page.screenshot({ path: join(directory, `${name}-${colorScheme}.png`) });
+    if (directory === undefined) continue;
+    await page.screenshot({ path: join(directory, `${name}-${colorScheme}.png`), fullPage: name === 'fleet' });
   }
 }
 
@@ -77,8 +78,8 @@ export async function deployAndGoBack(page: Page, fleet: Fleet, shop: Shop, look
     await look(name === 'Deploy' ? 'dialog-deploy' : 'dialog-rollback');
     await confirm.click();
     await page.waitForURL(({ href, searchParams }) => href !== before && searchParams.has('transaction'));
-    await page.getByText(`${name} from the page`).first().waitFor();
-    await page.getByRole('region', { name: 'Transaction' }).getByRole('status').getByText('admitted').waitFor();
+    const card = page.getByRole('region', { name: 'Transaction' }).filter({ hasText: `${name} from the page` });
+    await card.getByRole('status').getByText('admitted').first().waitFor();
     versions.push((await shop.ask('ledger')).version);
   }
   const asked = (await targetsOf(fleet)).find(({ target }) => target === 'ledger')?.asked;

@@ -14,11 +14,15 @@ interface NoteProps {
   readonly children?: ReactNode;
 }
 
+/** The list shortens ids, and its titles say since when. The service's own view has the whole text. */
+const brief = (text: string): string =>
+  text.replaceAll(/ \(since \S+Z\)/g, '').replaceAll(/(act-|sha256:)([0-9a-f]{8})[0-9a-f]{24,}/g, '$1$2');
+
 export function Note({ tone, title, text, remedy, children }: NoteProps) {
   return (
     <div className={`notice remark ${tone ?? 'plain'}`}>
       <p>
-        <strong>{title}</strong> {text && <Prose text={text} />}
+        <strong>{title}</strong> {text && <Prose text={brief(text)} />}
         {remedy && (
           <span className="remedy">
             {/^idunn [^.,;`]+$/.test(remedy) ? <code>{remedy}</code> : <Prose text={remedy} />}
@@ -76,7 +80,7 @@ export function notesOf(status: TargetStatus): readonly ReactNode[] {
   }
   if (wait) {
     const title = timed(`Its ${kind} has waited`, wait.since, ' on', true);
-    add({ tone: 'wait', title, text: wait.what.replace(/ \(since \S+Z\)$/, '') + queued, remedy: wait.remedy });
+    add({ tone: 'wait', title, text: wait.what + queued, remedy: wait.remedy });
   } else if (transaction !== null) {
     const title = timed(`Its ${kind} is in the phase ${transaction.phase} for`, transaction.since, '', true);
     add({ tone: 'info', title, text: queued });
