@@ -32,10 +32,10 @@ export async function demoFleet(scope: Scope): Promise<{ fleet: Fleet; shop: Sho
 }
 
 async function addLadder({ directory, id }: Fleet): Promise<void> {
-  const slots = {
-    dev: { namespace: id, role: 'dev', guarded: false, promotes_to: ['production'] },
-    production: { namespace: 'production', role: 'production', guarded: true },
-  };
+  const slots = [
+    { name: 'dev', namespace: id, role: 'dev', guarded: false, promotes_to: ['production'] },
+    { name: 'production', namespace: 'production', role: 'production', guarded: true },
+  ];
   const places = { audit: 'audit.log', slots: { dev: { runs: { kind: 'idunn', fleet: '.' } } } };
   const write = (name: string, document: object) =>
     writeFile(join(directory, name), JSON.stringify(document), { mode: 0o644 });

@@ -7,7 +7,7 @@ export const Prose = ({ text }: { readonly text: string }) =>
 export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonly refusal: RefusalAnswer }) {
   return (
     <div className="notice bad" role="alert">
-      <p className="sentence">
+      <p className={/^[a-z]+ /.test(reason) ? 'sentence' : undefined}>
         <Prose text={reason} /> <span className="tag">{code}</span>
       </p>
       <p>
