@@ -60,6 +60,8 @@ async function measure(scope: Scope, targets: number, seconds: number): Promise<
   await Promise.all([once(listener, 'listening'), once(observer, 'listening')]);
   const address = listener.address();
   if (address === null || typeof address === 'string') throw new Error('the listener has no port');
+  // A probe counts only where the program itself holds the listener, so each inherits it.
+  const { fd } = Reflect.get(listener, '_handle') as { fd: number };
   const programs: ChildProcess[] = [];
   scope.after(async () => {
     for (const program of programs) program.kill('SIGKILL');
@@ -77,7 +79,7 @@ async function measure(scope: Scope, targets: number, seconds: number): Promise<
       attended: HEALTH,
       presenceEveryMs: 120_000,
     });
-    const program = spawn('/bin/sleep', ['100000'], { stdio: 'ignore' });
+    const program = spawn('/bin/sleep', ['100000'], { stdio: ['ignore', 'ignore', 'ignore', fd] });
     programs.push(program);
     const pid = program.pid ?? 0;
     const startTime = (await fieldsOf(pid))[19];
