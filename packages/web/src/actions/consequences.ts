@@ -22,8 +22,8 @@ export interface StateEffect {
  * the lease row. Without such a release the schema is unknown, so every migration is named.
  */
 export function stateChanges({ state, transition, difference }: PlanAnswer): StateEffect[] {
-  if (state === null || transition === undefined) return [];
-  const { kind, migrations, everyRelease, permitsIrreversible } = transition;
+  if (state === null) return [];
+  const { kind = 'none', migrations = [], everyRelease, permitsIrreversible = false } = transition ?? {};
   const found = difference?.changes.find(({ setting }) => setting === 'state.schema')?.before ?? state.schema;
   if (kind === 'fresh-root' && !state.accepts.includes(found)) {
     return [{ text: `The state of ${found} is set aside; ${state.schema} begins empty.`, isIrreversible: false }];
@@ -36,6 +36,10 @@ export function stateChanges({ state, transition, difference }: PlanAnswer): Sta
     const next = others.find((one) => one.from.includes(here) && !chain.includes(one));
     chain = next === undefined ? [] : [...chain, next];
     at = next?.to ?? state.schema;
+  }
+  if (chain.length === 0 && found !== state.schema && !state.accepts.includes(found)) {
+    const text = `No migration leads from ${found} to ${state.schema}, and the build does not accept ${found}.`;
+    return [{ text, isIrreversible: false }];
   }
   return [...(difference === undefined ? others : chain), ...(standing === undefined ? [] : [standing])].map((one) => {
     const step = one === standing ? 'The command for every release' : `${one.from.join(' or ')} → ${one.to}`;

@@ -45,7 +45,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
             {text} {isIrreversible && <span className="tag bad">irreversible</span>}
           </dd>
         ))}
-        {changes.length > 0 && <dd>This lengthens the gap. The rehearsal on a copy measures by how much.</dd>}
+        {changes.length > 0 && <dd>A migration lengthens the gap. Its rehearsal on a copy measures by how much.</dd>}
       </dl>
       {changes.some(({ isIrreversible }) => isIrreversible) && (
         <p className="notice bad">If an irreversible migration fails, nothing serves until an operator steps in.</p>

@@ -52,7 +52,7 @@ const code = (text: string | undefined) => text && <code>{text}</code>;
 
 function Release({ id }: { readonly id: string }) {
   const found = useAnswer<Inspect>(`/v1/inspect/${encodeURIComponent(id)}`);
-  if (found === null) return null;
+  if (found === null) return <p className="muted">Reading the release…</p>;
   if (!found.ok) return <Refusal refusal={found.refusal} />;
   if (found.value.kind !== 'release') return <p className="notice bad">{id} is not a release.</p>;
   const sealed = found.value.value as SealedReleaseAnswer;

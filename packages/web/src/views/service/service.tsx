@@ -107,20 +107,20 @@ function Overview({ status, version }: { readonly status: TargetStatus; readonly
     .find((one) => !one.replica);
   const id = linked ?? (seen?.history === history ? seen.id : latest?.transaction);
   return (
-    <>
-      <Batches target={target} linked={query.get('batch')} />
-      <Builds status={status} />
-      {transaction !== null && transaction.id !== id && (
-        <Link className="notice info" href={serviceLink(target)}>
-          Another transaction is at work: {transaction.kind}, in {transaction.phase}.
-        </Link>
-      )}
-      <div className="columns halves">
-        {id !== undefined && <Transaction key={id} id={id} status={status} />}
-        <div className="stack">
-          <Details status={status} />
-        </div>
+    <div className="overview">
+      <div className="stack">
+        <Batches target={target} linked={query.get('batch')} />
+        <Builds status={status} />
+        <Details status={status} />
       </div>
-    </>
+      <div className="stack">
+        {transaction !== null && transaction.id !== id && (
+          <Link className="notice info" href={serviceLink(target)}>
+            Another transaction is at work: {transaction.kind}, in {transaction.phase}.
+          </Link>
+        )}
+        {id !== undefined && <Transaction key={id} id={id} status={status} />}
+      </div>
+    </div>
   );
 }
