@@ -41,8 +41,9 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
   useEffect(() => dialog.current?.showModal(), []);
 
   const target = action.target ?? undefined;
-  const isBatch = order?.path.startsWith('/v1/batches') === true;
-  const may = mayOperate(session, isBatch ? undefined : target);
+  // A batch touches other targets, and a stop may be the operator's: neither is for a steward to end.
+  const isWide = order?.path.startsWith('/v1/batches') === true || ('verb' in action && action.verb === 'clear');
+  const may = mayOperate(session, isWide ? undefined : target);
   const request = uncertain ?? (order && completed(order, operationId, reason));
   const needsReason = 'verb' in action && action.verb === 'engage';
 
@@ -72,7 +73,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
       {!may && (
         <p className="notice warn">
           This needs the role <code>operate</code>
-          {target !== undefined && !isBatch && <Prose text={` or \`steward:${target}\``} />}. Your session has{' '}
+          {target !== undefined && !isWide && <Prose text={` or \`steward:${target}\``} />}. Your session has{' '}
           {session?.roles.join(', ') ?? 'no role'}. An operator can make you a link with <code>idunn open</code>.
         </p>
       )}

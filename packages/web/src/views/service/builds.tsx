@@ -1,6 +1,6 @@
 import type { IncarnationStatus, TargetStatus } from '@idunn/client';
 import { Link } from 'wouter';
-import { Ago, Digest, Duration } from '../../parts/index.ts';
+import { Ago, Digest, durationText } from '../../parts/index.ts';
 import { Facts, serviceLink, Tag, words } from './bits.tsx';
 
 const ROLES = { admitted: 'Admitted', candidate: 'Candidate', draining: 'Draining' };
@@ -27,9 +27,8 @@ export function Builds({ status }: { readonly status: TargetStatus }) {
 
 const releaseLink = (target: string, release: string, revision: string) =>
   words(
-    'commit',
     <Digest value={revision} />,
-    'as release',
+    'release',
     <Link href={serviceLink(target, { tab: 'releases', release })}>
       <Digest value={release} />
     </Link>,
@@ -64,9 +63,8 @@ function Build({ build, status }: { readonly build: IncarnationStatus; readonly 
               : reading &&
                 words(
                   <Tag tone={reading.good ? 'good' : 'bad'}>{reading.good ? 'good' : 'bad'}</Tag>,
-                  `${reading.said}, ${inARow} in a row, in`,
-                  <Duration ms={reading.tookMs} />,
                   <Ago at={reading.readAt} />,
+<div className="muted">{`${reading.said} (${durationText(reading.tookMs)}, ${inARow} in a row)`}</div>,
                 ),
           Process:
             admitted?.activation === activation &&
@@ -97,7 +95,7 @@ function leaseOf({ activation }: IncarnationStatus, status: TargetStatus) {
   return holds ? words(<Tag tone="good">holds it</Tag>, `epoch ${lease.epoch}`) : <Tag>does not hold it</Tag>;
 }
 
-function routeOf({ incarnation, role, replica }: IncarnationStatus, status: TargetStatus) {
+function routeOf({ incarnation, role }: IncarnationStatus, status: TargetStatus) {
   const { route, incarnations } = status;
   if (has(status, 'route-unreadable')) return UNKNOWN;
   if (route === null) return <span className="muted">none</span>;
@@ -106,9 +104,9 @@ function routeOf({ incarnation, role, replica }: IncarnationStatus, status: Targ
   if (members.length === 0)
     return absent ? words(<Tag tone="bad">no requests</Tag>, absent.because) : <Tag>not in it</Tag>;
   const backends = <code>{members.map(({ backend }) => backend).join(' ')}</code>;
-  // The route names builds, not processes: in a restart, and among replicas, it cannot tell them apart.
+  // The route names builds, not processes: in a restart it cannot tell old from new.
   const isShared = incarnations.some(
-    (one) => one.incarnation === incarnation && (one.role !== role || one.replica !== replica),
+    (one) => one.incarnation === incarnation && one.role !== role,
   );
   return words(isShared ? 'this build serves at' : <Tag tone="good">serves</Tag>, backends);
 }

@@ -4,7 +4,7 @@ import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useNow } from '../../clock.ts';
 import { useIsStale } from '../../live/index.ts';
-import { Ago, Digest, Duration, durationText, Prose, Refusal, Shape } from '../../parts/index.ts';
+import { Ago, Duration, durationText, Prose, Refusal, Shape } from '../../parts/index.ts';
 import { Facts, serviceLink, Tag, words } from './bits.tsx';
 import { useTransaction } from './follow.ts';
 import { Lines } from './log.tsx';
@@ -52,7 +52,7 @@ export function Transaction({ id, status }: { readonly id: string; readonly stat
       <Timeline tx={tx} />
       {output.length > 0 && (
         <details open={result === null || !wentWell(result.outcome)}>
-          <summary>Build output</summary>
+          <summary>Output</summary>
           <Lines lines={output} label="Build output" />
         </details>
       )}
@@ -74,7 +74,7 @@ function Wait({
           'Waits on': <strong>{what}</strong>,
           Since: <Ago at={since} />,
           Until: until === null ? 'no limit' : words('at the latest', <Ago at={until} />),
-          'Ends by': words(
+          'What to do': words(
             <Prose text={remedy} />,
             // Cancel and expire stand above already.
             ...actionsIn(remedy, target).map((one) => !('transaction' in one) && <ActionButton action={one} small />),
@@ -143,7 +143,7 @@ function Timeline({ tx }: { readonly tx: TransactionAnswer }) {
             <span style={{ left: `${start * 100}%`, width: `${length * 100}%` }} />
           </span>
           {note && (
-            <span className="note muted">{/^\S*[0-9a-f]{40}$/.test(note) ? <Digest value={note} /> : note}</span>
+            <span className="note muted">{note}</span>
           )}
         </li>
       ))}
