@@ -5,7 +5,17 @@ import type { BatchPlan, PlanAnswer } from '@idunn/client';
 import { batchCancelRequest, batchRequest, commandRequest, stopRequest } from '@idunn/client/schemas';
 import { actionsIn } from './action.ts';
 import { stateChanges } from './consequences.ts';
-import { commandLine, completed, type Order, operationIdAt, plainOrder, rollbackOrder, scaleOrder, stopOrder, upOrder } from './orders.ts';
+import {
+  commandLine,
+  completed,
+  type Order,
+  operationIdAt,
+  plainOrder,
+  rollbackOrder,
+  scaleOrder,
+  stopOrder,
+  upOrder,
+} from './orders.ts';
 
 const [SHOP, CACHE] = ['a'.repeat(40), 'b'.repeat(40)] as const;
 const operationId = operationIdAt(1_800_000_000_000.5, new Uint8Array(16).fill(7));
@@ -52,7 +62,10 @@ test('a shell reads the shown command as the words that were meant', () => {
 
 test('a remedy gets a button only for what the dialog does exactly', () => {
   const kinds = (remedy: string) => actionsIn(remedy, 'shop', 'tx-1').map(({ kind, target }) => `${kind} ${target}`);
-  assert.deepEqual(kinds('Run `idunn up TARGET`, idunn up shop or idunn cancel TRANSACTION.'), ['up shop', 'cancel shop']);
+  assert.deepEqual(kinds('Run `idunn up TARGET`, idunn up shop or idunn cancel TRANSACTION.'), [
+    'up shop',
+    'cancel shop',
+  ]);
   assert.deepEqual(kinds('idunn freeze clear --fleet, and idunn hold clear shop'), ['freeze null', 'hold shop']);
   assert.deepEqual(kinds('idunn up shop --ref COMMIT, or idunn up shop-two'), []);
   assert.deepEqual(kinds('as grace: idunn freeze clear --store /srv/freeze.json --target-id shop'), []);

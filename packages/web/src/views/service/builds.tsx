@@ -64,7 +64,7 @@ function Build({ build, status }: { readonly build: IncarnationStatus; readonly 
                 words(
                   <Tag tone={reading.good ? 'good' : 'bad'}>{reading.good ? 'good' : 'bad'}</Tag>,
                   <Ago at={reading.readAt} />,
-<div className="muted">{`${reading.said} (${durationText(reading.tookMs)}, ${inARow} in a row)`}</div>,
+                  <div className="muted">{`${reading.said} (${durationText(reading.tookMs)}, ${inARow} in a row)`}</div>,
                 ),
           Process:
             admitted?.activation === activation &&
@@ -105,9 +105,7 @@ function routeOf({ incarnation, role }: IncarnationStatus, status: TargetStatus)
     return absent ? words(<Tag tone="bad">no requests</Tag>, absent.because) : <Tag>not in it</Tag>;
   const backends = <code>{members.map(({ backend }) => backend).join(' ')}</code>;
   // The route names builds, not processes: in a restart it cannot tell old from new.
-  const isShared = incarnations.some(
-    (one) => one.incarnation === incarnation && one.role !== role,
-  );
+  const isShared = incarnations.some((one) => one.incarnation === incarnation && one.role !== role);
   return words(isShared ? 'this build serves at' : <Tag tone="good">serves</Tag>, backends);
 }
 

@@ -1,11 +1,12 @@
 import type { TargetStatus } from '@idunn/client';
+import { useVirtualizer } from '@tanstack/react-virtual';
 import { memo, useLayoutEffect, useRef, useState } from 'react';
 import { useFleet, useIsStale } from '../../live/index.ts';
 import { Refusal } from '../../parts/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { LINES_LIMIT, type ShownLine, useLog } from './follow.ts';
 
-const NEAR_END_PX = 24;
+const LINE_PX = 18;
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
 
 const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) => (
@@ -17,10 +18,17 @@ const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) 
   </div>
 ));
 
-/** Stays at its end while the reader does. */
+/** Draws only the lines in sight, and stays at its end while the reader does. */
 export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; readonly label: string }) {
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
+  const list = useVirtualizer({
+    count: lines.length,
+    getScrollElement: () => box.current,
+    estimateSize: () => LINE_PX,
+    overscan: 10,
+  });
+  const inSight = list.getVirtualItems();
   useLayoutEffect(() => {
     if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
   }, [lines]);
@@ -33,12 +41,16 @@ export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; 
       aria-label={label}
       tabIndex={0}
       onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-        isAtEnd.current = scrollHeight - scrollTop - clientHeight < NEAR_END_PX;
+        isAtEnd.current = scrollHeight - scrollTop - clientHeight < LINE_PX;
       }}
     >
-      {lines.map((line) => (
-        <Row key={line.key} line={line} />
-      ))}
+      <div style={{ height: list.getTotalSize(), paddingTop: inSight[0]?.start, lineHeight: `${LINE_PX}px` }}>
+        {inSight
+          .flatMap(({ index }) => lines[index] ?? [])
+          .map((line) => (
+            <Row key={line.key} line={line} />
+          ))}
+      </div>
     </div>
   );
 }

@@ -142,9 +142,7 @@ function Timeline({ tx }: { readonly tx: TransactionAnswer }) {
           <span className={`track is-${SHAPES[state]}`}>
             <span style={{ left: `${start * 100}%`, width: `${length * 100}%` }} />
           </span>
-          {note && (
-            <span className="note muted">{note}</span>
-          )}
+          {note && <span className="note muted">{note}</span>}
         </li>
       ))}
     </ol>
