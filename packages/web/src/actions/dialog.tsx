@@ -71,11 +71,13 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
         {labelOf(action)}: {subjectOf(action)}
       </h2>
       {!may && (
-        <p className="notice warn">
-          This needs the role <code>operate</code>
-          {target !== undefined && !isWide && <Prose text={` or \`steward:${target}\``} />}. Your session has{' '}
-          {session?.roles.join(', ') ?? 'no role'}. An operator can make you a link with <code>idunn open</code>.
-        </p>
+        <div className="notice warn">
+          <p>
+            This needs the role <code>operate</code>
+            {target !== undefined && !isWide && <Prose text={` or \`steward:${target}\``} />}. Your session has{' '}
+            {session?.roles.join(', ') ?? 'no role'}. An operator can make you a link with <code>idunn open</code>.
+          </p>
+        </div>
       )}
       {isStale && <p className="notice warn">The page is stale: what it shows here may have changed.</p>}
       <fieldset className="stack" disabled={isSending || uncertain !== null || note !== null}>
@@ -99,9 +101,11 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
         {refusal && <Refusal refusal={refusal} />}
         {uncertain && <p>The daemon may have taken the request. Asking again is safe: it never runs twice.</p>}
         {note && (
-          <p className="notice warn" role="status">
-            <Prose text={note} />
-          </p>
+          <div className="notice warn" role="status">
+            <p>
+              <Prose text={note} />
+            </p>
+          </div>
         )}
         <div className="row answers">
           <button type="button" onClick={() => dialog.current?.close()}>
