@@ -3,6 +3,9 @@ import { useAnswer } from '../api.ts';
 import { Ago, Digest, Duration } from '../parts/index.ts';
 import { handoverOf, stateChanges } from './consequences.ts';
 
+const STATE_CHANGES =
+  'To change the state, Idunn first stops the old process. Nothing serves until the new one is Ready.';
+
 const Value = ({ text }: { readonly text: string | null }) => {
   if (text === null) return <span className="muted">not set</span>;
   return /^(?:sha256:)?[0-9a-f]{40,64}$/.test(text) ? <Digest value={text} /> : <code>{text}</code>;
@@ -36,7 +39,8 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         ))}
         <dt>Handover</dt>
         <dd>
-          {handoverOf(plan)} {service?.state && changes.length === 0 && <LastGap target={target} />}
+          {changes.length === 0 ? handoverOf(plan) : STATE_CHANGES}{' '}
+          {service?.state && changes.length === 0 && <LastGap target={target} />}
         </dd>
         {service?.state && <dt>State</dt>}
         {service?.state && changes.length === 0 && <dd>Stays as it is.</dd>}
@@ -45,7 +49,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
             {text} {isIrreversible && <span className="tag bad">irreversible</span>}
           </dd>
         ))}
-        {changes.length > 0 && <dd>A migration lengthens the gap. Its rehearsal on a copy measures by how much.</dd>}
+        {changes.length > 0 && <dd>A migration is first rehearsed on a copy, which gives the expected gap.</dd>}
       </dl>
       {changes.some(({ isIrreversible }) => isIrreversible) && (
         <p className="notice bad">If an irreversible migration fails, nothing serves until an operator steps in.</p>

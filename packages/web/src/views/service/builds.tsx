@@ -38,6 +38,7 @@ function Build({ build, status }: { readonly build: IncarnationStatus; readonly 
   const { role, replica, expected, activation, present, ready, disagreements } = build;
   const { target, admitted, attended } = status;
   const { reading, inARow } = attended.find((one) => one.activation === activation) ?? {};
+  const pids = admitted?.processes.map(({ pid }) => `pid ${pid}`);
   const state = present && (present.fresh ? <Tag tone={TONES[present.state]}>{present.state}</Tag> : UNKNOWN);
   return (
     <section className={`card build ${role}`}>
@@ -64,14 +65,13 @@ function Build({ build, status }: { readonly build: IncarnationStatus; readonly 
                 words(
                   <Tag tone={reading.good ? 'good' : 'bad'}>{reading.good ? 'good' : 'bad'}</Tag>,
                   <Ago at={reading.readAt} />,
-                  <div className="muted">{`${reading.said} (${durationText(reading.tookMs)}, ${inARow} in a row)`}</div>,
+                  <div className="muted">
+                    {reading.said} ({durationText(reading.tookMs)}, {inARow} in a row)
+                  </div>,
                 ),
           Process:
             admitted?.activation === activation &&
-            words(
-              `pid ${admitted.processes.map(({ pid }) => pid).join(', ')}, admitted`,
-              <Ago at={admitted.admittedAt} />,
-            ),
+            words(`${pids?.join(', ') || 'none seen'}, admitted`, <Ago at={admitted.admittedAt} />),
         }}
       />
       {reading?.good === false && reading.body && <pre>{reading.body}</pre>}
