@@ -5,6 +5,7 @@ export const PROGRAMS = [
   'daemon/check-files',
   'daemon/main',
   'daemon/maintenance/main',
+  'daemon/new-service/examiner',
   'drivers/acme/orderer',
   'drivers/backup/archiver',
   'drivers/bubblewrap/egress/forwarder',

@@ -1,6 +1,6 @@
 import { domainToASCII } from 'node:url';
+import type { Store } from '@idunn/client/init';
 import { InvalidArgumentError } from 'commander';
-import type { Store } from './init/model.ts';
 import { storeOf } from './init/store.ts';
 import { isMoment } from './when.ts';
 

@@ -127,6 +127,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   const parts = {
     ...apiParts(ground, drivers, engine, certificates, telemetry, () => keeper.isCurrent()),
     backups: backups.parts,
+    drafting: { ground, drivers },
     ending,
   };
   const adoptions = new OpenAdoptions(ground.directories.state, ground.machine.timers, engine);

@@ -31,6 +31,7 @@ export {
   loadKeyRecord,
   readSeedFile,
   writeSeedFile,
+  writeNewFile,
 } from './crypto/key-file.ts';
 export {
   freshSeed,

@@ -109,7 +109,15 @@ export { createReleaseService, onlyService } from './service/service.ts';
 export { createLanes } from './service/work.ts';
 export { accessTo, type OriginAccess } from './source/access.ts';
 export { staysInside } from './source/links.ts';
-export { hostKeyOf, isSameServer, PUSHED_ORIGIN, PUSHED_REF, parseOrigin, type SshOrigin } from './source/origin.ts';
+export {
+  FALLBACK_RECIPE,
+  hostKeyOf,
+  isSameServer,
+  PUSHED_ORIGIN,
+  PUSHED_REF,
+  parseOrigin,
+  type SshOrigin,
+} from './source/origin.ts';
 export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';
 export { foldedName, unsafePath } from './source/tree-path.ts';
 

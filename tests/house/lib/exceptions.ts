@@ -28,6 +28,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/prebuilt/uploads.ts`, rule: 'write', because: 'keeps uploads until they are sealed' },
   { path: `${release}/carry/archive.ts`, rule: 'write', because: 'unpacks builds that come from other machines' },
   { path: `${daemon}/region/packages/files.ts`, rule: 'write', because: 'keeps what came with packages' },
+  { path: `${daemon}/new-service/add.ts`, rule: 'write', because: 'makes the directories of a new service' },
   { path: `${daemon}/region/key.ts`, rule: 'write', because: 'keeps and forgets the keys of a region' },
   { path: `${daemon}/region/fleet-file.ts`, rule: 'write', because: 'writes [region] into fleet.toml' },
   { path: `${release}/carry/shelf.ts`, rule: 'write', because: 'keeps builds that go from fleet to fleet' },

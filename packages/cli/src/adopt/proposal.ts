@@ -1,10 +1,15 @@
 import { basename, relative } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
-import type { Facts } from '../init/facts.ts';
-import { unreached } from '../init/given.ts';
-import { type ReadVariable, readVariables } from '../init/guess/environment.ts';
-import type { Proposal, ProposedArgument, Variable } from '../init/model.ts';
-import { propose } from '../init/propose.ts';
+import {
+  type Facts,
+  type Proposal,
+  type ProposedArgument,
+  propose,
+  type ReadVariable,
+  readVariables,
+  unreached,
+  type Variable,
+} from '@idunn/client/init';
 import { doubtsOfUnit } from './fitness.ts';
 import { type Data, isWithin, type Service } from './service.ts';
 import { leftBehind } from './stores.ts';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { type AdoptedStore, type Answer, answered } from '@idunn/client';
-import type { Store } from '../init/model.ts';
+import { type Store } from '@idunn/client/init';
 import { type Data, isWithin } from './service.ts';
 import { decline } from './why.ts';
 

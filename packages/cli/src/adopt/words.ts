@@ -1,7 +1,6 @@
 import { basename, relative, resolve } from 'node:path';
 import type { AdoptedStore } from '@idunn/client';
-import { purposeOf } from '../init/guess/environment.ts';
-import { isInterpreter } from '../init/guess/interpreted.ts';
+import { isInterpreter, purposeOf } from '@idunn/client/init';
 import { type Data, isWithin, type Listen, pathsIn, type Service } from './service.ts';
 
 /** What Idunn chooses from now on. */

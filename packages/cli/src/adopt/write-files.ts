@@ -1,11 +1,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Answer } from '@idunn/client';
+import { type Doubt, isInterpreter } from '@idunn/client/init';
 import { writeProposal } from '../commands/init.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import type { Environment } from '../edge/environment.ts';
-import { isInterpreter } from '../init/guess/interpreted.ts';
-import type { Doubt } from '../init/model.ts';
 import { placeInFleet } from '../init/place.ts';
 import type { InitReport } from '../render/init.ts';
 import { setUpFleet } from '../setup/target-users.ts';

@@ -1,6 +1,20 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Answer, answered, createClient, declined, fleetDirectories, operatorSocket } from '@idunn/client';
+import {
+  type AnyProposal,
+  type BindingResources,
+  bindingText,
+  DJANGO_MIGRATION,
+  type Facts,
+  type Guess,
+  propose,
+  proposeAny,
+  RECIPE,
+  recipeText,
+  type Store,
+  type Wishes,
+} from '@idunn/client/init';
 import { type CommonOptions, refuse } from '../context.ts';
 import { controlGroups } from '../doctor/programs.ts';
 import { checkFiles } from '../edge/check-files.ts';
@@ -10,12 +24,7 @@ import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { domainDoubts } from '../init/domains.ts';
-import type { Facts } from '../init/facts.ts';
-import type { AnyProposal, Guess, Store, Wishes } from '../init/model.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
-import { propose, proposeAny } from '../init/propose.ts';
-import { type BindingResources, bindingText } from '../init/write/binding.ts';
-import { DJANGO_MIGRATION, RECIPE, recipeText } from '../init/write/recipe.ts';
 import { type InitReport, renderInit } from '../render/init.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';

@@ -1,5 +1,4 @@
 import { access, lchown, mkdir, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { dirname } from 'node:path';
 
 export const exists = (path: string): Promise<boolean> =>
@@ -26,11 +25,3 @@ export async function makeOwnDirectory(path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o711 });
   await mkdir(path, { recursive: true, mode: 0o700 });
 }
-
-/** Whether the loopback port can be bound now. */
-export const isFreePort = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ host: '127.0.0.1', port, exclusive: true }, () => server.close(() => resolve(true)));
-  });

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Doubt } from './model.ts';
+import { type Doubt } from '@idunn/client/init';
 
 const TABLE = [
   '[acme]',

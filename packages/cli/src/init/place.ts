@@ -1,11 +1,9 @@
 import { createHash } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { type Answer, answered, checkFleetTrusted, declined, FLEET_FILE, locateFleet } from '@idunn/client';
-import { readTextFile } from '@idunn/kernel';
+import { fleetText, freePort, stateRootOf } from '@idunn/client/init';
 import type { Environment } from '../edge/environment.ts';
-import { exists, isFreePort } from '../edge/write-once.ts';
-import { fleetText } from './write/fleet.ts';
+import { exists } from '../edge/write-once.ts';
 
 /** The fleet that a target is added to, and what it gets there. */
 export interface FleetPlacement {
@@ -18,7 +16,6 @@ export interface FleetPlacement {
   readonly port: number;
 }
 
-const PORTS = { from: 8_080, to: 8_279 };
 /** A Unix socket's path has 107 bytes; the longest below the runtime directory takes 36 of them. */
 const LONGEST_RUNTIME_BYTES = 71;
 
@@ -57,7 +54,7 @@ export async function placeInFleet(
     directory,
     text: fresh ? fleetText(idOf(directory), runtimeOf(directory, environment.user.uid)) : null,
     flag: options.fleet === undefined ? null : directory,
-    stateRoot: directory === '/etc/idunn' ? `/srv/${target}` : join(directory, 'data', target),
+    stateRoot: stateRootOf(directory, target),
     port,
   });
 }
@@ -73,21 +70,4 @@ export function idOf(directory: string): string {
 function runtimeOf(directory: string, uid: number): string {
   if (Buffer.byteLength(join(directory, 'run')) <= LONGEST_RUNTIME_BYTES) return 'run';
   return `/tmp/idunn-${uid}-${createHash('sha256').update(directory).digest('hex').slice(0, 8)}`;
-}
-
-/** The first port that no binding of the fleet names and nobody listens on. */
-async function freePort(bindings: string): Promise<number> {
-  const names = (await readdir(bindings).catch(() => [])).filter((name) => name.endsWith('.toml'));
-  const texts = await Promise.all(names.map((name) => readTextFile(join(bindings, name))));
-  const taken = new Set(
-    texts.flatMap((read) =>
-      [...(read !== null && 'text' in read ? read.text : '').matchAll(/\bport\s*=\s*([\d_]+)/g)].map(([, port = '']) =>
-        Number(port.replaceAll('_', '')),
-      ),
-    ),
-  );
-  for (let port = PORTS.from; port <= PORTS.to; port++) {
-    if (!taken.has(port) && (await isFreePort(port))) return port;
-  }
-  return PORTS.from;
 }

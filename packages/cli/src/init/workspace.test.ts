@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { findWorkspace } from '@idunn/client/init';
 import type { InitReport } from '../render/init.ts';
 import { idunn, programs, repository, scratch } from '../testing/repository.ts';
-import { findWorkspace } from './workspace.ts';
 
 const json = JSON.stringify;
 const SERVER = `require('node:http').createServer((q, r) => r.end('/healthz')).listen(process.env.PORT);\n`;

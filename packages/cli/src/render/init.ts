@@ -1,5 +1,5 @@
+import { type AnyProposal, type Doubt, type Guess } from '@idunn/client/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
-import type { AnyProposal, Doubt, Guess } from '../init/model.ts';
 import { renderFault } from './refusal.ts';
 import { type Style, signsOf } from './style.ts';
 import { plural } from './words.ts';

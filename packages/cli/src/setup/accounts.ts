@@ -1,6 +1,6 @@
 import type { BoundNeeds } from '@idunn/client';
-import { digestJson } from '@idunn/kernel';
-import { OWN_ACCOUNTS, type SetupAccount, type SetupArgv, type SetupChange, type SetupRecord } from './model.ts';
+import { uniqueUser, useradd } from '@idunn/client/init';
+import { OWN_ACCOUNTS, type SetupAccount, type SetupChange, type SetupRecord } from './model.ts';
 
 export interface WantedAccount extends SetupAccount {
   readonly purpose: string;
@@ -30,17 +30,7 @@ export function wantedAccounts(bindings: readonly BoundNeeds[]): WantedAccount[]
 }
 
 export function createAccount({ name, purpose, group }: WantedAccount): SetupChange {
-  const groups = group === null || group === name ? ['--user-group'] : ['--gid', group];
-  const argv: SetupArgv = [
-    'useradd',
-    '--system',
-    ...groups,
-    '--home-dir',
-    '/nonexistent',
-    '--shell',
-    '/usr/sbin/nologin',
-    name,
-  ];
+  const argv = useradd(name, group);
   return { what: `create the user ${name}, which ${purpose}`, actions: [{ kind: 'run', argv }] };
 }
 
@@ -51,8 +41,7 @@ export function withAccounts(record: SetupRecord, accounts: readonly SetupAccoun
 
 /** Names for a new target's user and its alternate, in the order of preference. The second pair fits any target. */
 export function namesFor(fleet: string, target: string): (readonly [string, string])[] {
-  const unique = `idunn-${target.replaceAll(/[^a-z0-9-]/g, '-').slice(0, 17)}-${digestJson([fleet, target]).slice(-6)}`;
-  return [`idunn-${target}`, unique]
+  return [`idunn-${target}`, uniqueUser(fleet, target)]
     .filter((name) => NAME.test(`${name}-2`) && !OWN_ACCOUNTS.includes(name))
     .map((name) => [name, `${name}-2`] as const);
 }

@@ -14,11 +14,11 @@ import {
   locateFleet,
   POINTER_FILE,
 } from '@idunn/client';
+import { comment, listOf, paragraphs, quoted } from '@idunn/client/init';
 import type { Environment } from '../edge/environment.ts';
 import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists } from '../edge/write-once.ts';
 import { idOf } from '../init/place.ts';
-import { comment, listOf, paragraphs, quoted } from '../init/write/toml.ts';
 import type { SetupFacts } from './model.ts';
 
 /** The fleet that is set up. */

@@ -33,6 +33,7 @@ import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { GraphViews } from '../graph/view.ts';
+import type { DraftMeans } from '../new-service/draft.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { ChangeStop } from '../stops.ts';
 import type { EndingParts } from './ending-parts.ts';
@@ -92,6 +93,7 @@ export interface SecretParts {
 
 /** What the API speaks for. Composition fills it; tests fill it with fakes. */
 export interface ApiParts {
+  readonly drafting?: Omit<DraftMeans, 'isKnown'>;
   /** Who asks over this connection, as far as it can be proven, and how it is known. */
   requester(socket: Socket): Promise<string>;
   readonly engine: EngineApi;

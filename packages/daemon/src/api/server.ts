@@ -11,6 +11,7 @@ import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fastify, LogController } from 'fastify';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
+import { newServiceRoutes } from '../new-service/routes.ts';
 import { adoptionRoute } from './adoption-route.ts';
 import { invalid, readBody, readQuery, send } from './answer.ts';
 import { artifactsRoute } from './artifacts-route.ts';
@@ -225,6 +226,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   pushRoutes(server, parts.pushes, knows);
   artifactsRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
+  newServiceRoutes(server, parts);
   stopsRoute(server, parts, knows);
   const knowsProcess =
     (command: string): typeof knows =>

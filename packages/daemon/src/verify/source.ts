@@ -1,6 +1,6 @@
 import { canonicalJson } from '@idunn/kernel';
 import type { AnyPlan, AuditCheck, SourcePort } from '@idunn/release';
-import { INSTALLED_ORIGIN } from '@idunn/release';
+import { FALLBACK_RECIPE, INSTALLED_ORIGIN } from '@idunn/release';
 
 /** Reads the commit anew from its origin, and derives tree and recipe from it. */
 export async function sourceChecks(
@@ -12,6 +12,8 @@ export async function sourceChecks(
   if (source.origin === INSTALLED_ORIGIN) {
     return [{ check, verdict: 'unknown', detail: 'it was sealed from the files that are installed with Idunn' }];
   }
+  // The origin cannot speak for a recipe that it never had.
+  const isFallback = source.recipePath === FALLBACK_RECIPE;
   const resolved = await port.resolve(
     {
       target,
@@ -22,6 +24,7 @@ export async function sourceChecks(
       authorization: null,
       minimumRevision: source.minimumRevision,
       recipePath: source.recipePath,
+      ...(isFallback && { fallbackRecipe: '' }),
       submodules: source.gitlinks,
       lfsPointers: source.lfsPointers,
       // Which names may be staged was decided when it was planned; here nothing is.
@@ -31,10 +34,17 @@ export async function sourceChecks(
   );
   if (!resolved.ok) return [{ check, verdict: 'unknown', detail: resolved.refusal.reason }];
   const { facts } = resolved.value;
-  const wrong = NAMES.filter((name) => canonicalJson(facts[name]) !== canonicalJson(source[name]));
+  const compared = NAMES.filter((name) => !isFallback || !name.startsWith('recipe'));
+  const wrong = compared.filter((name) => canonicalJson(facts[name]) !== canonicalJson(source[name]));
   const found = `commit ${facts.commit} of ${source.origin} has tree ${facts.tree}`;
   return wrong.length === 0
-    ? [{ check, verdict: 'ok', detail: `${found}, and this recipe` }]
+    ? [
+        {
+          check,
+          verdict: 'ok',
+          detail: isFallback ? `${found}; the recipe came from the binding` : `${found}, and this recipe`,
+        },
+      ]
     : [{ check, verdict: 'differs', detail: `${found}; planned was another ${wrong.join(', ')}` }];
 }
 

@@ -84,7 +84,7 @@ interface Answer extends BatchHeader {
   readonly content: Buffer | null;
 }
 
-async function answerOf(reader: BatchReader, limitBytes: number): Promise<Answer | null> {
+export async function answerOf(reader: BatchReader, limitBytes: number): Promise<Answer | null> {
   const header = parseHeader(await reader.line());
   if (header === null) return null;
   const content = header.bytes > limitBytes ? null : await reader.whole(header.bytes);

@@ -76,6 +76,22 @@ export async function readable(git: Git, origin: string, signal: AbortSignal): P
   return exit === 0 ? ok('readable') : unread(git, origin, way.value, stderr, signal);
 }
 
+/** The branch that the origin's HEAD names. */
+export async function defaultBranch(git: Git, origin: string, signal: AbortSignal): Promise<Outcome<string>> {
+  const way = await wayTo(git, origin, signal);
+  if (!way.ok) return way;
+  const words = ['ls-remote', '--symref', '--end-of-options', origin, 'HEAD'];
+  const call = { directory: '/nonexistent', transport: transportOf(origin), way: way.value, words, signal };
+  const { exit, stdout, stderr } = await git.run(call, REFS_LIMIT_BYTES);
+  // The fetch follows a server's redirects, and says better what a server refuses.
+  if (exit !== 0 && call.transport === 'https') return ok('refs/heads/main');
+  if (exit !== 0) return unread(git, origin, way.value, stderr, signal);
+  const [, ref] = /^ref: (refs\/heads\/\S+)\tHEAD$/m.exec(stdout.toString('utf8')) ?? [];
+  if (ref !== undefined) return ok(ref);
+  const remedy = 'Commit the program on a branch, or name the branch.';
+  return refused(refusal('source-ref-missing', `${origin} has no commit, or is on no branch.`, { remedy }));
+}
+
 /** What the origin says the ref is; asked before anything is fetched (F1). */
 async function remoteHead(
   git: Git,

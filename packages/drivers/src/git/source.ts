@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import {
   type Gitlink,
   PUSHED_ORIGIN,
@@ -22,11 +23,13 @@ import { transportOf } from './command.ts';
 import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
 import { ENTRIES_LIMIT, type Listing, listTree } from './listing.ts';
-import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
+import { type CommitView, lookAt } from './look.ts';
+import { formatOf, inspectCommit, isAncestor, type Repository } from './objects.ts';
 import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
 import { createPushes, notPushed, type PushPort } from './push-port.ts';
 import { type Reader, type Reading, readerFor } from './reader.ts';
+import { chooseRecipe } from './recipe.ts';
 import { resolveSubmodules } from './submodules.ts';
 
 /** A listing of more entries is not kept in memory from plan to stage. */
@@ -58,6 +61,12 @@ export interface GitSourceOptions {
 export interface GitSource extends SourcePort, PushPort {
   /** Who reads now, seen to get to the object caches. */
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
+  /** Shows the head of an origin without a binding. One call at a time: all share one object cache. */
+  look<T>(
+    asked: { origin: string; ref: string | null },
+    use: (view: CommitView) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<Outcome<T>>;
   /** Whether a local origin can be read now; nothing is fetched, and the network is not asked. */
   readable(origin: string, signal: AbortSignal): Promise<Outcome<'readable'>>;
 }
@@ -75,6 +84,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
   /** What was listed to plan is not listed again to stage: a tree never changes under its id. */
   let lastListings: { readonly tree: string; readonly listings: readonly Listing[] } | null = null;
 
+  let lookedAt: string | null = null;
   const descent = new Descent();
   let last: { readonly asked: string; readonly trusting: string; readonly opened: Opened } | null = null;
 
@@ -151,14 +161,9 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       return refused(refusal('minimum-revision-unproven', reason));
     }
     if (!listed.ok) return listed;
-    const file = listed.value.entries.find(({ path }) => path === recipePath);
-    if (recipe === null || file === undefined || file.mode === '120000' || file.id !== recipe.id) {
-      return refused(refusal('recipe-missing', `The commit ${commit.id} has no file ${recipePath}.`));
-    }
-    if (recipe.content === null) {
-      const reason = `${recipePath} of ${commit.id} is larger than ${RECIPE_LIMIT_BYTES} bytes.`;
-      return refused(refusal('recipe-too-large', reason));
-    }
+    const chosen = chooseRecipe(request, commit.id, listed.value, recipe);
+    if (!chosen.ok) return chosen;
+    const { path: recipeAt, id: recipeBlob, content } = chosen.value;
     const submodules = await resolveSubmodules(listed.value, {
       admitted: request.submodules,
       fetch: (path, from) => fetch(directoryOf(target, path), from),
@@ -180,15 +185,15 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       objectFormat: format,
       commit: commit.id,
       tree: commit.tree,
-      recipePath,
-      recipeBlob: recipe.id,
-      recipeDigest: digestBytes(recipe.content),
+      recipePath: recipeAt,
+      recipeBlob,
+      recipeDigest: digestBytes(content),
       gitlinks: submodules.value.gitlinks,
       lfsPointers,
       authorization: request.authorization,
       minimumRevision,
     };
-    return ok({ facts, recipe: recipe.content.toString('base64'), fetchMs });
+    return ok({ facts, recipe: content.toString('base64'), fetchMs });
   }
 
   /** The repositories that a plan froze; the whole tree's own comes first. */
@@ -295,6 +300,14 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       return now.ok ? ok(now.value.git.reader) : now;
     },
     readable: (origin, signal) => opened(origin, signal, ({ git }) => readable(git, origin, signal)),
+    look: (asked, use, signal) =>
+      opened(asked.origin, signal, async ({ git, directoryOf }) => {
+        // No target has this name.
+        const directory = directoryOf('_look');
+        if (lookedAt !== asked.origin) await removeTree(directory);
+        lookedAt = asked.origin;
+        return lookAt(git, { ...asked, directory }, use, signal);
+      }),
     ...pushes.port,
     resolve: (request, signal) =>
       opened(request.origin, signal, (now) =>

@@ -1,3 +1,22 @@
 import { entries } from './entry.ts';
 
-export const newServiceErrors = entries({});
+export const newServiceErrors = entries({
+  'service-name-taken': {
+    reason: 'The fleet has a target, a binding file or a state directory of this name.',
+    remedy: 'Choose another name.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'service-program-missing': {
+    reason: 'The service needs a program that the daemon does not find, or that the page does not grant.',
+    remedy: 'Install it on the daemon’s PATH and look again, or write the binding with idunn init.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'service-draft-changed': {
+    reason: 'The repository or the machine has changed since the draft was shown.',
+    remedy: 'Look again, and read the new draft.',
+    blame: 'user',
+    retry: 'final',
+  },
+});

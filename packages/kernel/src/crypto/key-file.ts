@@ -61,7 +61,7 @@ export async function createKeyFile(
     notAfter: new Date(key.notAfterMs).toISOString(),
     retiredAt: null,
   };
-  if ((await writeNew(keyRecordPath(file), `${canonicalJson(record)}\n`, 0o644)) === 'exists') return exists;
+  if ((await writeNewFile(keyRecordPath(file), `${canonicalJson(record)}\n`, 0o644)) === 'exists') return exists;
   return ok({ record, signingKey: signingKey.value });
 }
 
@@ -92,7 +92,7 @@ export async function loadKeyFile(
  */
 export async function writeSeedFile(file: string, seedBase64: string): Promise<Outcome<SigningKey>> {
   const signingKey = signingKeyFromSeed(seedBase64);
-  if ((await writeNew(file, `${seedBase64}\n`, 0o600)) === 'exists') {
+  if ((await writeNewFile(file, `${seedBase64}\n`, 0o600)) === 'exists') {
     return refused(refusal('key-exists', `There is a key in ${file} already.`));
   }
   return ok(signingKey);
@@ -163,7 +163,7 @@ async function openUnlessAbsent(file: string) {
 }
 
 /** Writes a file that was not there, whole or not at all, and makes it durable: a link from a finished neighbour. */
-async function writeNew(file: string, text: string, mode: number): Promise<'written' | 'exists'> {
+export async function writeNewFile(file: string, text: string, mode: number): Promise<'written' | 'exists'> {
   const draft = join(dirname(file), `.${basename(file)}.${randomBytes(8).toString('hex')}.draft`);
   const handle = await open(draft, 'wx', mode);
   try {

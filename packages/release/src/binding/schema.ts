@@ -66,6 +66,8 @@ const source = z.strictObject({
   /** The authorities whose exported builds may be sealed here without building again. */
   builders: list(publicKey),
   recipe: relativePath.default('deployment/idunn/recipe.toml'),
+  /** The text of the recipe for a commit that has no file at `recipe`. */
+  fallback: z.strictObject({ recipe: z.string().max(262_144) }).optional(),
   /** The submodules that are admitted; one that is not named here is refused. */
   submodule: list(z.strictObject({ path: relativePath, origin, ref, ...accessShape })),
   lfs_pointers: z.enum(['refuse', 'keep']).default('refuse'),

@@ -14,6 +14,8 @@ export interface SourceRequest {
   readonly authorization: SourceFacts['authorization'];
   readonly minimumRevision: string;
   readonly recipePath: string;
+  /** The text of the recipe for a commit that has none. */
+  readonly fallbackRecipe?: string;
   /** The submodules that may be fetched: whole path, origin, and the ref that must contain the recorded commit. */
   readonly submodules: readonly { readonly path: string; readonly origin: string; readonly ref: string }[];
   /** Whether files that stand for others in large-file storage are staged as they are. */

@@ -4,6 +4,8 @@ import { absolutePath } from '../configuration/fields.ts';
 export const PUSHED_ORIGIN = 'idunn:pushed';
 /** The ref of that origin: the commit that was pushed last. */
 export const PUSHED_REF = 'HEAD';
+/** What stands for the path of a recipe that was the binding's `[source.fallback]`. */
+export const FALLBACK_RECIPE = 'idunn:binding';
 
 export interface SshOrigin {
   readonly transport: 'ssh';

@@ -49,6 +49,7 @@ export const sourceRequest = (
   authorization: null,
   minimumRevision: source.minimum_revision,
   recipePath: source.recipe,
+  ...(source.fallback !== undefined && { fallbackRecipe: source.fallback.recipe }),
   submodules: source.submodule,
   lfsPointers: source.lfs_pointers,
   collidingNames: source.colliding_names,

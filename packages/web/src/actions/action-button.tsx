@@ -7,6 +7,8 @@ const ActionDialog = lazy(() => import('./forms.tsx'));
 
 let open: (action: Action) => void = () => undefined;
 
+export const openAction = (action: Action): void => open(action);
+
 /** Holds the one dialog, so that it outlives a button that a change of the status takes away. */
 export function ActionHost() {
   const [action, setAction] = useState<Action | null>(null);

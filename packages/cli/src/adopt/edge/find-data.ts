@@ -1,7 +1,6 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Facts } from '../../init/facts.ts';
-import { readVariables } from '../../init/guess/environment.ts';
+import { type Facts, readVariables } from '@idunn/client/init';
 import { type Data, isWithin, pathsIn, type Service } from '../service.ts';
 import type { Named } from '../stores.ts';
 

@@ -100,6 +100,8 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
       query: texts('after'),
     }),
     cancelBatch: post('/v1/batches/:id/cancel', 'Cancel a batch', s.batchCancelRequest, s.batchAnswer),
+    draftService: post('/v1/services/draft', 'Draft the files of a new service', s.serviceWishes, s.serviceDraft),
+    addService: post('/v1/services', 'Write the binding of a draft', s.addServiceRequest, s.serviceDraft),
     setStop: post('/v1/stops', 'Engage or clear a freeze or a hold', s.stopRequest, s.stopChange),
     adopt: post('/v1/adoptions', 'One action of an adoption', s.adoptionRequest, adopted),
   },

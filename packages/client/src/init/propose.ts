@@ -1,4 +1,4 @@
-import { type Answer, answered, declined } from '@idunn/client';
+import { type Answer, answered, declined } from '../answer.ts';
 import type { Facts } from './facts.ts';
 import { give, unreached, usuallyRead } from './given.ts';
 import { guessContract } from './guess/embedded.ts';

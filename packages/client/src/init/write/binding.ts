@@ -90,7 +90,7 @@ export function bindingText(
       : [
           '[environment]',
           ...variables.flatMap(({ name, value, why, isSecret }) => [
-            `# ${why}`,
+            comment(why),
             `${name} = ${isSecret === true ? `{ secret = ${quoted(name)} }` : wordOf(value)}`,
           ]),
           ...(open.length === 0
@@ -99,7 +99,7 @@ export function bindingText(
                 "# The program reads these, but they are not set. To set one, add it here and to the recipe's " +
                   'required_environment.',
               ]),
-          ...open.map(({ name, where: read }) => `# ${name} = ""  (${read})`),
+          ...open.map(({ name, where: read }) => comment(`${name} = ""  (${read})`)),
         ].join('\n'),
     service === null ? SITE_WORKLOAD : workloadText(service, place),
     service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',

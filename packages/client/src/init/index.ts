@@ -1,0 +1,26 @@
+// Guesses a recipe and a binding from a repository, for `idunn init`, `idunn adopt` and the daemon.
+export { uniqueUser, useradd } from './accounts.ts';
+export { type Facts } from './facts.ts';
+export { give, unreached } from './given.ts';
+export { purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
+export { forks } from './guess/health.ts';
+export { isInterpreter } from './guess/interpreted.ts';
+export {
+  type AnyProposal,
+  type Doubt,
+  type Guess,
+  type Proposal,
+  type ProposedArgument,
+  type Store,
+  type Variable,
+  type Wishes,
+} from './model.ts';
+export { propose, proposeAny } from './propose.ts';
+export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.ts';
+export { readSources } from './read-sources.ts';
+export { findWorkspace } from './workspace.ts';
+export { type BindingResources, bindingText } from './write/binding.ts';
+export { fleetText } from './write/fleet.ts';
+export { DJANGO_MIGRATION, RECIPE, recipeText } from './write/recipe.ts';
+export { comment, listOf, paragraphs, quoted } from './write/toml.ts';
+export type { ProposedLaunch } from './model.ts';

@@ -1,0 +1,75 @@
+import { posix } from 'node:path';
+import { decodeText } from '@idunn/kernel';
+import type { Facts, SourceText, Workspace } from './facts.ts';
+import { LOCKFILES } from './guess/package-manager.ts';
+import { findWorkspace, WORKSPACE_FILES } from './workspace.ts';
+
+/** Limits of what is read: enough to see how a program is started, never a whole monorepo. */
+const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
+const MANIFESTS =
+  /(?:^|\/)(?:package\.json|pyproject\.toml|requirements\.txt|go\.mod|pom\.xml|build\.gradle(?:\.kts)?|Procfile)$/;
+const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
+const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|sh)$/;
+const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;
+
+/** A work tree or a commit, seen from the program's directory. */
+export interface ProgramTree extends Pick<Facts, 'prefix' | 'tracked'> {
+  readonly executable: readonly string[];
+  /** Every path, from the top. */
+  readonly everything: () => Promise<readonly string[]>;
+  /** A file by its path from the top; `null` if it is none, or larger than the limit. */
+  readonly read: (path: string, limitBytes: number) => Promise<Buffer | null>;
+}
+
+/** Reads the files that show how a program is built and started. */
+export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts' | 'workspace'>> {
+  const { prefix, tracked } = tree;
+  const mayBeMember =
+    prefix !== '' && tracked.includes('package.json') && !LOCKFILES.some((one) => tracked.includes(one));
+  const everything = mayBeMember ? await tree.everything() : [];
+  const manifests = await readTexts(tree.read, everything, (file) => WORKSPACE_FILES.test(file));
+  const workspace = findWorkspace(prefix, everything, manifests);
+  const executables = new Set(tree.executable);
+  const isTelling = (file: string): boolean =>
+    MANIFESTS.test(file) || SITE_SETTINGS.test(file) || CODE.test(file) || executables.has(file);
+  // The code that opens the database or reads a variable may be in a package of the workspace.
+  const shared = workspace === null ? [] : sharedFiles(workspace, prefix, everything);
+  const read: ProgramTree['read'] = (file, limitBytes) => tree.read(posix.join(prefix, file), limitBytes);
+  return {
+    ...(workspace === null ? {} : { workspace }),
+    texts: [
+      ...(await readTexts(read, tracked, isTelling)),
+      ...(await readTexts(read, shared, (file) => /\.[cm]?[jt]sx?$/.test(file))),
+    ],
+  };
+}
+
+/** The files of the packages that the program runs with, from its own directory. */
+const sharedFiles = ({ needed }: Workspace, prefix: string, everything: readonly string[]): readonly string[] =>
+  needed
+    .filter(({ atRunTime }) => atRunTime)
+    .flatMap(({ path }) => everything.filter((file) => file.startsWith(`${posix.join(prefix, path)}/`)))
+    .map((file) => posix.relative(`/${prefix}`, `/${file}`));
+
+async function readTexts(
+  read: ProgramTree['read'],
+  tracked: readonly string[],
+  isWanted: (file: string) => boolean,
+): Promise<SourceText[]> {
+  const wanted = tracked
+    .filter((file) => !NOT_OURS.test(file) && isWanted(file))
+    .toSorted((a, b) => depth(a) - depth(b) || (a < b ? -1 : 1));
+  const texts: SourceText[] = [];
+  let bytes = 0;
+  for (const file of wanted.slice(0, READ.files)) {
+    const source = await read(file, Math.min(READ.fileBytes, READ.bytes - bytes));
+    if (source === null) continue;
+    bytes += source.length;
+    const decoded = decodeText(source);
+    // Guesses rest on words that are the same in most encodings, so a source in an old one still says enough.
+    texts.push({ path: file, text: 'fault' in decoded ? source.toString('utf8') : decoded.text });
+  }
+  return texts;
+}
+
+const depth = (file: string): number => file.split('/').length;

@@ -1,0 +1,51 @@
+import { execFile } from 'node:child_process';
+import { mkdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { promisify } from 'node:util';
+import { askedEntry, type Requester } from '@idunn/authority';
+import { useradd } from '@idunn/client/init';
+import { type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
+import { accountOf } from '@idunn/release';
+import type { Ground } from '../ground.ts';
+import type { Drafted } from './draft.ts';
+
+const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
+
+/** Writes the binding that the person saw. It comes last, so that no binding names what is not there. */
+export async function addService(
+  { store, machine, fleet }: Ground,
+  { draft, users, directories: [state, ...inside] }: Drafted,
+  seen: string,
+  by: Requester,
+): Promise<Outcome<Drafted['draft']>> {
+  const { target, commit, digest, binding, obstacles, faults } = draft;
+  if (obstacles[0] !== undefined) return refused(obstacles[0] as ReturnType<typeof refusal>);
+  if (seen !== digest) return refused(refusal('service-draft-changed', `The draft of ${target} is another one now.`));
+  if (faults[0] !== undefined)
+    return refused(refusal('init-not-written', faults[0].message, { remedy: 'Mend the faults of the draft.' }));
+  const record = async (kind: string): Promise<void> => {
+    const entry = askedEntry(by, { kind, subject: target, atMs: machine.clock.wallMs(), body: { commit, digest } });
+    const result = await store.commit({ mutations: [], history: [entry] });
+    if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `${kind}: ${result.kind}`);
+  };
+  // I6: no grant exists that the history does not know.
+  await record('binding.granted');
+  try {
+    for (const [at, name] of users.entries()) {
+      const [program, ...words] = useradd(name, at === 0 ? null : (users[0] ?? null));
+      if ((await accountOf(name)).kind !== 'seen') await promisify(execFile)(program, words, USERADD);
+    }
+    if (state !== undefined) {
+      await mkdir(dirname(state), { recursive: true, mode: 0o711 });
+      for (const one of [state, ...inside]) await mkdir(one, { recursive: true, mode: 0o700 });
+    }
+    await mkdir(dirname(binding.path), { recursive: true, mode: 0o755 });
+    if ((await writeNewFile(binding.path, binding.text, 0o644)) === 'exists') throw new Error(`${binding.path} exists`);
+  } catch (error) {
+    await record('binding.failed');
+    const remedy = 'Mend that on the daemon’s machine and add it again, or use idunn init there.';
+    return refused(refusal('init-not-written', error instanceof Error ? error.message : String(error), { remedy }));
+  }
+  await fleet.read();
+  return ok(draft);
+}

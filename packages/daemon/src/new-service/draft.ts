@@ -1,0 +1,117 @@
+import { execFile } from 'node:child_process';
+import { lstat, readdir } from 'node:fs/promises';
+import { join, posix, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
+import { freePort, isFreePort, RECIPE, readMachine, readSources } from '@idunn/client/init';
+import type { CommitView } from '@idunn/drivers';
+import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type DraftAnswer, parseOrigin } from '@idunn/release';
+import type { Drivers } from '../drivers.ts';
+import { type Ground, OBSERVER_TARGET } from '../ground.ts';
+import type { Examination, Examined } from './examine.ts';
+
+const ANSWER_MS = 60_000;
+const ANSWER_LIMIT_BYTES = 8 * 1_048_576;
+const RECIPE_LIMIT_BYTES = 262_144;
+
+export interface DraftMeans {
+  readonly ground: Ground;
+  readonly drivers: Pick<Drivers, 'source' | 'delegated'>;
+  /** Whether the records or the region know a target of this name. */
+  readonly isKnown: (target: string) => Promise<boolean>;
+}
+
+export interface Drafted extends Pick<Examined, 'users' | 'directories'> {
+  readonly draft: DeepReadonly<ServiceDraft>;
+}
+
+/** Reads the commit as the fleet's reader, and drafts its files. It changes nothing but an object cache. */
+export async function draftService(
+  means: DraftMeans,
+  wishes: ServiceWishes,
+  signal: AbortSignal,
+): Promise<Outcome<Drafted>> {
+  const { ground, drivers } = means;
+  const { directory: fleet } = ground.fleet;
+  const transport = parseOrigin(wishes.origin.startsWith('/') ? resolve(wishes.origin) : wishes.origin)?.transport;
+  if (transport === undefined) {
+    const remedy = 'Give a path that begins with a slash, or an https address without a password.';
+    return refused(refusal('request-invalid', 'Idunn cannot read a repository by this name.', { remedy }));
+  }
+  const origin = transport === 'file' ? resolve(wishes.origin) : wishes.origin;
+  await ground.fleet.read();
+  const ref = wishes.branch === undefined ? null : `refs/heads/${wishes.branch}`;
+  const read = await drivers.source.look({ origin, ref }, (view) => readCommit(view, wishes.directory ?? ''), signal);
+  if (!read.ok) return read;
+  const { committed, ...found } = read.value;
+  if (found.tracked.length === 0) {
+    const reason = `${found.ref} has no file in ${wishes.directory ?? 'its tree'}.`;
+    return refused(
+      refusal('init-repository-unusable', reason, { remedy: 'Commit the program, or correct “Directory”.' }),
+    );
+  }
+  const machine = await readMachine((name) => ground.machine.account.environment[name]);
+  const controlGroups = drivers.delegated !== null;
+  const facts = { ...found, ...machine, repository: origin, remote: null, untracked: [], controlGroups };
+  const port = wishes.port ?? (await freePort(join(fleet, 'bindings')));
+  const asked: Examination = { wishes, facts, committed, fleet, port, user: ground.machine.user };
+  const examined = await ask<Outcome<Examined>>('./examiner', asked, signal);
+  if (!examined.ok) return examined;
+  const { binding: text, checked, missing, users, directories, ...shown } = examined.value;
+  const path = join(fleet, 'bindings', `${shown.target}.toml`);
+  const obstacles = await obstaclesOf(means, examined.value, path, port);
+  const drafts = {
+    fleet: { directory: fleet, text: null },
+    recipe: { file: shown.recipe.path, text: checked.recipe },
+    binding: { file: path, text: checked.binding },
+  };
+  const { faults } = missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>('../check-files', drafts, signal);
+  const about = { schema: 'idunn.service-draft/v1', ref: found.ref, commit: found.commit } as const;
+  const draft = { ...about, ...shown, binding: { path, text }, digest: digestBytes(text), faults, obstacles };
+  return ok({ draft, users, directories });
+}
+
+async function readCommit({ ref, commit, files, read }: CommitView, prefix: string) {
+  const top = prefix === '' ? '' : `${prefix}/`;
+  const own = (all: typeof files) => all.flatMap(({ path }) => (path.startsWith(top) ? [path.slice(top.length)] : []));
+  const tracked = own(files);
+  const executable = own(files.filter(({ mode }) => mode === '100755'));
+  const everything = () => Promise.resolve(files.map(({ path }) => path));
+  const sources = await readSources({ prefix, tracked, executable, everything, read });
+  const committed = (await read(posix.join(prefix, RECIPE), RECIPE_LIMIT_BYTES))?.toString('utf8') ?? null;
+  return { ref, commit, prefix, tracked, ...sources, committed };
+}
+
+async function obstaclesOf(
+  { ground, isKnown }: DraftMeans,
+  { target, recipe, missing, directories: [state] }: Examined,
+  file: string,
+  port: number,
+): Promise<Refusal[]> {
+  const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
+  const remedy = recipe.committed ? `Change target in ${recipe.path}, and commit it.` : 'Choose another name.';
+  const hasFile = (await lstat(file).catch(() => null)) !== null;
+  if (hasFile || target === OBSERVER_TARGET || ground.fleet.last.targets.includes(target) || (await isKnown(target))) {
+    return [...found, refusal('service-name-taken', `The fleet has a service ${target} already.`, { remedy })];
+  }
+  // A name must not be a way to somebody's data, such as /srv/www.
+  const inside = state === undefined ? [] : await readdir(state).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));
+  if (inside.length > 0) {
+    const rest = `${remedy} To run on that data, use idunn init.`;
+    found.push(refusal('service-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
+  }
+  if (!(await isFreePort(port))) {
+    found.push(refusal('request-invalid', `Something listens on port ${port}.`, { remedy: 'Choose another port.' }));
+  }
+  return found;
+}
+
+async function ask<T>(program: string, request: unknown, signal: AbortSignal): Promise<T> {
+  const file = fileURLToPath(new URL(program + posix.extname(import.meta.url), import.meta.url));
+  const options = { signal, timeout: ANSWER_MS, maxBuffer: ANSWER_LIMIT_BYTES };
+  const running = promisify(execFile)(process.execPath, [...process.execArgv, file], options);
+  running.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));
+  return JSON.parse((await running).stdout) as T;
+}

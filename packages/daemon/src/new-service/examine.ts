@@ -1,0 +1,123 @@
+import { posix } from 'node:path';
+import { type Answer, answered, type DeepReadonly, type ServiceDraft, type ServiceWishes } from '@idunn/client';
+import {
+  type AnyProposal,
+  bindingText,
+  DJANGO_MIGRATION,
+  type Facts,
+  proposeAny,
+  quoted,
+  RECIPE,
+  recipeText,
+  stateRootOf,
+  uniqueUser,
+} from '@idunn/client/init';
+import { parseRecipe } from '@idunn/release';
+import { proposalOf } from './from-recipe.ts';
+
+export interface Examination {
+  readonly wishes: ServiceWishes;
+  readonly facts: Facts;
+  /** The commit's own recipe. */
+  readonly committed: string | null;
+  readonly fleet: string;
+  readonly port: number;
+  /** Who the daemon is. */
+  readonly user: { readonly name: string; readonly uid: number };
+}
+
+export interface Examined
+  extends DeepReadonly<Pick<ServiceDraft, 'target' | 'recipe' | 'guesses' | 'doubts' | 'grants'>> {
+  readonly binding: string;
+  /** The two texts without what needs users, who exist only once the service is added. */
+  readonly checked: { readonly recipe: string; readonly binding: string };
+  readonly missing: readonly string[];
+  readonly users: readonly string[];
+  /** The state's directory and those that the program expects in it; none without state. */
+  readonly directories: readonly string[];
+}
+
+/** Pure. The binding is `idunn init`'s template, filled with checked fields and with programs that were found. */
+export function examine(asked: Examination): Answer<Examined> {
+  const { facts, committed, fleet, port, user } = asked;
+  const path = posix.join(facts.prefix, RECIPE);
+  const proposed = proposalFor(asked, path);
+  if (!proposed.ok) return { ok: false, refusal: { ...proposed.refusal, remedy: onPage(proposed.refusal.remedy) } };
+  const proposal = proposed.value;
+  const { target } = proposal;
+  const service = proposal.kind === 'static' ? null : proposal;
+  const { stores = [], open = [] } = service ?? {};
+  const own = uniqueUser(fleet, target);
+  const overlaps = service?.health.kind === 'idunn' || stores.length === 0;
+  const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
+  const stateRoot = stateRootOf(fleet, target);
+  const recipe = committed ?? recipeText(proposal, facts.prefix);
+  const { text, missing } = bindingText(proposal, facts, { stateRoot, port, users });
+  const programs = [...proposal.steps.map(({ argv }) => argv[0]), service?.service.interpreter ?? []].flat();
+  const grants = {
+    Source: `reads ${facts.ref} of ${facts.repository}, from ${facts.commit.slice(0, 8)} on`,
+    Programs: [...new Set(programs)].map((name) => facts.programs[name] ?? name).join(', '),
+    Build: proposal.steps.map(({ argv }) => argv.join(' ')).join('; '),
+    User:
+      service === null
+        ? ''
+        : users.length > 0
+          ? `${users.join(' and ')}, created for it`
+          : `${user.name}, as the daemon`,
+    State: stores.map((store) => `keeps ${posix.join(stateRoot, store.path)}`).join(', ') || 'none',
+    Address: `127.0.0.1:${port}, on the daemon’s machine only`,
+  };
+  const unset = open.map(({ name, where }) => ({
+    what: `it reads ${name} (${where}), which is not set`,
+    remedy: `If it needs a value, add ${name}=… to “Settings”.`,
+  }));
+  const inside = stores.filter(({ kind }) => kind === 'files').map((store) => posix.join(stateRoot, store.path));
+  return answered({
+    target,
+    recipe: { path, text: recipe, committed: committed !== null },
+    binding: committed === null ? text + fallbackText(recipe, path) : text,
+    checked: {
+      recipe: users.length === 0 ? recipe : recipe.replace(DJANGO_MIGRATION, ''),
+      binding: bindingText(proposal, facts, { stateRoot, port }).text,
+    },
+    guesses: proposal.guesses,
+    doubts: [...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })), ...unset],
+    grants: Object.entries(grants).flatMap(([what, value]) => (value === '' ? [] : [{ what, value }])),
+    missing,
+    users,
+    directories: stores.length === 0 ? [] : [stateRoot, ...inside],
+  });
+}
+
+function proposalFor({ wishes, facts, committed }: Examination, path: string): Answer<AnyProposal> {
+  const { target = null, health = null, start = [], store, settings = {} } = wishes;
+  const stores = store === undefined ? [] : [{ id: 'data', ...store }];
+  let proposed = proposeAny(facts, { target, health, start, stores, tcp: false, embedded: false });
+  if (committed !== null) {
+    const parsed = parseRecipe(committed, path);
+    if (!parsed.ok) return parsed as Answer<never>;
+    proposed = answered(proposalOf(parsed.value.recipe, facts, proposed.ok ? proposed.value : null));
+  }
+  if (!proposed.ok || proposed.value.kind === 'static') return proposed;
+  const { variables, open } = proposed.value;
+  const isLeft = ({ name }: { readonly name: string }): boolean => !Object.hasOwn(settings, name);
+  const given = Object.entries(settings).map(([name, value]) => ({ name, value, why: 'given on the page' }));
+  return answered({ ...proposed.value, variables: [...variables.filter(isLeft), ...given], open: open.filter(isLeft) });
+}
+
+function fallbackText(recipe: string, path: string): string {
+  const isLiteral = !/'''|[^\P{Cc}\n]/u.test(recipe);
+  const value = isLiteral ? `'''\n${recipe}'''` : quoted(recipe);
+  return `\n# Used while the commit has no ${path}.\n[source.fallback]\nrecipe = ${value}\n`;
+}
+
+/** Where `idunn init` names a flag, the page has a field. */
+const onPage = (remedy: string): string =>
+  remedy
+    .replace(/^Give the command: .* -- /, 'Fill in “Start command”, for example ')
+    .replace(/^Run init once for each: idunn init --repository/, 'Name one in “Directory”, such as')
+    .replace(/^Use --tcp for another protocol, or --health \/PATH for/, 'Fill in “Health path” with')
+    .replace('with --health /PATH', 'in “Health path”')
+    .replace(/--state \S+(?: or --state \S+)?(?<![.,])/g, '“State”')
+    .replace(': idunn init -- ', ' in “Start command”: ')
+    .replace('run idunn init again', 'look again');

@@ -1,0 +1,6 @@
+// Turns the facts of a repository into a recipe and a binding: one JSON document in, one out. It is a program of its
+// own, so that no source text can keep the daemon busy with a pattern.
+import { json } from 'node:stream/consumers';
+import { type Examination, examine } from './examine.ts';
+
+process.stdout.write(JSON.stringify(examine((await json(process.stdin)) as Examination)));

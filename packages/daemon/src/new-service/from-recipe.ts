@@ -1,0 +1,61 @@
+import { type AnyProposal, type Facts, forks, give, type ProposedLaunch, readVariables } from '@idunn/client/init';
+import type { Recipe } from '@idunn/release';
+
+/**
+ * What a committed recipe asks for, as far as the template of a binding reads it. What the template cannot grant shows
+ * as a fault when the two are checked against each other (I11).
+ */
+export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | null): AnyProposal {
+  const { target, service, state, health } = recipe;
+  const steps = recipe.step.map(({ id, stage, argv: [first = '', ...rest], timeout_ms: timeoutMs }) => ({
+    id,
+    stage,
+    argv: [first, ...rest] as const,
+    timeoutMs,
+  }));
+  const guesses = [{ what: `${target} is built and started as its recipe says`, because: 'the commit has one' }];
+  const common = { target, steps, artifacts: [], guesses, doubts: [] };
+  if (service === undefined) return { ...common, kind: 'static', fallback: null };
+  const programOf = (one: { interpreter?: string | undefined }) => ({
+    artifact: '',
+    path: null,
+    interpreter: one.interpreter ?? null,
+  });
+  const launch: ProposedLaunch = {
+    ...common,
+    kind: 'words',
+    name: target,
+    service: programOf(service),
+    args: [],
+    variables: [],
+    several: null,
+    brought: null,
+  };
+  const stores = (state?.store ?? []).flatMap(({ id, kind, path }) =>
+    kind === 'postgres' ? [] : [{ id, kind, path }],
+  );
+  const known = guessed?.kind === 'static' ? null : guessed;
+  const values = [...give(readVariables(facts), launch, stores).variables, ...(known?.variables ?? [])];
+  const variables = service.required_environment.flatMap((name) => values.find((one) => one.name === name) ?? []);
+  const further = [service, ...(recipe.process ?? [])].flatMap((one) => [one, one.becomes ?? {}]);
+  return {
+    ...launch,
+    ...(recipe.migration.length > 0 && { migrations: 'django' as const }),
+    target,
+    variables,
+    open: service.required_environment
+      .filter((name) => !variables.some((one) => one.name === name))
+      .map((name) => ({ name, where: 'its recipe requires it' })),
+    processes: [...further, ...(recipe.job ?? []), ...recipe.migration].map((one) => ({
+      id: '',
+      program: programOf(one),
+      args: [],
+    })),
+    health:
+      service.protocol === 'tcp' ? { kind: 'tcp' } : { kind: health?.kind === 'idunn' ? 'idunn' : 'http', path: '/' },
+    stores,
+    schema: state?.schema ?? '',
+    capabilities: recipe.capability,
+    singleProcess: known?.singleProcess ?? (!facts.controlGroups && forks(facts) === null),
+  };
+}
