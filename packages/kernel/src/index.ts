@@ -30,8 +30,8 @@ export {
   loadKeyFile,
   loadKeyRecord,
   readSeedFile,
-  writeSeedFile,
   writeNewFile,
+  writeSeedFile,
 } from './crypto/key-file.ts';
 export {
   freshSeed,

@@ -4,6 +4,7 @@ import { type CommonOptions, type Context, openContext, refuse, show, withSugges
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { browserOf, sendBrowser } from '../page/browser.ts';
+import { openStarted } from '../page/first-start.ts';
 import { portsFor, startRelay } from '../page/relay.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
@@ -21,7 +22,7 @@ export interface OpenOptions extends CommonOptions {
 /** `idunn open [TARGET]`. */
 export async function open(environment: Environment, target: string | undefined, options: OpenOptions) {
   const json = options.json ?? false;
-  const opened = await openContext(environment, options);
+  const opened = await openStarted(environment, options);
   if (!opened.ok) return refuse(environment, json, opened.refusal);
   const { client, located, server } = opened.value;
   const page = await client.page();

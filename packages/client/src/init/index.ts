@@ -5,6 +5,7 @@ export { give, unreached } from './given.ts';
 export { purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
 export { forks } from './guess/health.ts';
 export { isInterpreter } from './guess/interpreted.ts';
+export type { ProposedLaunch } from './model.ts';
 export {
   type AnyProposal,
   type Doubt,
@@ -23,4 +24,3 @@ export { type BindingResources, bindingText } from './write/binding.ts';
 export { fleetText } from './write/fleet.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText } from './write/recipe.ts';
 export { comment, listOf, paragraphs, quoted } from './write/toml.ts';
-export type { ProposedLaunch } from './model.ts';

@@ -67,6 +67,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/batches': ({ body }) =>
     isOneOf(body['kind'], 'up', 'restart', 'down') && !targetsIn(body).some(bringsArtifacts) ? 'operate' : null,
   'POST /v1/batches/:id/cancel': 'operate',
+  'POST /v1/services/draft': 'operate',
+  'POST /v1/services': 'operate',
   'POST /v1/certificates/renew': 'operate',
   'POST /v1/region': ({ body }) =>
     isOneOf(body['action'], 'drain', 'end-drain', 'move', 'rebalance') ? 'operate' : null,

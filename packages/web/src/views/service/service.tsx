@@ -42,7 +42,13 @@ function Known({ status }: { readonly status: TargetStatus }) {
         <div className="row">
           <h1>{target}</h1>
           <Health health={status.health} />
-          {endpoint && <code className="muted">{endpoint}</code>}
+          {endpoint?.startsWith('http://127.') ? (
+            <a href={endpoint} target="_blank" rel="noreferrer" title="An address of the daemon’s machine">
+              <code>{endpoint}</code>
+            </a>
+          ) : (
+            endpoint && <code className="muted">{endpoint}</code>
+          )}
         </div>
         <Actions status={status} />
       </div>

@@ -1,0 +1,33 @@
+import { join } from 'node:path';
+import { type Answer, declined, FLEET_FILE } from '@idunn/client';
+import { type CommonOptions, type Context, openContext } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { startDaemon } from '../edge/start-daemon.ts';
+import { writeOnce } from '../edge/write-once.ts';
+import { placeInFleet } from '../init/place.ts';
+import { printLines } from '../render/print.ts';
+
+/** The context of `idunn open`. On this machine it makes a user's first fleet, and starts a daemon that is missing. */
+export async function openStarted(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
+  let opened = await openContext(environment, options);
+  // A fleet that was named and is not there is a mistake, and no wish for a new one.
+  if (!opened.ok && opened.refusal.code === 'fleet-not-found' && opened.refusal.reason.startsWith('no fleet:')) {
+    if (environment.root) {
+      const remedy = 'On a server, run idunn setup and then idunn open. To try Idunn, run idunn open as a plain user.';
+      return declined('fleet-not-found', opened.refusal.reason, remedy);
+    }
+    const fleet = join(environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config'), 'idunn');
+    const placed = await placeInFleet(environment, { fleet, port: 0 }, '');
+    if (!placed.ok) return placed;
+    const failure = await writeOnce(join(fleet, FLEET_FILE), placed.value.text ?? '').catch(String);
+    if (failure) return declined('init-not-written', failure, 'Correct the permissions, and run idunn open again.');
+    printLines(environment.err, [`Made your fleet in ${fleet}.`]);
+    opened = await openContext(environment, options);
+  }
+  if (!opened.ok || opened.value.server !== undefined) return opened;
+  const running = await opened.value.client.version();
+  if (running.ok || running.refusal.code !== 'daemon-unreachable') return opened;
+  printLines(environment.err, ['Starting the daemon. It goes on running after this command.']);
+  const started = await startDaemon(opened.value);
+  return started.ok ? opened : started;
+}

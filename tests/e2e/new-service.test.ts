@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { request } from 'node:http';
+import { dirname, join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { test } from 'node:test';
+import type { Problem, ServiceDraft } from '@idunn/client';
+import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
+import { makeFleet } from './lib/fleet.ts';
+import { IS_ROOT } from './lib/users.ts';
+
+test('a repository without a recipe is drafted, added and deployed, and its own recipe takes over', async (t) => {
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  const post = (path: string, body: unknown) =>
+    new Promise<ServiceDraft & Partial<Pick<Problem, 'refusal'>>>((resolve, reject) => {
+      const headers = { 'content-type': 'application/json' };
+      request({ socketPath: join(fleet.runtime, 'operator.sock'), path, method: 'POST', headers }, (answer) =>
+        resolve(json(answer) as Promise<ServiceDraft>),
+      )
+        .on('error', reject)
+        .end(JSON.stringify(body));
+    });
+  const origin = join(fleet.work, 'my søurce');
+  const commit = async (files: Record<string, string>) => {
+    for (const [name, text] of Object.entries(files)) {
+      await mkdir(dirname(join(origin, name)), { recursive: true });
+      await writeFile(join(origin, name), text);
+    }
+    commitAll(origin, 'Files');
+  };
+  await mkdir(origin);
+  git(origin, 'init', '--quiet', '--initial-branch=trunk');
+  await commit({ 'site/public/index.html': 'one', 'api/app.py': 'import sqlite3\n' });
+
+  const api = { origin, directory: 'api', start: ['python3', 'app.py', '{port}', '{state}'], target: 'taken' };
+  await mkdir(join(fleet.directory, 'data/taken/theirs'), { recursive: true });
+  const barred = await post('/v1/services/draft', { ...api, settings: { A: '"] user = "root"' } });
+  assert.equal(/^user = "idunn-taken-/m.test(barred.binding.text), IS_ROOT);
+  assert.deepEqual(barred.faults, []);
+  assert.match(barred.obstacles[0]?.reason ?? '', /data\/taken is there already/);
+  for (const wrong of [{ port: 80 }, { directory: '../x' }, { user: 'root' }, { settings: { A: 'a\n[workload]' } }]) {
+    assert.equal((await post('/v1/services/draft', { ...api, ...wrong })).refusal?.code, 'request-invalid');
+  }
+
+  const wishes = { origin, directory: 'site', port: Number(new URL(fleet.url).port) + 1 };
+  const draft = await post('/v1/services/draft', wishes);
+  assert.deepEqual([draft.target, draft.ref, draft.recipe.committed], ['site', 'refs/heads/trunk', false]);
+  assert.equal((await post('/v1/services', { wishes, digest: 'another' })).refusal?.code, 'service-draft-changed');
+  const both = await Promise.all([1, 2].map(() => post('/v1/services', { wishes, digest: draft.digest })));
+  assert.deepEqual(new Set(both.map(({ refusal }) => refusal?.code)), new Set([undefined, 'service-name-taken']));
+  assert.equal(await readFile(draft.binding.path, 'utf8'), draft.binding.text);
+  assert.match((await fleet.idunn('history', 'site')).out, /(?:user|login):\w+.*granted|granted.*(?:user|login):\w+/);
+
+  assert.equal((await fleet.up('site')).code, 0);
+  assert.equal(await (await fetch(`http://127.0.0.1:${wishes.port}`)).text(), 'one');
+  const verified = await fleet.idunn('verify', 'site', '--source', '--json');
+  assert.equal(verified.code, 0, verified.out);
+  assert.match(verified.out, /the recipe came from the binding/);
+
+  await commit({ [draft.recipe.path]: draft.recipe.text });
+  assert.match((await fleet.idunn('plan', 'site', '--json')).out, /"recipePath": ?"site\/deployment/);
+});
