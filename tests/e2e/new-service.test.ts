@@ -48,7 +48,7 @@ test('a repository without a recipe is drafted, added and deployed, and its own 
   assert.deepEqual([draft.target, draft.ref, draft.recipe.committed], ['site', 'refs/heads/trunk', false]);
   assert.equal((await post('/v1/services', { wishes, digest: 'another' })).refusal?.code, 'service-draft-changed');
   const both = await Promise.all([1, 2].map(() => post('/v1/services', { wishes, digest: draft.digest })));
-  assert.deepEqual(new Set(both.map(({ refusal }) => refusal?.code)), new Set([undefined, 'service-name-taken']));
+  assert.deepEqual(new Set(both.map(({ refusal }) => refusal?.code)), new Set([undefined, 'target-name-taken']));
   assert.equal(await readFile(draft.binding.path, 'utf8'), draft.binding.text);
   assert.match((await fleet.idunn('history', 'site')).out, /(?:user|login):\w+.*granted|granted.*(?:user|login):\w+/);
 

@@ -12,9 +12,19 @@ import type { Drivers } from '../drivers.ts';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import type { Examination, Examined } from './examine.ts';
 
+const IS_SOURCE = import.meta.url.endsWith('.ts');
+const EXAMINER = new URL(IS_SOURCE ? './examiner.ts' : './examiner.js', import.meta.url);
+const CHECKER = new URL(IS_SOURCE ? '../check-files.ts' : '../check-files.js', import.meta.url);
 const ANSWER_MS = 60_000;
 const ANSWER_LIMIT_BYTES = 8 * 1_048_576;
 const RECIPE_LIMIT_BYTES = 262_144;
+/** In place of those that speak of a binding, which is not there yet. */
+const REMEDIES: Readonly<Record<string, string>> = {
+  'source-unreachable':
+    'Check the address. A path names the top of a Git repository: git init and git commit make one.',
+  'source-ref-missing': 'Commit the program on a branch, and name that in “Branch”.',
+  'source-access-denied': 'Check the address. Clone a private repository on the daemon’s machine, and give that path.',
+};
 
 export interface DraftMeans {
   readonly ground: Ground;
@@ -44,7 +54,7 @@ export async function draftService(
   await ground.fleet.read();
   const ref = wishes.branch === undefined ? null : `refs/heads/${wishes.branch}`;
   const read = await drivers.source.look({ origin, ref }, (view) => readCommit(view, wishes.directory ?? ''), signal);
-  if (!read.ok) return read;
+  if (!read.ok) return refused({ ...read.refusal, remedy: REMEDIES[read.refusal.code] ?? read.refusal.remedy });
   const { committed, ...found } = read.value;
   if (found.tracked.length === 0) {
     const reason = `${found.ref} has no file in ${wishes.directory ?? 'its tree'}.`;
@@ -57,7 +67,7 @@ export async function draftService(
   const facts = { ...found, ...machine, repository: origin, remote: null, untracked: [], controlGroups };
   const port = wishes.port ?? (await freePort(join(fleet, 'bindings')));
   const asked: Examination = { wishes, facts, committed, fleet, port, user: ground.machine.user };
-  const examined = await ask<Outcome<Examined>>('./examiner', asked, signal);
+  const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);
   if (!examined.ok) return examined;
   const { binding: text, checked, missing, users, directories, ...shown } = examined.value;
   const path = join(fleet, 'bindings', `${shown.target}.toml`);
@@ -67,7 +77,7 @@ export async function draftService(
     recipe: { file: shown.recipe.path, text: checked.recipe },
     binding: { file: path, text: checked.binding },
   };
-  const { faults } = missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>('../check-files', drafts, signal);
+  const { faults } = missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>(CHECKER, drafts, signal);
   const about = { schema: 'idunn.service-draft/v1', ref: found.ref, commit: found.commit } as const;
   const draft = { ...about, ...shown, binding: { path, text }, digest: digestBytes(text), faults, obstacles };
   return ok({ draft, users, directories });
@@ -94,13 +104,13 @@ async function obstaclesOf(
   const remedy = recipe.committed ? `Change target in ${recipe.path}, and commit it.` : 'Choose another name.';
   const hasFile = (await lstat(file).catch(() => null)) !== null;
   if (hasFile || target === OBSERVER_TARGET || ground.fleet.last.targets.includes(target) || (await isKnown(target))) {
-    return [...found, refusal('service-name-taken', `The fleet has a service ${target} already.`, { remedy })];
+    return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy })];
   }
   // A name must not be a way to somebody's data, such as /srv/www.
   const inside = state === undefined ? [] : await readdir(state).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));
   if (inside.length > 0) {
     const rest = `${remedy} To run on that data, use idunn init.`;
-    found.push(refusal('service-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
+    found.push(refusal('target-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
   }
   if (!(await isFreePort(port))) {
     found.push(refusal('request-invalid', `Something listens on port ${port}.`, { remedy: 'Choose another port.' }));
@@ -108,8 +118,8 @@ async function obstaclesOf(
   return found;
 }
 
-async function ask<T>(program: string, request: unknown, signal: AbortSignal): Promise<T> {
-  const file = fileURLToPath(new URL(program + posix.extname(import.meta.url), import.meta.url));
+async function ask<T>(program: URL, request: unknown, signal: AbortSignal): Promise<T> {
+  const file = fileURLToPath(program);
   const options = { signal, timeout: ANSWER_MS, maxBuffer: ANSWER_LIMIT_BYTES };
   const running = promisify(execFile)(process.execPath, [...process.execArgv, file], options);
   running.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));

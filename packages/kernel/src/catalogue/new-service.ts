@@ -1,7 +1,7 @@
 import { entries } from './entry.ts';
 
 export const newServiceErrors = entries({
-  'service-name-taken': {
+  'target-name-taken': {
     reason: 'The fleet has a target, a binding file or a state directory of this name.',
     remedy: 'Choose another name.',
     blame: 'user',

@@ -42,8 +42,13 @@ function Known({ status }: { readonly status: TargetStatus }) {
         <div className="row">
           <h1>{target}</h1>
           <Health health={status.health} />
-          {endpoint?.startsWith('http://127.') ? (
-            <a href={endpoint} target="_blank" rel="noreferrer" title="An address of the daemon’s machine">
+          {endpoint?.startsWith('127.') && !status.route?.certificates.length ? (
+            <a
+              href={`http://${endpoint}${status.route?.prefixes?.[0] ?? ''}`}
+              target="_blank"
+              rel="noreferrer"
+              title="Opens it over HTTP. The address is on the daemon’s machine."
+            >
               <code>{endpoint}</code>
             </a>
           ) : (
