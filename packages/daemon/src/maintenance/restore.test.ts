@@ -16,7 +16,7 @@ import { restoreFleet } from './restore.ts';
 const golden = (kind: string) =>
   JSON.parse(readFileSync(new URL(`../../../authority/golden/${kind}-v1.json`, import.meta.url), 'utf8')).value;
 
-test('a backup from before a service joined the region does not bring it back unclaimed, nor a batch', async () => {
+test('a backup from before a service joined the region does not bring it back unclaimed, nor a batch or a session', async () => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'idunn-restore-'));
   const directory = join(home.path, 'fleet');
   const account = { root: false, home: home.path, environment: { XDG_RUNTIME_DIR: join(home.path, 'run') } };
@@ -34,6 +34,9 @@ test('a backup from before a service joined the region does not bring it back un
   const batch = keyOf('batch', golden('batch').id);
   keys.push(batch);
   await store.commit({ mutations: keys.map((key) => ({ key, expect: 'any', next: golden(key.kind) })) });
+  const session = JSON.parse(readFileSync(new URL('../../golden/page-session-v1.json', import.meta.url), 'utf8'));
+  const login = { space: 'journal', kind: 'page-session', id: session.id } as const;
+  await store.commit({ mutations: [{ key: login, expect: 'any', next: session }] });
   await store.close();
   put(join(releaseDirectory(directories.releases, release), 'release.json'), '{}');
   const file = join(home.path, 'fleet.tar.gz');
@@ -50,6 +53,7 @@ test('a backup from before a service joined the region does not bring it back un
   assert.equal(must(await restoreFleet(site, order)).resumes, true);
   const back = await openRecordStore({ file: join(directories.state, RECORDS), kinds: ALL_KINDS, clock: site.clock });
   const batches = await back.list(batch.space, batch.kind, { limit: 1 });
+  const sessions = await back.list(login.space, login.kind, { limit: 1 });
   await back.close();
-  assert.deepEqual(batches, []);
+  assert.deepEqual([batches, sessions], [[], []]);
 });

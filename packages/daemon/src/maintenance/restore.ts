@@ -17,6 +17,7 @@ import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { type Fleet, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { ALL_KINDS, makeDirectories, RECORDS } from '../ground.ts';
+import { PAGE_KINDS } from '../page/record.ts';
 import { listRecords } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import { pathsIn } from './content.ts';
@@ -75,6 +76,8 @@ export async function restoreFleet(
     if (!isHome) await forgetDeployments(store);
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
+    // A session may have been ended since.
+    await forget(store, PAGE_KINDS);
     // A batch may have run since, or have been cancelled.
     await forget(
       store,
