@@ -40,13 +40,19 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly H
   const all = [...groups.values()].flatMap(([first, ...rest]) => {
     if (first === undefined || STEPS.test(first.kind) || ENDS.test(first.kind)) return [];
     const { at, subject } = first;
-    const who = OWNED.test(first.kind) ? `user:${first.actor}` : first.actor;
+    const who = OWNED.test(first.kind) ? whoStopped(first) : first.actor;
     const { reason, replica } = bodyOf(first);
     const told = tell([first, ...rest]);
     const what = replica === undefined ? told.what : `replica ${text(replica)}: ${told.what}`;
     return [{ at, subject, who, why: text(reason), transaction: null, ...told, what }];
   });
   return folded(all);
+}
+
+/** The daemon writes the fleet's own file for a session, and names the session in it. A steward's file proves no more. */
+function whoStopped(entry: HistoryEntryAnswer): string {
+  const { by, steward } = bodyOf(entry);
+  return steward === null && /\/page(?::|$)/.test(text(by)) ? text(by) : `user:${entry.actor}`;
 }
 
 /** Who acts without being asked. */

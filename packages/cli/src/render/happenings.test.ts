@@ -70,6 +70,8 @@ test('restarts, commands, incidents, freezes and kinds that are new have a line 
       ['exec.started', { run: 'f', command: [], withLease: false }],
       ['exec.ended', { run: 'e', outcome: 'exited', exitCode: 3 }],
       ['freeze.engaged', { reason: 'release day' }, 'ada'],
+      ['hold.engaged', { by: 'login:ada/page:bo', steward: null }, 'root'],
+      ['freeze.cleared', { by: 'login:ada/page:bo', steward: 'grace' }, 'grace'],
       ['comet.sighted', { name: 'halley' }],
     ),
     [
@@ -78,6 +80,8 @@ test('restarts, commands, incidents, freezes and kinds that are new have a line 
       'exec --with-lease echo "a b"|login:ada|exit 3|a look',
       'exec (shell)|login:ada|running|',
       'freeze|user:ada|engaged|release day',
+      'hold|login:ada/page:bo|engaged|',
+      'freeze|user:grace|cleared|',
       'comet halley|login:ada|sighted|',
     ],
   );

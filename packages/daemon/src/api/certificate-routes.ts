@@ -3,6 +3,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
+import { whoAsks } from './requester.ts';
 
 export function certificateRoutes(
   server: FastifyInstance,
@@ -20,6 +21,6 @@ export function certificateRoutes(
   });
   server.post('/v1/certificates/renew', async (request, reply) => {
     const body = readBody(renewCertificateRequest, request.body);
-    return send(reply, body.ok ? await parts.certificates.renew(body.value.name) : body);
+    return send(reply, body.ok ? await parts.certificates.renew(body.value.name, await whoAsks(parts, request)) : body);
   });
 }

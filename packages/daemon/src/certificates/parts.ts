@@ -1,8 +1,8 @@
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { type EngineApi, type EngineEvent, isFurther } from '@idunn/authority';
+import { askedEntry, type EngineApi, type EngineEvent, isFurther, type Requester } from '@idunn/authority';
 import type { CertificateAnswer, CertificateList, DoctorCheck } from '@idunn/client';
-import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { catalogue, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type RouteContract, refusedFaults } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
@@ -13,7 +13,7 @@ import { CertificateKeeper, incidentText, type KeptName } from './keeper.ts';
 export interface CertificateParts {
   list(target: string | undefined): Promise<CertificateList>;
   /** Answers once the order is under way. */
-  renew(name: string): Promise<Outcome<CertificateAnswer>>;
+  renew(name: string, by: Requester): Promise<Outcome<CertificateAnswer>>;
 }
 
 export interface CertificateService extends CertificateParts {
@@ -61,7 +61,7 @@ export function composeCertificates(
       const directory = fleet.last.fleet.acme?.directory ?? null;
       return { schema: 'idunn.certificates/v1', directory, certificates: kept.map(answerOf) };
     },
-    async renew(name) {
+    async renew(name, by) {
       // Or the order would go to the authority that the file named before.
       const faults = (await fleet.read()).faults.filter(({ file }) => file === join(fleet.directory, 'fleet.toml'));
       if (faults.length > 0) return refusedFaults(faults);
@@ -71,6 +71,10 @@ export function composeCertificates(
         const known = all.length === 0 ? 'none does' : `those that do: ${all.map((one) => one.name).join(', ')}`;
         return refused(refusal('certificate-unknown', `No running target asks for ${name} by ACME; ${known}.`));
       }
+      const asked = { kind: 'certificate.asked', atMs: machine.clock.wallMs(), body: { name } };
+      const history = kept.targets.map((subject) => askedEntry(by, { ...asked, subject }));
+      const { kind } = await store.commit({ mutations: [], history });
+      if (kind !== 'committed') throw new StoreFault('store-write-failed', `${asked.kind}: ${kind}`);
       if (kept.isOrdering) return ok(answerOf(kept));
       const reason = `No order is placed before ${isoOf(kept.atMs)}. ${kept.failure?.reason}`;
       return refused(refusal(kept.failure?.code ?? 'certificate-rate-limited', reason));

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HistoryDraft } from '@idunn/kernel';
+import { FakeTime } from '@idunn/kernel/testing';
+import { CertificateKeeper } from './keeper.ts';
+import { composeCertificates } from './parts.ts';
+
+test('a renewal that is asked for stands in the history of each target of the name, with who asked', async (t) => {
+  const name = 'shop.example';
+  const kept = { name, targets: ['shop', 'blog'], certificate: null, failure: null, isOrdering: true };
+  t.mock.method(CertificateKeeper.prototype, 'look', () => Promise.resolve([kept]));
+  const entries: HistoryDraft[] = [];
+  const commit = ({ history }: { history: HistoryDraft[] }) => (entries.push(...history), { kind: 'committed' });
+  const ground = { fleet: { read: () => ({ faults: [] }) }, machine: new FakeTime(), store: { commit } };
+  const certificates = composeCertificates(ground as never, {} as never, {} as never);
+  const by = { actor: 'login:ada/page:bo', tenant: 'local' };
+  assert.ok((await certificates.renew(name, by)).ok);
+  assert.ok(!(await certificates.renew('other.example', by)).ok);
+  assert.deepEqual(
+    entries.map(({ subject, kind, actor }) => `${subject} ${kind} ${actor}`),
+    kept.targets.map((target) => `${target} certificate.asked ${by.actor}`),
+  );
+});
