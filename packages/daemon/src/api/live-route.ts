@@ -6,7 +6,7 @@ import { type LiveStep, LiveWatch } from './live-watch.ts';
 import type { ApiParts } from './parts.ts';
 
 /** `GET /v1/live`: the status as server-sent events, first whole and then what changes. */
-export function liveRoute(server: FastifyInstance, parts: ApiParts, events: EventLog): void {
+export function liveRoute(server: FastifyInstance, parts: ApiParts, events: EventLog): LiveWatch {
   const watch = new LiveWatch(parts);
   const closing = new AbortController();
   const unsubscribe = events.subscribe(({ event }) => {
@@ -35,6 +35,7 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
     });
     return reply;
   });
+  return watch;
 }
 
 async function* asEvents(steps: AsyncIterable<LiveStep>, life: string): AsyncGenerator<string> {

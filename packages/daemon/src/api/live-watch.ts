@@ -32,10 +32,10 @@ export class LiveWatch {
     this.#parts = parts;
   }
 
-  /** Something has happened to this target: it is read next. */
-  touch(target: string): void {
+  /** Something has happened to this target, or with `null` to all: it is read next. */
+  touch(target: string | null): void {
     if (!this.#running) return;
-    this.#touched.add(target);
+    for (const one of target === null ? this.#copy.targets() : [{ target }]) this.#touched.add(one.target);
     this.#wake.abort();
   }
 

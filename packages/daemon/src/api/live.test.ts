@@ -73,6 +73,7 @@ async function fleetOf(t: TestContext, count: number) {
     };
   }
   return {
+    server,
     views,
     read,
     engine,
@@ -99,6 +100,18 @@ test('a reader gets the whole status in pieces, and after an event only that tar
   fleet.happen('app-7');
   const change = await reader.next();
   assert.deepEqual([names(change), change.fleet, fleet.read], [['app-7'], undefined, ['app-7']]);
+});
+
+test('a stop by the API is sent at once, for its target or for all', async (t) => {
+  const fleet = await fleetOf(t, 2);
+  const reader = await fleet.listen();
+  await reader.next();
+  for (const [streak, target] of ['app-1', null].entries()) {
+    for (const name of fleet.views.keys()) fleet.views.set(name, view(name, streak + 1));
+    const payload = { kind: 'freeze', target, state: 'clear' };
+    assert.equal((await fleet.server.inject({ method: 'POST', url: '/v1/stops', payload })).statusCode, 200);
+    assert.deepEqual(names(await reader.next()), target === null ? ['app-0', 'app-1'] : [target]);
+  }
 });
 
 test('a change without an event arrives in its turn, and a quiet fleet sends beats', async (t) => {

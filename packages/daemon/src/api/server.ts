@@ -227,7 +227,6 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   artifactsRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
   newServiceRoutes(server, parts);
-  stopsRoute(server, parts, knows);
   const knowsProcess =
     (command: string): typeof knows =>
     async (target) =>
@@ -240,7 +239,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   if (parts.graphViews !== undefined) graphRoute(server, parts.graphViews);
   server.get('/v1/ladder', async (_request, reply) => send(reply, await parts.ladder()));
   eventsRoute(server, parts.engine, events);
-  liveRoute(server, parts, events);
+  const live = liveRoute(server, parts, events);
+  stopsRoute(server, parts, knows, live);
   return server;
 }
 
