@@ -57,9 +57,9 @@ export function composeTelemetry(
   }
   const traces = endpoint === undefined ? null : openTraces(endpoint);
 
-  async function trace(transaction: string): Promise<void> {
+  async function trace(transaction: string, at: string): Promise<void> {
     const ended = await sources.engine.transaction(transaction);
-    if (ended !== null) (await traces)?.record(ended);
+    if (ended !== null) (await traces)?.record(ended, at);
   }
 
   return {
@@ -67,7 +67,7 @@ export function composeTelemetry(
     hear(event) {
       metrics.hear(event);
       if (traces === null || event.event !== 'outcome') return;
-      trace(event.transaction).catch((err: unknown) => log.warn({ err }, 'a transaction was not traced'));
+      trace(event.transaction, event.at).catch((err: unknown) => log.warn({ err }, 'a transaction was not traced'));
     },
     async start() {
       if (server === null || listen === undefined) return;

@@ -1,5 +1,5 @@
 import type { TransactionView } from '@idunn/authority';
-import { ROOT_CONTEXT, SpanStatusCode, type Tracer, trace } from '@opentelemetry/api';
+import { type Context, ROOT_CONTEXT, SpanStatusCode, TraceFlags, type Tracer, trace } from '@opentelemetry/api';
 import { type ExportResult, ExportResultCode } from '@opentelemetry/core';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { resourceFromAttributes } from '@opentelemetry/resources';
@@ -17,9 +17,12 @@ const GATHER_MS = 500;
 /** For one export with its retries. The daemon waits as long at its end. */
 const PATIENCE_MS = 3_000;
 const GOOD_OUTCOMES = ['admitted', 'restored', 'unchanged', 'done', 'cancelled'];
+/** They begin with the outcome. */
+const AFTERWARDS = ['draining', 'complete'];
 
 export interface Traces {
-  record(ended: TransactionView): void;
+  /** `at`: the time of its outcome. */
+  record(ended: TransactionView, at: string): void;
   stop(): Promise<void>;
 }
 
@@ -53,20 +56,25 @@ export function otlpExporter(
 export function createTraces(exporter: SpanExporter, resource: Readonly<Record<string, string>>): Traces {
   const random = new RandomIdGenerator();
   let traceId: string | undefined;
+  const rootIds: string[] = [];
   const provider = new TracerProvider({
     resource: resourceFromAttributes(resource),
     idGenerator: {
       generateTraceId: () => traceId ?? random.generateTraceId(),
-      generateSpanId: () => random.generateSpanId(),
+      generateSpanId: () => rootIds.pop() ?? random.generateSpanId(),
     },
     spanProcessors: [new BatchSpanProcessor({ exporter, maxQueueSize: QUEUED_SPANS, scheduledDelayMillis: GATHER_MS })],
   });
   const tracer = provider.getTracer('idunn');
   return {
-    record(ended) {
-      // Whoever has the id of a transaction can find its trace.
-      traceId = /[0-9a-f]{32}$/.exec(ended.id)?.[0];
-      writeSpans(tracer, ended);
+    record(ended, at) {
+      if (ended.result === null) return;
+      // Whoever has the id of a transaction can find its trace. That of a replica is the command's, and -rN.
+      const [, digits = random.generateTraceId(), ofReplica] = /([0-9a-f]{32})(-r\d+)?$/.exec(ended.id) ?? [];
+      const command = { traceId: (traceId = digits), spanId: digits.slice(16), traceFlags: TraceFlags.SAMPLED };
+      if (ofReplica === undefined) rootIds.push(command.spanId);
+      const parent = ofReplica === undefined ? ROOT_CONTEXT : trace.setSpanContext(ROOT_CONTEXT, command);
+      writeSpans(tracer, parent, ended, Date.parse(at));
     },
     stop: () => provider.shutdown(),
   };
@@ -75,11 +83,18 @@ export function createTraces(exporter: SpanExporter, resource: Readonly<Record<s
 /** No free text goes out: a reason or a program's output may hold what the receiver should not have. */
 function writeSpans(
   tracer: Tracer,
-  { id, kind, target, replica, actor, phases, since, result }: TransactionView,
+  parent: Context,
+  { id, kind, target, replica, actor, phases, result }: TransactionView,
+  outcomeMs: number,
 ): void {
   if (result === null) return;
-  const endMs = Date.parse(phases.at(-1)?.at ?? since) + (phases.at(-1)?.tookMs ?? 0);
-  const startMs = Math.min(endMs - result.durationMs, Date.parse(phases[0]?.at ?? since));
+  const steps = phases
+    .filter(({ phase, tookMs }) => tookMs !== null || !AFTERWARDS.includes(phase))
+    .map(({ phase, at, tookMs }) => {
+      const fromMs = Date.parse(at);
+      return { phase, fromMs, toMs: tookMs === null ? outcomeMs : fromMs + tookMs };
+    });
+  const startMs = Math.min(outcomeMs - result.durationMs, steps[0]?.fromMs ?? outcomeMs);
   const { requests } = result;
   const attributes = {
     'idunn.transaction': id,
@@ -96,12 +111,10 @@ function writeSpans(
     'vcs.ref.head.revision': result.revision ?? undefined,
     'error.type': result.refusal?.code,
   };
-  const root = tracer.startSpan(`${kind} ${target}`, { startTime: new Date(startMs), attributes }, ROOT_CONTEXT);
+  const root = tracer.startSpan(`${kind} ${target}`, { startTime: new Date(startMs), attributes }, parent);
   if (!GOOD_OUTCOMES.includes(result.outcome)) root.setStatus({ code: SpanStatusCode.ERROR, message: result.outcome });
-  for (const { phase, at, tookMs } of phases) {
-    if (tookMs === null) continue;
-    const span = tracer.startSpan(phase, { startTime: new Date(at) }, trace.setSpan(ROOT_CONTEXT, root));
-    span.end(new Date(Date.parse(at) + tookMs));
+  for (const { phase, fromMs, toMs } of steps) {
+    tracer.startSpan(phase, { startTime: new Date(fromMs) }, trace.setSpan(ROOT_CONTEXT, root)).end(new Date(toMs));
   }
-  root.end(new Date(endMs));
+  root.end(new Date(Math.max(outcomeMs, steps.at(-1)?.toMs ?? 0)));
 }
