@@ -41,10 +41,10 @@ test('the way in to the page', async (t) => {
     const ended = once(child, 'exit');
     t.after(() => void child.kill());
     const link = JSON.parse(String((await once(child.stdout, 'data'))[0])) as PageLink;
-    return { link, end: () => child.kill() && ended };
+    return { link, end: (signal?: 'SIGKILL') => child.kill(signal) && ended };
   };
 
-  await t.test('a session by the relay outlives the command and the daemon, and ends with its stream', async () => {
+  await t.test('a session by the relay outlives the daemon but not the command, and ends with its stream', async () => {
     const first = await open('--role', 'steward:ghostlight', '--for', 'bo');
     const browser = browserAt(first.link.url);
     assert.equal(await browser.status('GET', '/v1/status'), 401);
@@ -58,17 +58,24 @@ test('the way in to the page', async (t) => {
     assert.match((await fleet.idunn('freeze', 'status', 'ghostlight')).out, /\/page:bo/);
     process.kill(daemon, 'SIGKILL');
     assert.equal(await browser.status('GET', '/v1/status'), 502);
-    assert.deepEqual(await first.end(), [0, null]);
     await fleet.daemon();
-    const second = await open();
-    assert.equal(new URL(second.link.url).origin, browser.origin);
     const live = await browser.ask('GET', '/v1/live');
     assert.match(String((await once(live, 'data'))[0]), /idunn\.live\/v1/);
     const broken = assert.rejects(text(live));
     assert.match((await fleet.idunn('session', 'end', first.link.id)).out, /^ended ses-.*\/page:bo/);
     await broken;
     assert.equal(await browser.status('GET', '/v1/status'), 401);
-    await second.end();
+    assert.deepEqual(await first.end(), [0, null]);
+
+    const killed = await open();
+    const tab = browserAt(killed.link.url);
+    await tab.logIn();
+    await killed.end('SIGKILL');
+    const next = await open();
+    assert.equal(new URL(next.link.url).origin, tab.origin);
+    assert.equal(await tab.status('GET', '/v1/status'), 401);
+    await next.end();
+    assert.ok(!(await fleet.idunn('session', 'list')).out.includes(next.link.id));
   });
 
   await t.test('--host carries the page, and a restricted key gets no link', { skip: NO_SSHD }, async () => {

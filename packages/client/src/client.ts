@@ -69,6 +69,8 @@ export type LogQuery = {
 /** A browser's request to `port` of 127.0.0.1. */
 interface RelayedRequest {
   readonly port: number;
+  /** The id of the only link and session that the relay carries. */
+  readonly session: string;
   readonly method: 'GET' | 'POST';
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -255,12 +257,12 @@ export function createClient(socket: DaemonAddress): Client {
     pageLink: (request) => post('/v1/page/links', request),
     sessions: () => get('/v1/page/sessions'),
     endSessions: (request) => post('/v1/page/sessions/end', request),
-    relayPage: ({ port, method, url, headers, body, signal }) =>
+    relayPage: ({ port, session, method, url, headers, body, signal }) =>
       open({
         socket,
         method,
         path: PAGE_RELAY.path,
-        headers: { ...headers, [PAGE_RELAY.header]: `${port} ${url}` },
+        headers: { ...headers, [PAGE_RELAY.header]: `${port}/${session} ${url}` },
         signal,
         // Node would not frame the body of a GET, and the daemon would read it as a request of the operator's.
         ...(method === 'POST' && { bytes: process.getBuiltinModule('node:stream').Readable.from([body]) }),

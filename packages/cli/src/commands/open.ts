@@ -51,6 +51,7 @@ export async function open(environment: Environment, target: string | undefined,
       ...(options.expires !== undefined && { lifetimeMs: instantMs(options.expires, nowMs) - nowMs }),
     });
     if (!link.ok) return refuse(environment, json, withSuggestion(link.refusal));
+    if (relay !== null) relay.value.session = link.value.id;
     if (json) printJson(environment, link.value);
     else {
       printLines(environment.out, [link.value.url]);
@@ -60,7 +61,11 @@ export async function open(environment: Environment, target: string | undefined,
     const browser = json || options.print || options.for !== undefined ? null : browserOf(environment);
     const came = browser === null || (await sendBrowser(environment, browser, link.value.url, stop.signal));
     if (!came && !stop.signal.aborted) printLines(environment.err, [`${browser} opened no browser: use the link.`]);
-    if (relay !== null && !stop.signal.aborted) await once(stop.signal, 'abort');
+    if (relay === null) return EXIT.done;
+    if (!stop.signal.aborted) await once(stop.signal, 'abort');
+    stopListening();
+    // Only to keep the list true: without its relay the session is of no use.
+    await client.endSessions({ id: link.value.id, reason: 'idunn open has ended' });
     return EXIT.done;
   } finally {
     stopListening();
@@ -93,7 +98,7 @@ export function adviceOn(
       `  idunn --host ssh${caller === undefined ? '' : '+sudo'}://${user}@${name}${suffix} open`,
     );
   }
-  return isRelayed ? [...lines, 'The page is there while this command runs; Ctrl-C ends it.'] : lines;
+  return isRelayed ? [...lines, 'The page and its session last while this command runs; Ctrl-C ends them.'] : lines;
 }
 
 function renderSessions({ sessions }: Sessions, none: string): string[] {

@@ -15,10 +15,12 @@ const PASSED = /^(?:host|origin|cookie|accept-encoding|content-type|last-event-i
 
 export interface Relay {
   readonly port: number;
+  /** The id of its link. No other session passes: whoever held the port before may have been sent an earlier one. */
+  session: string;
   close(): void;
 }
 
-/** The ports that a relay tries. They follow from the fleet, so an open tab finds the next relay where this one was. */
+/** The ports that a relay tries. They follow from the fleet, so the next link also logs in the tabs that are open. */
 export function portsFor(fleet: string): readonly number[] {
   const first = PORTS.from + (Number.parseInt(digestBytes(Buffer.from(fleet)).slice(-8), 16) % PORTS.count);
   return Array.from({ length: PORTS.tries }, (_, more) => first + more);
@@ -28,13 +30,14 @@ export function portsFor(fleet: string): readonly number[] {
 export async function startRelay(client: Pick<Client, 'relayPage'>, ports: readonly number[]): Promise<Answer<Relay>> {
   let why = '';
   for (const port of ports) {
+    const relay: Relay = { port, session: 'none', close: () => server.close().closeAllConnections() };
     const server = createServer(
-      (asked, answer) => void carry(client, port, asked, answer).catch(() => answer.destroy()),
+      (asked, answer) => void carry(client, relay, asked, answer).catch(() => answer.destroy()),
     );
     server.maxConnections = CONNECTIONS_LIMIT;
     try {
       await once(server.listen({ host: '127.0.0.1', port }), 'listening');
-      return answered({ port, close: () => server.close().closeAllConnections() });
+      return answered(relay);
     } catch (error) {
       why = (error as Error).message;
     }
@@ -42,7 +45,7 @@ export async function startRelay(client: Pick<Client, 'relayPage'>, ports: reado
   return declined('page-listen-failed', `The relay cannot listen: ${why}.`, 'Name a free port with --port.');
 }
 
-async function carry(client: Pick<Client, 'relayPage'>, port: number, asked: IncomingMessage, answer: ServerResponse) {
+async function carry(client: Pick<Client, 'relayPage'>, relay: Relay, asked: IncomingMessage, answer: ServerResponse) {
   const { method, url = '' } = asked;
   if (method !== 'GET' && method !== 'POST') return void answer.writeHead(405, { allow: 'GET, POST' }).end();
   const gone = new AbortController();
@@ -51,7 +54,8 @@ async function carry(client: Pick<Client, 'relayPage'>, port: number, asked: Inc
   if (body.length > BODY_LIMIT_BYTES) return void answer.writeHead(413, { connection: 'close' }).end();
   const passed = Object.entries(asked.headers).filter(([name]) => PASSED.test(name));
   const headers = Object.fromEntries(passed.map(([name, value]) => [name, String(value)]));
-  const opened = await client.relayPage({ port, method, url, headers, body, signal: gone.signal });
+  const { port, session } = relay;
+  const opened = await client.relayPage({ port, session, method, url, headers, body, signal: gone.signal });
   if (!opened.ok) return unreachable(answer, opened.refusal);
   const { connection: _, 'keep-alive': __, ...others } = opened.value.headers;
   answer.writeHead(opened.value.statusCode ?? 500, others).flushHeaders();

@@ -9,7 +9,7 @@ import { bareServer } from '../api/server.ts';
 import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
 import { type Routed, whyNotListed, whyNotPermitted } from './permit.ts';
 import type { SessionRecord } from './record.ts';
-import type { SessionBook } from './sessions.ts';
+import { type Entrance, letsIn, type SessionBook } from './sessions.ts';
 import { siteOf } from './site.ts';
 
 export const FAILURES_LIMIT = 20;
@@ -26,8 +26,7 @@ export interface GateOptions extends Pick<Routed, 'targetOf'> {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: FastifyBaseLogger;
-  /** The page's address at the listener or relay by which a request came. */
-  originOf(request: IncomingMessage): string;
+  entranceOf(request: IncomingMessage): Entrance;
 }
 
 export const sessionOf = ({ actor, tenant, roles, expiresAtMs }: SessionRecord): Omit<SessionAnswer, 'schema'> => ({
@@ -101,7 +100,8 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const { method, url, headers } = request;
     // On the raw answer, since the API writes its own.
     for (const [name, value] of Object.entries(PAGE_HEADERS)) reply.raw.setHeader(name, value);
-    const origin = options.originOf(request.raw);
+    const entrance = options.entranceOf(request.raw);
+    const { origin } = entrance;
     const isFile = (method === 'GET' || method === 'HEAD') && !/^\/(?:v1\/|metrics\b)/.test(url);
     const foreign = whyNotOurHost(origin, headers) ?? (isFile ? null : whyNotOurOrigin(origin, method, headers));
     if (foreign !== null) return send(reply, refused(foreign));
@@ -110,7 +110,9 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const credential = credentialOf(origin, headers);
     if (credential === null) return send(reply, refused(refusal('login-needed', 'This browser is not logged in.')));
     const record = await book.find(credential);
-    if (record === null) return fail(reply, 'login-needed', 'The session has expired, or was ended.');
+    if (record === null || !letsIn(entrance, record)) {
+      return fail(reply, 'login-needed', 'The session has expired, or was ended.');
+    }
     if (`${method} ${url}` === 'GET /v1/session') return send(reply, ok(answerOf(record)));
     if (`${method} ${url}` !== 'POST /v1/session/end') return passOn(record, request, reply);
     await book.end(record.id, record);
@@ -120,8 +122,9 @@ export function pageGate(options: GateOptions): FastifyInstance {
   gate.post('/v1/session', { bodyLimit: 1_024 }, async (request, reply) => {
     const body = readBody(loginRequest, request.body);
     if (!body.ok) return send(reply, body);
-    const origin = options.originOf(request.raw);
-    const opened = await book.logIn(origin, body.value.secret);
+    const entrance = options.entranceOf(request.raw);
+    const { origin } = entrance;
+    const opened = await book.logIn(entrance, body.value.secret);
     if (opened === null) return fail(reply, 'login-link-invalid', 'This link was used already, or has expired.');
     const { record, cookie, key } = opened;
     // The browser is about to forget the session that it had.

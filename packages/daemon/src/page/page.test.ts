@@ -12,7 +12,7 @@ import { FakeTime } from '@idunn/kernel/testing';
 import type { LightMyRequestResponse as Response } from 'fastify';
 import { pino } from 'pino';
 import { EventLog } from '../api/event-log.ts';
-import { OPERATIONS } from '../api/openapi/operations.ts';
+import { LOGIN, OPERATIONS } from '../api/openapi/operations.ts';
 import { apiServer } from '../api/server.ts';
 import { FakeEngine, fakeParts } from '../testing/fake-parts.ts';
 import { cookieLine } from './browser.ts';
@@ -125,6 +125,25 @@ test('a request needs the cookie and the key of one session, at its origin', asy
   }
   const moved = { ...ada, cookie: ada.cookie.replace('17000=', '17001=') };
   assert.equal(await code('GET /v1/status', moved, undefined, { port: PORT + 1 }), 'login-needed');
+});
+
+test('the gate answers its own routes as OpenAPI describes them', async (t) => {
+  const { logIn, link, browser } = daemon(t);
+  for (const { route, body, answer } of Object.values(LOGIN)) {
+    const answered = await browser(route, await logIn('view'), body && { secret: await link() });
+    answer.parse(answered.json());
+    assert.equal(answered.statusCode, 200, route);
+  }
+});
+
+test('a relay carries only the link and session that it names', async (t) => {
+  const { logIn, link, spend, code, sessions } = daemon(t);
+  const earlier = await logIn('operate');
+  const [{ id } = assert.fail()] = await sessions();
+  const by = (only: string, url: string) => ({ [PAGE_RELAY.header]: `${PORT}/${only} ${url}` });
+  assert.equal(await code('GET /v1/status', { ...earlier, ...by('ses-next', '/v1/status') }), 'login-needed');
+  assert.equal(codeOf(await spend(await link(), by(id, '/v1/session'))), 'login-link-invalid');
+  assert.equal(await code('GET /v1/status', { ...earlier, ...by(id, '/v1/status') }), 'answered');
 });
 
 test('Host, Origin and Sec-Fetch-Site must be the page’s', async (t) => {

@@ -7,7 +7,7 @@ import type { PageSettings } from '@idunn/release';
 import { type GateOptions, pageGate, sessionOf } from './gate.ts';
 import { listenForPage, originOfSettings, type PageListener } from './listener.ts';
 import type { SessionRecord } from './record.ts';
-import { SessionBook, type SessionMeans } from './sessions.ts';
+import { type Entrance, SessionBook, type SessionMeans } from './sessions.ts';
 
 const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
 
@@ -32,11 +32,11 @@ const listOf = (records: readonly SessionRecord[]): Sessions => ({
 export async function openPage(options: PageOptions) {
   const { site = fileURLToPath(new URL('../../../web/site', import.meta.url)), timers, log } = options;
   const book = new SessionBook(options);
-  const origins = new WeakMap<IncomingMessage, string>();
-  const gate = pageGate({ ...options, book, site, originOf: (request) => origins.get(request) ?? '' });
+  const entrances = new WeakMap<IncomingMessage, Entrance>();
+  const gate = pageGate({ ...options, book, site, entranceOf: (request) => entrances.get(request) ?? { origin: '' } });
   await gate.ready();
-  const enter = (origin: string, request: IncomingMessage, response: ServerResponse): void => {
-    origins.set(request, origin);
+  const enter = (entrance: Entrance, request: IncomingMessage, response: ServerResponse): void => {
+    entrances.set(request, entrance);
     gate.routing(request, response);
   };
   const onFault = (err: unknown): void => log.error({ part: 'page', err }, 'the listener of the page has a fault');
@@ -51,13 +51,13 @@ export async function openPage(options: PageOptions) {
       listeningAs = JSON.stringify(settings);
       if (settings === null) return ok(null);
       const origin = originOfSettings(settings);
-      return listenForPage(settings, (request, response) => enter(origin, request, response), { timers, onFault });
+      return listenForPage(settings, (request, response) => enter({ origin }, request, response), { timers, onFault });
     }));
 
   return {
     /** A request that the relay of `idunn open` took on this port. */
-    relayed: (port: number, request: IncomingMessage, response: ServerResponse): void =>
-      enter(relayOrigin(port), request, response),
+    relayed: (port: number, only: string | undefined, request: IncomingMessage, response: ServerResponse): void =>
+      enter({ origin: relayOrigin(port), only }, request, response),
     async address(fleet: string, settings: PageSettings | null): Promise<PageAddress> {
       const now = await listen(settings);
       const [origin, problem] = now.ok ? [now.value?.origin ?? null, null] : [null, now.refusal];

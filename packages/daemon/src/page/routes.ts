@@ -73,11 +73,11 @@ export function pageRoutes(
     method: ['GET', 'POST'],
     url: PAGE_RELAY.path,
     async onRequest({ raw, headers }, reply) {
-      const [, port, url] = /^([1-9]\d{0,4}) (\/.*)$/.exec(String(headers[PAGE_RELAY.header])) ?? [];
-      if (url === undefined || Number(port) > 65_535) return invalid(reply, `${PAGE_RELAY.header} is PORT PATH`);
+      const [, port, only, url] = /^([1-9]\d{0,4})(?:\/(\S+))? (\/.*)$/.exec(String(headers[PAGE_RELAY.header])) ?? [];
+      if (url === undefined || Number(port) > 65_535) return invalid(reply, `${PAGE_RELAY.header} is PORT/ID PATH`);
       const opened = await page();
       void reply.hijack();
-      opened.relayed(Number(port), Object.assign(raw, { url }), reply.raw);
+      opened.relayed(Number(port), only, Object.assign(raw, { url }), reply.raw);
       return reply;
     },
     handler: () => undefined,

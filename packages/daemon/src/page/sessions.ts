@@ -28,6 +28,16 @@ export interface Credential {
   readonly cookies: readonly string[];
 }
 
+/** The listener or relay by which a request came. */
+export interface Entrance {
+  readonly origin: string;
+  /** Of a relay: the id of the one link and session that it carries. */
+  readonly only?: string | undefined;
+}
+
+export const letsIn = ({ origin, only }: Entrance, record: SessionRecord): boolean =>
+  record.origin === origin && (only === undefined || only === record.id);
+
 export interface SessionMeans {
   readonly store: Pick<RecordStore, 'list' | 'commit'>;
   readonly clock: Clock;
@@ -88,12 +98,12 @@ export class SessionBook {
     });
   }
 
-  /** Spends a link. `null`: there is no such link for this origin. */
-  logIn(origin: string, secret: string): Promise<{ record: SessionRecord; cookie: string; key: string } | null> {
+  /** Spends a link. `null`: there is no such link for this entrance. */
+  logIn(entrance: Entrance, secret: string): Promise<{ record: SessionRecord; cookie: string; key: string } | null> {
     return this.#inTurn(async () => {
       const digest = digestOf(secret);
       const link = (await this.list()).find(({ proof }) => proof.state === 'link' && proof.secret === digest);
-      if (link?.proof.state !== 'link' || link.origin !== origin) return null;
+      if (link?.proof.state !== 'link' || !letsIn(entrance, link)) return null;
       const { clock, ids } = this.#means;
       const [cookie, key] = [ids.fresh('cookie'), ids.fresh('key')];
       const record: SessionRecord = {

@@ -1,7 +1,7 @@
 import { API_VERSION } from '@idunn/client';
 import * as shapes from '@idunn/client/schemas';
 import { z } from 'zod';
-import { type ApiOperation, OPERATIONS } from './operations.ts';
+import { type ApiOperation, LOGIN, OPERATIONS } from './operations.ts';
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 
@@ -28,7 +28,8 @@ export function openApiDocument(): Record<string, unknown> {
     return { $ref: `${COMPONENTS}${registry.get(shape)?.id}` };
   };
   const paths: Record<string, Record<string, unknown>> = {};
-  for (const [tag, operations] of Object.entries(OPERATIONS)) {
+  const groups = { ...OPERATIONS, 'Login, at the page’s address': LOGIN };
+  for (const [tag, operations] of Object.entries(groups)) {
     for (const [operationId, operation] of Object.entries(operations)) {
       const [method = '', path = ''] = operation.route.split(' ');
       const described = describe(operation, (shape, part) => refTo(shape, capital(operationId) + part));
@@ -46,10 +47,11 @@ export function openApiDocument(): Record<string, unknown> {
       title: 'Idunn',
       version: String(API_VERSION),
       description:
-        'HTTP/1.1 on operator.sock in the runtime directory of a fleet. Whoever can open it is the operator.',
+        'HTTP/1.1 on operator.sock in the runtime directory of a fleet. Whoever can open it is the operator. ' +
+        'At the page’s address a request needs the cookie of a login, and its key as the header idunn-session-key.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
-    tags: Object.keys(OPERATIONS).map((name) => ({ name })),
+    tags: Object.keys(groups).map((name) => ({ name })),
     paths,
     components: {
       responses: { Refusal: { description: 'A refusal, with its code, reason and remedy.', content: refusal } },

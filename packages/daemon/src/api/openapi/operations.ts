@@ -191,3 +191,10 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
     askRegion: post('/v1/region', 'One action on the region', s.regionRequest, regionResult),
   },
 };
+
+/** What the page's gate answers itself. The operator's socket has none of these. */
+export const LOGIN: Readonly<Record<string, ApiOperation>> = {
+  logIn: post('/v1/session', 'Spend a link, for a cookie and a key', s.loginRequest, s.login),
+  getSession: get('/v1/session', 'Who is logged in', s.session),
+  logOut: post('/v1/session/end', 'End this session', null, z.object({ ended: z.literal(true) })),
+};
