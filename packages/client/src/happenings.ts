@@ -49,7 +49,7 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly H
   return folded(all);
 }
 
-/** The daemon writes the fleet's own file for a session, and names the session in it. A steward's file proves no more. */
+/** The daemon writes the fleet's own file for a session, and names it there. A steward could write any name. */
 function whoStopped(entry: HistoryEntryAnswer): string {
   const { by, steward } = bodyOf(entry);
   return steward === null && /\/page(?::|$)/.test(text(by)) ? text(by) : `user:${entry.actor}`;

@@ -16,7 +16,7 @@ import { restoreFleet } from './restore.ts';
 const golden = (kind: string) =>
   JSON.parse(readFileSync(new URL(`../../../authority/golden/${kind}-v1.json`, import.meta.url), 'utf8')).value;
 
-test('a backup from before a service joined the region does not bring it back unclaimed, nor a batch or a session', async () => {
+test('a backup from before the region brings back no unclaimed service, batch or session', async () => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'idunn-restore-'));
   const directory = join(home.path, 'fleet');
   const account = { root: false, home: home.path, environment: { XDG_RUNTIME_DIR: join(home.path, 'run') } };
