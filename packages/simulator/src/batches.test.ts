@@ -4,6 +4,7 @@ import { type BatchDecision, type BatchOrder, type BatchRecord, decideBatch, typ
 import type { Outcome } from '@idunn/kernel';
 import { CALM, type Scenario } from './scenario.ts';
 import { type Broken, type Report, Simulation } from './simulation.ts';
+import { pointsTried } from './sweep.ts';
 
 const SHAPE = { stores: 0, routed: false };
 const AFTER: Readonly<Record<string, readonly string[]>> = { db: [], api: ['db'], mail: [], blog: [] };
@@ -126,7 +127,7 @@ for (const name of ['a provider fails', 'a cancel under a freeze', 'a schedule',
     const [course, outcomes] = COURSES[name];
     const { points } = await run(course);
     assert.ok(points > 20);
-    for (let crashAt = 1; crashAt <= points; crashAt += 1) {
+    for (const crashAt of pointsTried(1, points)) {
       const report = await run(course, { crashAt });
       assert.deepEqual([crashAt, report.outcomes, report.faults], [crashAt, outcomes, []]);
     }

@@ -325,9 +325,9 @@ const told = ({ failing }: Awaited<ReturnType<typeof sweep>>) =>
   failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations, crashes: report.crashes }));
 
 test('I6, I9: a restart goes on from a death of the engine at every write and around every effect', async () => {
-  const swept = await sweep(killed);
+  const swept = await sweep(killed, {}, 1);
   assert.deepEqual(told(swept), []);
-  assert.ok(swept.runs > 90, `${swept.runs} crash points`);
+  assert.ok(swept.points > 90, `${swept.points} crash points`);
 });
 
 test('I6, I9: so does a restart without state or route, and one of three stores', async () => {
@@ -387,8 +387,9 @@ test('an incident opens once it has lasted, survives the engine, closes by itsel
 
 test('I9: what a daemon had opened and not told when it died, the next one tells', async () => {
   const once = diesOnce('lies-when-relaunched', ROUTED);
-  const { failing, runs } = await sweep({ ...once, kills: [...once.kills, { target: 'app', atMs: 40_000 }] });
+  const kills = [...once.kills, { target: 'app', atMs: 40_000 }];
+  const { failing, points } = await sweep({ ...once, kills }, {}, 1);
   const told = failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations }));
   assert.deepEqual(told, []);
-  assert.ok(runs > 200, `${runs} crash points`);
+  assert.ok(points > 200, `${points} crash points`);
 });

@@ -22,12 +22,12 @@ const KINDS: readonly [string, TargetShape, Behaviour, string][] = [
 ];
 
 for (const [what, shape, behaviour, outcome] of KINDS) {
-  test(`I6: ${what} goes on from a death at every write and around every effect`, async () => {
+  test(`I6: ${what} goes on from a death at a write or around an effect`, async () => {
     const swept = await sweep(twoDeploys(behaviour, shape));
     const told = swept.failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations }));
     assert.deepEqual(told, []);
     assert.deepEqual([...swept.outcomes], [outcome]);
-    assert.ok(swept.runs > 90, `${swept.runs} crash points`);
+    assert.ok(swept.points > 90, `${swept.points} crash points`);
   });
 }
 

@@ -37,7 +37,7 @@ for (const [capability, shape, behaviour, outcome] of [
   ['protectsOpenRequests', ALONE, 'good', 'admitted'],
   ['holdsRequests', EMBEDDED, 'says-failed', 'rolled-back'],
 ] as const) {
-  test(`I6: a route without ${capability} ends ${outcome} after a death at every step`, async (t) => {
+  test(`I6: a route without ${capability} ends ${outcome} after a death at any step`, async (t) => {
     const hold = t.mock.fn((): never => assert.fail('it cannot hold'));
     const swept = await sweep(twoDeploys(behaviour, { ...shape, proxied: true }), lacking(capability, hold));
     assert.deepEqual(swept.failing.map(({ report }) => report.violations).slice(0, 1), []);

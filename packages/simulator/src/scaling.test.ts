@@ -4,6 +4,7 @@ import { decide, type TargetView } from '@idunn/authority';
 import { Scaling } from './scaling.ts';
 import type { Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
+import { EVERY_POINT } from './sweep.ts';
 
 const [ONE, TWO] = ['good/1', 'good/2'];
 const times = (count: number, ref: string): string[] => Array.from({ length: count }, () => ref);
@@ -46,8 +47,6 @@ const pointsEvery = (step: number): number[] =>
     { length: (calm.fleet.simulation.points - calm.points) / step },
     (_, index) => calm.points + 1 + index * step,
   );
-/** `IDUNN_EVERY_POINT=1` lets the engine die at every point, and tries more misfortunes. */
-const EVERY = process.env['IDUNN_EVERY_POINT'] === '1';
 
 test('a target scales out, rolls, scales in and goes down, with one build for each release', () => {
   assert.deepEqual([calm.outcomes, calm.fleet.violations], [WELL, []]);
@@ -57,7 +56,7 @@ test('a target scales out, rolls, scales in and goes down, with one build for ea
 });
 
 test('I6: wherever the engine dies, each command ends as it would have', async (t) => {
-  const points = pointsEvery(EVERY ? 1 : 13);
+  const points = pointsEvery(EVERY_POINT ? 1 : 13);
   assert.ok(points.length > 20);
   t.diagnostic(`${points.length} points`);
   for (const crashAt of points) {
@@ -68,7 +67,7 @@ test('I6: wherever the engine dies, each command ends as it would have', async (
 });
 
 test('I9: a reboot, a killed replica, or lost and late answers leave nobody out of the route', async () => {
-  for (const at of pointsEvery(EVERY ? 7 : 89)) {
+  for (const at of pointsEvery(EVERY_POINT ? 7 : 89)) {
     const unsure = { seed: at, lostChance: 0.03, lateChance: 0.03, doubledChance: 0.05, uncertainChance: 0.03 };
     const struck = (['reboot', 'incumbent', 'candidate'] as const).map((what) => ({ misfortune: { at, what } }));
     for (const scenario of [...struck, unsure]) {

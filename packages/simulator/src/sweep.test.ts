@@ -9,19 +9,19 @@ const told = ({ failing }: Awaited<ReturnType<typeof sweep>>) =>
   failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations, crashes: report.crashes }));
 
 test('I6: a deployment over an incumbent goes on from a death at every write and around every effect', async () => {
-  const swept = await sweep(twoDeploys('good'));
+  const swept = await sweep(twoDeploys('good'), {}, 1);
   assert.deepEqual(told(swept), []);
   assert.deepEqual([...swept.outcomes], ['admitted']);
-  assert.ok(swept.runs > 140, `${swept.runs} crash points`);
+  assert.ok(swept.points > 140, `${swept.points} crash points`);
 });
 
 test('I6: the same with a state of three stores, torn between any two of them', async () => {
-  const swept = await sweep(twoDeploys('good', { stores: 3, routed: true }));
+  const swept = await sweep(twoDeploys('good', { stores: 3, routed: true }), {}, 1);
   assert.deepEqual(told(swept), []);
 });
 
 test('I6: a return after the fence goes on from a death at every step', async () => {
-  const swept = await sweep(twoDeploys('says-failed'));
+  const swept = await sweep(twoDeploys('says-failed'), {}, 1);
   assert.deepEqual(told(swept), []);
   assert.deepEqual([...swept.outcomes], ['rolled-back']);
 });

@@ -3,24 +3,36 @@ import type { Misfortune, Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import type { FaultName } from './strikes.ts';
 
+/** `IDUNN_EVERY_POINT=1` asks for the wide form of each sweep. */
+export const EVERY_POINT: boolean = process.env['IDUNN_EVERY_POINT'] === '1';
+/** Otherwise one point in so many is tried. Points come in pairs, before and after; an odd stride meets both. */
+const STRIDE = EVERY_POINT ? 1 : 3;
+
+/** The points to try, both ends included. Counted from the last, so that scenarios which begin alike try others. */
+export function pointsTried(first: number, last: number, stride: number = STRIDE): readonly number[] {
+  const count = Math.floor((last - first) / stride) + 1;
+  return Array.from({ length: count }, (_, index) => last - (count - 1 - index) * stride);
+}
+
 export interface Sweep {
-  readonly runs: number;
+  /** The crash points that the scenario has. */
+  readonly points: number;
   /** Outcomes of the last transaction over all runs. */
   readonly outcomes: ReadonlySet<string>;
   readonly failing: readonly { readonly crashAt: number; readonly report: Report }[];
 }
 
-/** Runs a scenario once for each crash point that it has: the engine dies there, and a new one goes on. */
-export async function sweep(scenario: Scenario, broken?: Broken): Promise<Sweep> {
+/** Runs a scenario once for each crash point that is tried: the engine dies there, and a new one goes on. */
+export async function sweep(scenario: Scenario, broken?: Broken, stride: number = STRIDE): Promise<Sweep> {
   const calm = await run({ ...scenario, crashAt: null }, broken);
   const outcomes = new Set<string>();
   const failing: { crashAt: number; report: Report }[] = [];
-  for (let crashAt = 1; crashAt <= calm.points; crashAt += 1) {
+  for (const crashAt of pointsTried(1, calm.points, stride)) {
     const report = await run({ ...scenario, crashAt }, broken);
     outcomes.add(report.results.at(-1)?.outcome ?? 'open');
     if (report.violations.length > 0 || report.crashes !== 1) failing.push({ crashAt, report });
   }
-  return { runs: calm.points, outcomes, failing };
+  return { points: calm.points, outcomes, failing };
 }
 
 /** What came of one misfortune: in which phase it struck, and how the last command ended. */
