@@ -17,6 +17,7 @@ import { SUITES, WHOLE_BUDGET_S } from './lib/suites.mjs';
 
 /** Most jobs wait for processes and disks half of their time. */
 const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
+const SLOWEST_SHOWN = 10;
 
 const begun = performance.now();
 const elapsedS = () => (performance.now() - begun) / 1000;
@@ -28,6 +29,8 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
   });
 }
 
+/** @type {{ name: string, tookS: number }[]} */
+const ended = [];
 const names = process.argv.slice(2);
 const total = { passed: 0, failed: 0, skipped: 0, ran: 0 };
 try {
@@ -61,6 +64,10 @@ async function verify(suites) {
   installNomad();
   process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
   await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
+  console.log('the slowest jobs:');
+  for (const { name, tookS } of ended.toSorted((one, other) => other.tookS - one.tookS).slice(0, SLOWEST_SHOWN)) {
+    console.log(`${tookS.toFixed(1).padStart(9)} s  ${name}`);
+  }
   console.log(tookOf('all', elapsedS(), WHOLE_BUDGET_S));
 }
 
@@ -75,7 +82,9 @@ function reportingJobs(suite) {
     async run() {
       const startedS = elapsedS();
       await job.run();
-      tookS += elapsedS() - startedS;
+      const jobS = elapsedS() - startedS;
+      ended.push({ name: job.name, tookS: jobS });
+      tookS += jobS;
       if (--left > 0) return;
       console.log(`${tookOf(suite.name, tookS, suite.budgetS)}   ${countsOf(tally)}`);
       for (const name of Object.keys(total)) total[name] += tally[name];

@@ -17,7 +17,7 @@ export default async function* counting(source) {
     if (type === 'test:interrupted') {
       for (const each of begun.values()) yield `✖ ${each.name} (${whereOf(each)}) had not ended\n`;
     }
-    if (type === 'test:fail' && data.details.error?.code === 'ERR_TEST_FAILURE' && isOwnFailure(data)) {
+    if (type === 'test:fail' && isOwnFailure(data)) {
       yield `✖ ${data.name} (${whereOf(data)})\n${indented(textOf(data.details.error.cause ?? data.details.error))}\n`;
     }
     if (type === 'test:pass' && typeof data.skip === 'string') yield `#skipped ${data.name}: ${data.skip}\n`;

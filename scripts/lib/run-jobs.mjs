@@ -1,5 +1,6 @@
 /**
  * @typedef {object} Job
+ * @property {string} name
  * @property {() => Promise<void>} run
  * @property {boolean} alone Begins when all before it have ended, and ends before any other begins.
  * @property {readonly string[]} uses What no other job may use meanwhile.

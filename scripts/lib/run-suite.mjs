@@ -15,6 +15,13 @@ import { EXCLUSIVE } from './suites.mjs';
 const REPORTER = join(ROOT, 'scripts/lib/counting-reporter.mjs');
 /** A test that waits for what never comes fails with its name, before its job is taken for stuck. */
 const TEST_TIMEOUT_MS = 540_000;
+const PROCESS_FOR_EACH = [
+  '--test',
+  '--test-concurrency=1',
+  `--test-timeout=${TEST_TIMEOUT_MS}`,
+  `--test-reporter=${REPORTER}`,
+];
+const IN_ONE_PROCESS = ['scripts/lib/run-in-one-process.mjs', String(TEST_TIMEOUT_MS)];
 /** The compiled source, kept from one test process to the next; the sticky bit lets every user keep theirs. */
 const COMPILED = join(ROOT, 'node_modules/.cache/compiled');
 
@@ -28,19 +35,23 @@ const COMPILED = join(ROOT, 'node_modules/.cache/compiled');
 export function jobsOf(suite, tally) {
   const { name, programs = [], tests = [], proofs, alone = false } = suite;
   const manner = mannerOf(suite);
-  const job = (run, files = []) => ({
+  const job = (what, run, files = []) => ({
+    name: `${name}: ${what}`,
     run,
     alone,
     uses: Object.keys(EXCLUSIVE).filter((what) => files.some((file) => EXCLUSIVE[what].test(file))),
   });
   if (manner === null) {
     tally.skipped = tests.flatMap(filesOf).length;
-    return [job(async () => console.log(`${name}: ${tally.skipped} files skipped, since only root can run them so`))];
+    const told = `${name}: ${tally.skipped} files skipped, since only root can run them so`;
+    return [job('skipped', async () => console.log(told))];
   }
   return [
-    ...programs.map((argv) => job(() => runCheck(tally, argv.join(' '), argv))),
-    ...tests.flatMap((some) => groupsOf(some).map((files) => job(() => runTests(tally, some, files, manner), files))),
-    ...(proofs === undefined ? [] : [job(() => runProofs(tally, proofs.startWithinS * 1000))]),
+    ...programs.map((argv) => job(argv.join(' '), () => runCheck(tally, argv.join(' '), argv))),
+    ...tests.flatMap((some) =>
+      groupsOf(some).map((files) => job(nameOf(files), () => runTests(tally, some, files, manner), files)),
+    ),
+    ...(proofs === undefined ? [] : [job('quick forms', () => runProofs(tally, proofs.startWithinS * 1000))]),
   ];
 }
 
@@ -62,6 +73,8 @@ function groupsOf(tests) {
   const keyOf = { file: (file) => file, directory: dirname, 'one-process': partOf }[tests.job];
   return [...new Set(files.map(keyOf))].map((key) => files.filter((file) => keyOf(file) === key));
 }
+
+const nameOf = ([first, ...others]) => (others.length === 0 ? first : `${first} and ${others.length} more`);
 
 /** One program that passes or fails as a whole. */
 async function runCheck(tally, name, argv) {
@@ -102,16 +115,9 @@ const filesOf = ({ folder, only, except = [] }) =>
     .filter((file) => !except.some((path) => file === path || file.startsWith(`${path}/`)));
 
 async function runTests(tally, { job, built }, files, manner) {
-  const options = [
-    '--test',
-    '--test-concurrency=1',
-    `--test-timeout=${TEST_TIMEOUT_MS}`,
-    `--test-reporter=${REPORTER}`,
-  ];
-  // In one process `--import` would come too late: the runner has enabled its hook by then.
-  options.push('--conditions=source', '--require=./scripts/lib/untracked-promises.mjs');
+  const options = ['--conditions=source', '--require=./scripts/lib/untracked-promises.mjs'];
   if (built === true) options.push('--import=./scripts/lib/built-modules.mjs');
-  if (job === 'one-process') options.push('--test-isolation=none');
+  options.push(...(job === 'one-process' ? IN_ONE_PROCESS : PROCESS_FOR_EACH));
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
   const result = await runProgram([...manner, 'env', `NODE_COMPILE_CACHE=${COMPILED}`, 'node', ...options, ...files]);

@@ -26,19 +26,15 @@
  */
 
 /** Packages whose tests run in one process. */
-const ONE_PROCESS = [
-  'authority',
-  'client',
-  'daemon',
-  'kernel',
-  'readiness',
-  'region',
-  'release',
-  'router',
-  'workload',
-].map((name) => `packages/${name}`);
+const ONE_PROCESS = ['authority', 'client', 'kernel', 'readiness', 'region', 'release', 'router', 'workload'].map(
+  (name) => `packages/${name}`,
+);
 /** Packages whose tests start many of their programs. */
-const BUILT = ['drivers', 'cli', 'attendant', 'observer'].map((name) => `packages/${name}`);
+const BUILT = ['drivers', 'attendant', 'observer'].map((name) => `packages/${name}`);
+/** Both at once. */
+const BUILT_IN_ONE = ['packages/cli', 'packages/daemon'];
+/** A job of its own, since it is among `EXCLUSIVE`. */
+const INIT = 'packages/cli/src/init';
 const SIMULATOR = 'packages/simulator';
 const END_TO_END = { folder: 'tests/e2e', job: 'file' };
 /** These start and stop most. Root runs them with separate users and as an ordinary user, not a third time. */
@@ -110,7 +106,9 @@ export const SUITES = [
     budgetS: 1_200,
     tests: [
       ...BUILT.map((folder) => ({ folder, job: 'directory', built: true })),
-      { folder: 'packages', job: 'directory', except: [...BUILT, ...ONE_PROCESS, SIMULATOR] },
+      { folder: INIT, job: 'one-process', built: true },
+      ...BUILT_IN_ONE.map((folder) => ({ folder, job: 'one-process', built: true, except: [INIT] })),
+      { folder: 'packages', job: 'directory', except: [...BUILT, ...BUILT_IN_ONE, ...ONE_PROCESS, SIMULATOR] },
       ...ONE_PROCESS.map((folder) => ({ folder, job: 'one-process' })),
       { folder: 'examples', job: 'directory' },
       { folder: 'proofs', job: 'directory' },

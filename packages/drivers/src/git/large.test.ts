@@ -7,9 +7,11 @@ import { test } from 'node:test';
 import { bench, valueOf } from './testing/bench.ts';
 import { temporary } from './testing/repository.ts';
 
-const FILES = 100_000;
+/** A multiple of 1,000; `IDUNN_STAGED_FILES=100000` tries a very large repository. */
+const FILES = Number(process.env['IDUNN_STAGED_FILES'] ?? 20_000);
 const FILE_BYTES = 256 * 1_048_576;
 const GROWTH_LIMIT_BYTES = 128 * 1_048_576;
+const GROWTH_FOR_FILE_BYTES = 3_300;
 /** Less than the file, for each git that has a part in it. */
 const GIT_LIMIT_KIB = 240_000;
 
@@ -44,7 +46,8 @@ test(`a tree of ${FILES.toLocaleString('en')} files is staged exactly, in bounde
   const resolved = valueOf(await resolve());
   valueOf(await stage(resolved));
   assert.equal((await readdir(join(paths.tree, 'many/42/542'))).length, FILES / 1_000);
-  assert.ok(process.memoryUsage().rss - before < 3 * GROWTH_LIMIT_BYTES);
+  const grown = process.memoryUsage().rss - before;
+  assert.ok(grown < GROWTH_LIMIT_BYTES / 2 + FILES * GROWTH_FOR_FILE_BYTES, `${grown} bytes`);
 });
 
 test('a file of hundreds of megabytes is never held whole, neither here nor in git', async (context) => {

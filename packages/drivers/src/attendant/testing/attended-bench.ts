@@ -7,12 +7,13 @@ import type { ChannelEvent, WorkloadHandle } from '@idunn/authority';
 import { ok, publicKeyOf, systemClock, systemTimers } from '@idunn/kernel';
 import { lineReader, type Presence } from '@idunn/readiness';
 import type { HealthContract, StateContract } from '@idunn/release';
+import { testedMain } from '../../helper/testing/tested-main.ts';
 import { identify, ownStandpoint, signal, vital } from '../../process/identity.ts';
 import { Bench, must } from '../../process/testing/bench.ts';
 import { type AttendantDriver, createAttendantDriver } from '../driver.ts';
 
 /** The attendant is another program: it is started from the repository as the daemon would start it, never imported. */
-const MAIN = join(import.meta.dirname, '../../../../attendant/src/main.ts');
+const MAIN = testedMain('attendant');
 
 const HEALTH: HealthContract = {
   kind: 'attended',

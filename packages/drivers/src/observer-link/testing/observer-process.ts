@@ -8,10 +8,11 @@ import type { ObserverEvent } from '@idunn/authority';
 import { type Evidence, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import { audience, authorityKey, type SampleWorkload, sampleLaunch, sampleWorkload } from '@idunn/readiness/testing';
+import { testedMain } from '../../helper/testing/tested-main.ts';
 import { createObserverLink, type ObserverDriver, type ObserverLinkOptions } from '../observer-link.ts';
 
 /** The observer is another program: it is started from the repository as the daemon would start it, never imported. */
-const MAIN = join(import.meta.dirname, '../../../../observer/src/main.ts');
+const MAIN = testedMain('observer');
 
 export const { bootId } = systemClock();
 export const odin = sampleWorkload({ target: 'observer', stateful: false, bootId });
