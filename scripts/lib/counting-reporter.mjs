@@ -21,6 +21,8 @@ export default async function* counting(source) {
       yield `✖ ${data.name} (${whereOf(data)})\n${indented(textOf(data.details.error.cause ?? data.details.error))}\n`;
     }
     if (type === 'test:pass' && typeof data.skip === 'string') yield `#skipped ${data.name}: ${data.skip}\n`;
+    // An error that belongs to no test fails the run, and is told only so.
+    if (type === 'test:diagnostic' && data.message.startsWith('Error: ')) yield `✖ ${data.message}\n`;
     if (type === 'test:stderr' && !data.message.includes('ExperimentalWarning')) yield data.message;
     // The summary without a file is that of the whole run.
     if (type === 'test:summary' && data.file === undefined) {

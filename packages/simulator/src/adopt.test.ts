@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { CALM, diesOnce, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
+import { STRIDE } from './testing/stride.ts';
 import { refOf } from './world/sources.ts';
 
 const TARGETS = 100;
@@ -79,7 +80,7 @@ test('I6, I9: a restart without the observer goes on wherever an engine dies ove
     ...diesOnce('good', { stores: 2, routed: true }),
     observerDown: [{ fromMs: atMs - 100, untilMs: atMs + 400 }],
   };
-  const { failing, outcomes } = await sweep(scenario);
+  const { failing, outcomes } = await sweep(scenario, {}, STRIDE);
   assert.deepEqual([...outcomes], ['admitted']);
   assert.deepEqual(
     failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations })),

@@ -5,6 +5,7 @@ import type { Outcome } from '@idunn/kernel';
 import { CALM, type Scenario } from './scenario.ts';
 import { type Broken, type Report, Simulation } from './simulation.ts';
 import { pointsTried } from './sweep.ts';
+import { STRIDE } from './testing/stride.ts';
 
 const SHAPE = { stores: 0, routed: false };
 const AFTER: Readonly<Record<string, readonly string[]>> = { db: [], api: ['db'], mail: [], blog: [] };
@@ -127,7 +128,7 @@ for (const name of ['a provider fails', 'a cancel under a freeze', 'a schedule',
     const [course, outcomes] = COURSES[name];
     const { points } = await run(course);
     assert.ok(points > 20);
-    for (const crashAt of pointsTried(1, points)) {
+    for (const crashAt of pointsTried(1, points, STRIDE)) {
       const report = await run(course, { crashAt });
       assert.deepEqual([crashAt, report.outcomes, report.faults], [crashAt, outcomes, []]);
     }

@@ -4,6 +4,7 @@ import { run } from './run.ts';
 import { CALM, diesOnce, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
+import { STRIDE } from './testing/stride.ts';
 import { say } from './world/say.ts';
 import { refOf, type TargetShape } from './world/sources.ts';
 
@@ -325,14 +326,14 @@ const told = ({ failing }: Awaited<ReturnType<typeof sweep>>) =>
   failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations, crashes: report.crashes }));
 
 test('I6, I9: a restart goes on from a death of the engine at every write and around every effect', async () => {
-  const swept = await sweep(killed, {}, 1);
+  const swept = await sweep(killed);
   assert.deepEqual(told(swept), []);
   assert.ok(swept.points > 90, `${swept.points} crash points`);
 });
 
 test('I6, I9: so does a restart without state or route, and one of three stores', async () => {
-  assert.deepEqual(told(await sweep({ ...killed, shapes: { app: { stores: 0, routed: false } } })), []);
-  assert.deepEqual(told(await sweep({ ...killed, shapes: { app: { stores: 3, routed: true } } })), []);
+  assert.deepEqual(told(await sweep({ ...killed, shapes: { app: { stores: 0, routed: false } } }, {}, STRIDE)), []);
+  assert.deepEqual(told(await sweep({ ...killed, shapes: { app: { stores: 3, routed: true } } }, {}, STRIDE)), []);
 });
 
 test('I6: a reboot in the middle of a deployment leaves one process, and the transaction ends', async () => {
@@ -388,7 +389,7 @@ test('an incident opens once it has lasted, survives the engine, closes by itsel
 test('I9: what a daemon had opened and not told when it died, the next one tells', async () => {
   const once = diesOnce('lies-when-relaunched', ROUTED);
   const kills = [...once.kills, { target: 'app', atMs: 40_000 }];
-  const { failing, points } = await sweep({ ...once, kills }, {}, 1);
+  const { failing, points } = await sweep({ ...once, kills });
   const told = failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations }));
   assert.deepEqual(told, []);
   assert.ok(points > 200, `${points} crash points`);

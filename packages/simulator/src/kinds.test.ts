@@ -4,6 +4,7 @@ import { run } from './run.ts';
 import { ALONE, CALM, GATED, type Scenario, twoDeploys } from './scenario.ts';
 import { sweep } from './sweep.ts';
 import { endsSlowly, lyingRestart } from './teeth/kinds.ts';
+import { STRIDE } from './testing/stride.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import type { TargetShape } from './world/sources.ts';
 
@@ -23,7 +24,7 @@ const KINDS: readonly [string, TargetShape, Behaviour, string][] = [
 
 for (const [what, shape, behaviour, outcome] of KINDS) {
   test(`I6: ${what} goes on from a death at a write or around an effect`, async () => {
-    const swept = await sweep(twoDeploys(behaviour, shape));
+    const swept = await sweep(twoDeploys(behaviour, shape), {}, STRIDE);
     const told = swept.failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations }));
     assert.deepEqual(told, []);
     assert.deepEqual([...swept.outcomes], [outcome]);
@@ -99,7 +100,7 @@ for (const [what, shape, behaviour, outcome] of [
   ['that begins to know Idunn gives back to', GATED, 'exits-after-grant', 'rolled-back'],
 ] as const) {
   test(`I1: a build ${what} one of the other kind, whenever Idunn dies`, async () => {
-    const swept = await sweep(changing(shape, behaviour));
+    const swept = await sweep(changing(shape, behaviour), {}, STRIDE);
     const told = swept.failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations }));
     assert.deepEqual(told, []);
     assert.deepEqual([...swept.outcomes], [outcome]);

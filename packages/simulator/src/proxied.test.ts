@@ -6,6 +6,7 @@ import { run } from './run.ts';
 import { ALONE, CALM, GATED, twoDeploys } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
+import { STRIDE } from './testing/stride.ts';
 import { ELSEWHERE, refOf } from './world/sources.ts';
 
 const EMBEDDED = { stores: 1, routed: true };
@@ -39,7 +40,7 @@ for (const [capability, shape, behaviour, outcome] of [
 ] as const) {
   test(`I6: a route without ${capability} ends ${outcome} after a death at any step`, async (t) => {
     const hold = t.mock.fn((): never => assert.fail('it cannot hold'));
-    const swept = await sweep(twoDeploys(behaviour, { ...shape, proxied: true }), lacking(capability, hold));
+    const swept = await sweep(twoDeploys(behaviour, { ...shape, proxied: true }), lacking(capability, hold), STRIDE);
     assert.deepEqual(swept.failing.map(({ report }) => report.violations).slice(0, 1), []);
     assert.deepEqual([[...swept.outcomes], hold.mock.callCount()], [[outcome], 0]);
   });

@@ -5,6 +5,7 @@ import { run } from './run.ts';
 import { ALONE, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { sweep } from './sweep.ts';
+import { STRIDE } from './testing/stride.ts';
 
 /** How each deployment ended, in a run that breaks nothing. */
 async function ends(scenario: Scenario): Promise<string[]> {
@@ -14,7 +15,7 @@ async function ends(scenario: Scenario): Promise<string[]> {
 }
 
 const broken = async (scenario: Scenario) =>
-  (await sweep(scenario)).failing.map(({ crashAt, report }) => [crashAt, report.violations]);
+  (await sweep(scenario, {}, STRIDE)).failing.map(({ crashAt, report }) => [crashAt, report.violations]);
 
 const again = (scenario: Scenario, more: Partial<Scenario['deploys'][number]>): Scenario => ({
   ...scenario,

@@ -4,7 +4,7 @@ import { decide, type TargetView } from '@idunn/authority';
 import { Scaling } from './scaling.ts';
 import type { Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
-import { EVERY_POINT } from './sweep.ts';
+import { EVERY_POINT } from './testing/stride.ts';
 
 const [ONE, TWO] = ['good/1', 'good/2'];
 const times = (count: number, ref: string): string[] => Array.from({ length: count }, () => ref);

@@ -32,7 +32,7 @@ test('I9, F22: what holds the lease is launched for ever though a deployment rep
 });
 
 test('I6, I9: whenever Idunn dies, one that is stuck is told as such, and keeps what it launched', async () => {
-  const stuck: Scenario = {
+  const { failing, outcomes } = await sweep({
     ...CALM,
     seed: 1,
     shapes: { app: { stores: 1, routed: true } },
@@ -40,8 +40,7 @@ test('I6, I9: whenever Idunn dies, one that is stuck is told as such, and keeps 
       { target: 'app', atMs: 10, behaviour: 'good', revision: 1 },
       { target: 'app', atMs: 200, behaviour: 'never-active', revision: 2, newSchema: true },
     ],
-  };
-  const { failing, outcomes } = await sweep(stuck, {}, 1);
+  });
   assert.deepEqual([failing, [...outcomes]], [[], ['operator-required']]);
 });
 

@@ -3,25 +3,26 @@ import { test } from 'node:test';
 import { run } from './run.ts';
 import { scenarioOf, twoDeploys } from './scenario.ts';
 import { sweep } from './sweep.ts';
+import { STRIDE } from './testing/stride.ts';
 import type { Behaviour } from './world/behaviour.ts';
 
 const told = ({ failing }: Awaited<ReturnType<typeof sweep>>) =>
   failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations, crashes: report.crashes }));
 
 test('I6: a deployment over an incumbent goes on from a death at every write and around every effect', async () => {
-  const swept = await sweep(twoDeploys('good'), {}, 1);
+  const swept = await sweep(twoDeploys('good'));
   assert.deepEqual(told(swept), []);
   assert.deepEqual([...swept.outcomes], ['admitted']);
   assert.ok(swept.points > 140, `${swept.points} crash points`);
 });
 
 test('I6: the same with a state of three stores, torn between any two of them', async () => {
-  const swept = await sweep(twoDeploys('good', { stores: 3, routed: true }), {}, 1);
+  const swept = await sweep(twoDeploys('good', { stores: 3, routed: true }));
   assert.deepEqual(told(swept), []);
 });
 
 test('I6: a return after the fence goes on from a death at every step', async () => {
-  const swept = await sweep(twoDeploys('says-failed'), {}, 1);
+  const swept = await sweep(twoDeploys('says-failed'));
   assert.deepEqual(told(swept), []);
   assert.deepEqual([...swept.outcomes], ['rolled-back']);
 });
@@ -31,8 +32,8 @@ test('I6: an incumbent that only its end can fence, and a target without state o
   const stray = calm.deploys.map((deploy, index) =>
     index === 0 ? { ...deploy, behaviour: 'own-database' as const } : deploy,
   );
-  assert.deepEqual(told(await sweep({ ...calm, deploys: stray })), []);
-  assert.deepEqual(told(await sweep(twoDeploys('good', { stores: 0, routed: false }))), []);
+  assert.deepEqual(told(await sweep({ ...calm, deploys: stray }, {}, STRIDE)), []);
+  assert.deepEqual(told(await sweep(twoDeploys('good', { stores: 0, routed: false }), {}, STRIDE)), []);
 });
 
 const OUTCOMES: readonly [Behaviour, string, string | null][] = [

@@ -3,13 +3,8 @@ import type { Misfortune, Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import type { FaultName } from './strikes.ts';
 
-/** `IDUNN_EVERY_POINT=1` asks for the wide form of each sweep. */
-export const EVERY_POINT: boolean = process.env['IDUNN_EVERY_POINT'] === '1';
-/** Otherwise one point in so many is tried. Points come in pairs, before and after; an odd stride meets both. */
-const STRIDE = EVERY_POINT ? 1 : 3;
-
 /** The points to try, both ends included. Counted from the last, so that scenarios which begin alike try others. */
-export function pointsTried(first: number, last: number, stride: number = STRIDE): readonly number[] {
+export function pointsTried(first: number, last: number, stride: number): readonly number[] {
   const count = Math.floor((last - first) / stride) + 1;
   return Array.from({ length: count }, (_, index) => last - (count - 1 - index) * stride);
 }
@@ -22,8 +17,8 @@ export interface Sweep {
   readonly failing: readonly { readonly crashAt: number; readonly report: Report }[];
 }
 
-/** Runs a scenario once for each crash point that is tried: the engine dies there, and a new one goes on. */
-export async function sweep(scenario: Scenario, broken?: Broken, stride: number = STRIDE): Promise<Sweep> {
+/** Runs a scenario once for each crash point, or every so many: the engine dies there, and a new one goes on. */
+export async function sweep(scenario: Scenario, broken?: Broken, stride = 1): Promise<Sweep> {
   const calm = await run({ ...scenario, crashAt: null }, broken);
   const outcomes = new Set<string>();
   const failing: { crashAt: number; report: Report }[] = [];
