@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -81,4 +81,14 @@ test('I10: a faulty binding that a profile names is no fault of fleet.toml, and 
 test('a fleet.toml that was never good is refused with its faults', async (t) => {
   const refused = await openFleet(await fleetDirectory(t, 'id = '), nobody);
   assert.ok(!refused.ok && faultsOf(refused.refusal).length > 0);
+});
+
+test('the fault of a fleet that everybody may write ends when that is mended', async (t) => {
+  const directory = await fleetDirectory(t, 'schema = "idunn.fleet/v1"\nid = "home"\n');
+  const opened = await openFleet(directory, nobody);
+  assert.ok(opened.ok);
+  await chmod(join(directory, 'fleet.toml'), 0o666);
+  assert.equal((await opened.value.read()).faults.length, 1);
+  await chmod(join(directory, 'fleet.toml'), 0o644);
+  assert.deepEqual((await opened.value.read()).faults, []);
 });

@@ -50,10 +50,10 @@ export async function openFleet(
     const refused = await loadFleet(directory, account);
     return refused.ok ? openFleet(directory, account, clock) : refused; // Somebody corrected it in between.
   }
-  let last = reading(first.fleet, first.faults);
+  let [seen, last] = [first, reading(first.fleet, first.faults)];
   const read = async (about?: string): Promise<FleetReading> => {
-    const { fleet, faults } = await reader.read(about);
-    if (fleet !== last.fleet) last = reading(fleet ?? last.fleet, faults);
+    const now = await reader.read(about);
+    if (now !== seen) [seen, last] = [now, reading(now.fleet ?? last.fleet, now.faults)];
     return last;
   };
   return ok({

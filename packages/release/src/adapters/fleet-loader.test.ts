@@ -16,7 +16,7 @@ ref = "refs/heads/${ref}"
 minimum_revision = "${'a'.repeat(40)}"
 `;
 
-async function fleetOf(t: TestContext, aheadMs: number) {
+async function fleetOf(t: TestContext) {
   const root = await mkdtemp(join(tmpdir(), 'idunn-fleet-'));
   t.after(() => rm(root, { recursive: true }));
   const path = (name: string): string => join(root, name);
@@ -26,16 +26,14 @@ async function fleetOf(t: TestContext, aheadMs: number) {
   for (const target of ['soft', 'hard']) await writeFile(path(target), binding(target));
   await symlink(path('soft'), path('bindings/soft.toml'));
   await link(path('hard'), path('bindings/hard.toml'));
-  const reader = new FleetReader(root, ADA, { ...systemClock(), wallMs: () => Date.now() + aheadMs });
+  const time = { nowMs: 0 };
+  const reader = new FleetReader(root, ADA, { ...systemClock(), monotonicMs: () => time.nowMs });
   await reader.read();
-  return { root, path, reader, before: await reader.read('shop') };
+  return { root, path, reader, time, before: await reader.read('shop') };
 }
 
-/** By such a clock every file has long settled. */
-const LATER_MS = 60_000;
-
 test('an unchanged fleet is the same answer, and a changed binding is the only one parsed again', async (t) => {
-  const { path, reader, before } = await fleetOf(t, LATER_MS);
+  const { path, reader, before } = await fleetOf(t);
   assert.deepEqual([before.faults, before.fleet?.bindings.size], [[], 4]);
   assert.equal(await reader.read(), before);
   assert.equal(await reader.read('shop'), before);
@@ -66,7 +64,7 @@ const summary = ({ fleet, faults }: Awaited<ReturnType<typeof readFleet>>) => ({
 
 for (const [what, change] of Object.entries(CHANGES)) {
   test(`whoever asks about one target learns at once of ${what}`, async (t) => {
-    const { root, path, reader, before } = await fleetOf(t, LATER_MS);
+    const { root, path, reader, before } = await fleetOf(t);
     await change(path);
     const after = summary(await reader.read('shop'));
     assert.notDeepEqual(after, summary(before));
@@ -74,10 +72,24 @@ for (const [what, change] of Object.entries(CHANGES)) {
   });
 }
 
-test('a binding that has just been written is read by its bytes, since its times may not move', async (t) => {
-  const { path, reader } = await fleetOf(t, 0);
+test('the target’s own binding is read by its bytes, though its size and times may not move', async (t) => {
+  const { path, reader } = await fleetOf(t);
   for (const ref of ['aaaa', 'bbbb', 'cccc', 'dddd']) {
     await writeFile(path('bindings/shop.toml'), binding('shop', ref));
     assert.equal((await reader.read('shop')).fleet?.bindings.get('shop')?.binding.source.ref, `refs/heads/${ref}`);
   }
+});
+
+test('a change that the kernel does not tell of is seen at once for its own target, else in a minute', async (t) => {
+  const { path, reader, time, before } = await fleetOf(t);
+  const refOfApi = async (about: string) => (await reader.read(about)).fleet?.bindings.get('api')?.binding.source.ref;
+  await link(path('bindings/api.toml'), path('unwatched'));
+  await writeFile(path('unwatched'), binding('api', 'aaaa'));
+  assert.equal(await reader.read('shop'), before);
+  time.nowMs += 60_000;
+  await rm(path('unwatched'));
+  assert.equal(await refOfApi('shop'), 'refs/heads/aaaa');
+  await link(path('bindings/api.toml'), path('unwatched'));
+  await writeFile(path('unwatched'), binding('api', 'bbbb'));
+  assert.equal(await refOfApi('api'), 'refs/heads/bbbb');
 });

@@ -1,16 +1,18 @@
+import { lstatSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { type Clock, type Outcome, ok, readPlainFile, systemClock } from '@idunn/kernel';
+import { type Clock, type Outcome, ok, readPlainFileSync, systemClock } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { type ConfigFault, faultsOf, refusedFaults, unreadable } from '../configuration/fault.ts';
 import { type DirectoryOwner, resolveDirectories } from '../fleet/directories.ts';
 import { assembleFleet, type Fleet } from '../fleet/fleet.ts';
 import { type FleetDocument, parseFleet } from '../fleet/parse.ts';
-import { BindingMemo } from './binding-memo.ts';
+import { DirectoryChanges } from './directory-changes.ts';
 import { giveWay } from './give-way.ts';
 
 const BINDINGS_LIMIT = 10_000;
+const OTHERS_WRITE = 0o022;
 /** Largest file that is read. */
 const FILE_LIMIT_BYTES = 1_048_576;
 
@@ -35,101 +37,92 @@ export const readFleet = (directory: string, account: DirectoryOwner): Promise<F
 
 interface Reading {
   readonly read: FleetRead;
-  readonly text: string;
+  readonly fleet: FleetDocument;
   readonly bindings: readonly BindingDocument[];
   /** Those whose change the watch of the directory could miss. */
   readonly linked: readonly BindingDocument[];
+  /** The directory's count before it was read; `null` if that says nothing. */
+  readonly changes: number | null;
 }
 
-/** Reads one fleet again and again, and parses only what has changed. An unchanged fleet is the very same answer. */
+/**
+ * Reads one fleet again and again, and parses only the files whose bytes have changed. An unchanged fleet is the very
+ * same answer.
+ */
 export class FleetReader {
   readonly #root: string;
   readonly #account: DirectoryOwner;
-  readonly #memo: BindingMemo;
-  #last: (Reading & { readonly changes: number | null }) | null = null;
+  readonly #changes: DirectoryChanges;
+  readonly #fleets: Memo<FleetDocument> = new Map();
+  readonly #bindings: Memo<BindingDocument> = new Map();
+  #last: Reading | null = null;
 
   constructor(directory: string, account: DirectoryOwner, clock: Clock) {
     this.#root = resolve(directory);
     this.#account = account;
-    this.#memo = new BindingMemo(clock);
+    this.#changes = new DirectoryChanges(join(this.#root, 'bindings'), clock);
   }
 
   /**
-   * Looks at every file. With a `target` it looks at fleet.toml, that target's binding and linked ones, and for the
-   * others relies on the kernel, which tells of each change in their directory.
+   * Reads every file. With a `target` it reads fleet.toml, that target's binding and linked ones, and for the others
+   * relies on the kernel, which tells of each change in their directory.
    */
   async read(target?: string): Promise<FleetRead> {
     const trust = new PathTrust();
     const [fleetFile, directory] = [join(this.#root, 'fleet.toml'), join(this.#root, 'bindings')];
     const untrusted = await untrustedFault(trust, fleetFile, [this.#root, directory]);
     if (untrusted !== null) return { fleet: null, faults: [untrusted] };
-    const fleet = await readAnd(fleetFile, parseFleet);
-    // Asked after those waits: by now the kernel's word of an earlier change has been heard.
-    const changes = target === undefined && this.#last === null ? null : this.#memo.changesIn(directory);
+    const fleet = readAnd(fleetFile, parseFleet, this.#fleets);
     const last = this.#last;
-    const isAsLast = fleet.value !== null && fleet.value.document.text === last?.text;
+    // Asked after that wait: by now the kernel's word of an earlier change has been heard.
+    const changes = target === undefined && last === null ? null : this.#changes.count();
+    const isAsLast = fleet.value === last?.fleet;
     if (target !== undefined && isAsLast && last.changes === changes && (await this.#holdsFor(trust, last, target))) {
       return last.read;
     }
     const faults = [...fleet.faults];
     const { bindings, linked, unread } = await this.#readBindings(trust, directory, faults);
-    if (fleet.value === null) {
-      this.#last = null;
-      return { fleet: null, faults };
-    }
+    if (fleet.value === null) return { fleet: null, faults };
     const isSame =
       isAsLast &&
       faults.length + last.read.faults.length === 0 &&
       bindings.length === last.bindings.length &&
-      bindings.every(({ digest, document }, at) => {
-        const before = last.bindings[at];
-        return before?.digest === digest && before.document.file === document.file;
-      });
+      bindings.every((binding, at) => binding === last.bindings[at]);
     const read = isSame ? last.read : this.#assemble(fleet.value, bindings, unread, faults);
     // What is wrong with a file may pass without a change to it.
-    const isWhole = faults.length === 0;
-    this.#last = { read, text: fleet.value.document.text, bindings, linked, changes: isWhole ? changes : null };
+    this.#last = { read, fleet: fleet.value, bindings, linked, changes: faults.length === 0 ? changes : null };
     return read;
   }
 
   async #holdsFor(trust: PathTrust, { read, linked }: Reading, target: string): Promise<boolean> {
     const own = read.fleet?.bindings.get(target);
     if (own === undefined) return false;
-    for (const { digest, document } of [own, ...linked]) {
-      const { file } = document;
-      if ((await this.#readBinding(trust, file, this.#memo.look(file))).value?.digest !== digest) return false;
+    for (const binding of [own, ...linked]) {
+      if ((await this.#readBinding(trust, binding.document.file)).value !== binding) return false;
     }
     return true;
   }
 
   async #readBindings(trust: PathTrust, directory: string, faults: ConfigFault[]) {
     const [bindings, linked, unread]: [BindingDocument[], BindingDocument[], string[]] = [[], [], []];
-    const files = await bindingFiles(directory, faults);
-    this.#memo.keepOnly(files);
+    const files = new Set(await bindingFiles(directory, faults));
+    for (const file of this.#bindings.keys()) if (!files.has(file)) this.#bindings.delete(file);
     for (const file of files) {
-      await giveWay();
-      const seen = this.#memo.look(file);
-      const { value, faults: own } = await this.#readBinding(trust, file, seen);
+      const { value, faults: own, isLinked } = await this.#readBinding(trust, file);
       faults.push(...own);
       if (value === null) unread.push(basename(file, '.toml'));
       else bindings.push(value);
-      if (value !== null && seen.isLinked) linked.push(value);
+      if (value !== null && isLinked) linked.push(value);
     }
     return { bindings, linked, unread };
   }
 
-  async #readBinding(
-    trust: PathTrust,
-    file: string,
-    { stamp, isPrivate }: ReturnType<BindingMemo['look']>,
-  ): Promise<Parsed<BindingDocument>> {
-    const known = this.#memo.recall(file, stamp);
-    const untrusted = known !== null && isPrivate ? null : await untrustedFault(trust, file);
-    if (untrusted !== null) return { value: null, faults: [untrusted] };
-    if (known !== null) return { value: known, faults: [] };
-    const parsed = await readAnd(file, parseBinding);
-    if (parsed.value !== null) this.#memo.remember(file, stamp, parsed.value);
-    return parsed;
+  async #readBinding(trust: PathTrust, file: string): Promise<Parsed<BindingDocument> & { isLinked: boolean }> {
+    await giveWay();
+    const { isLinked, isPrivate } = look(file);
+    const untrusted = isPrivate ? null : await untrustedFault(trust, file);
+    if (untrusted !== null) return { value: null, faults: [untrusted], isLinked };
+    return { ...readAnd(file, parseBinding, this.#bindings), isLinked };
   }
 
   #assemble(
@@ -143,6 +136,20 @@ export class FleetReader {
     return { fleet: assembled.fleet, faults: [...faults, ...assembled.faults] };
   }
 }
+
+/** `isLinked`: the file can change through another directory. `isPrivate`: only we and root can write it. */
+function look(file: string): { readonly isLinked: boolean; readonly isPrivate: boolean } {
+  try {
+    const own = lstatSync(file);
+    const isPrivate = own.isFile() && [0, process.geteuid?.()].includes(own.uid) && (own.mode & OTHERS_WRITE) === 0;
+    return { isLinked: own.isSymbolicLink() || own.nlink > 1, isPrivate };
+  } catch {
+    return { isLinked: true, isPrivate: false };
+  }
+}
+
+/** By file, the bytes that were last parsed without a fault, and what they say. */
+type Memo<T> = Map<string, { readonly bytes: Buffer; readonly value: T }>;
 
 interface Parsed<T> {
   readonly value: T | null;
@@ -162,11 +169,14 @@ async function untrustedFault(
 }
 
 /** Whatever is wrong with one file, our own code's trouble with it included, is a fault of that file alone. */
-async function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => Outcome<T>): Promise<Parsed<T>> {
+function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => Outcome<T>, memo: Memo<T>): Parsed<T> {
   try {
-    const bytes = await readPlainFile(file, { limitBytes: FILE_LIMIT_BYTES, followLink: true });
+    const bytes = readPlainFileSync(file, { limitBytes: FILE_LIMIT_BYTES, followLink: true });
     if (bytes === null) return { value: null, faults: [notRead(file, 'it is not there')] };
+    const known = memo.get(file);
+    if (known?.bytes.equals(bytes)) return { value: known.value, faults: [] };
     const parsed = parse(bytes, file);
+    if (parsed.ok) memo.set(file, { bytes, value: parsed.value });
     return parsed.ok ? { value: parsed.value, faults: [] } : { value: null, faults: faultsOf(parsed.refusal) };
   } catch (error) {
     return { value: null, faults: [notRead(file, (error as Error).message)] };
