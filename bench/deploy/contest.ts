@@ -22,9 +22,14 @@ async function playRound(one: Contestant, samples: Samples, round: number): Prom
   if (round < form.secondKills) samples.killedAgainMs.push(await killedMs(one));
 }
 
-/** Names the contestant in whatever `act` throws. */
-const asTurnOf = <T>({ name }: Samples, act: () => Promise<T>): Promise<T> =>
-  act().catch((cause: unknown) => Promise.reject(new Error(`${name} failed`, { cause })));
+/** A contestant that fails leaves the contest, and takes no other's figures with it. */
+async function asTurnOf(samples: Samples, act: () => Promise<void>): Promise<void> {
+  if (samples.failure !== undefined) return;
+  await act().catch((error: unknown) => {
+    console.error(`${samples.name} failed:`, error);
+    samples.failure = String(error).split('\n')[0] ?? '';
+  });
+}
 
 // The input ends when the caller does, however it ended.
 process.stdin.resume().once('end', () => process.kill(process.pid, 'SIGTERM'));

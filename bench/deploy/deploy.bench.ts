@@ -33,7 +33,9 @@ function contest({ quick, note }: Run): Promise<Measured> {
     });
     const [said] = await Promise.all([text(child.stdout), closed]);
     if (child.exitCode !== 0) throw new Error('The contest failed; its last lines say why.');
-    return JSON.parse(said) as Measured;
+    const measured = JSON.parse(said) as Measured;
+    if (measured.all.some(({ failure }) => failure !== undefined)) process.exitCode = 1;
+    return measured;
   });
 }
 

@@ -10,6 +10,7 @@ test('counts are totals, and what was not measured has a reason and no figure', 
   const all: Samples[] = [
     { ...NOTHING, name: 'pair', missing: false, noRestart: 'it starts nothing', deployments, upMs: [80] },
     { ...NOTHING, name: 'absent', missing: 'it is not on the PATH' },
+    { ...NOTHING, name: 'broken', missing: false, deployments, failure: 'nothing serves' },
   ];
   const { figures, conditions } = outcomeOf({ versions: {}, all });
   assert.deepEqual(
@@ -28,4 +29,5 @@ test('counts are totals, and what was not measured has a reason and no figure', 
     /1 of the 4 failures were cut.* wrote 3 rows after.* Not killed: it starts nothing/,
   );
   assert.equal(conditions[2], '**absent** was not run: it is not on the PATH.');
+  assert.equal(conditions[3], '**broken** FAILED, and has no figures: nothing serves');
 });

@@ -7,6 +7,8 @@ export interface Samples extends Omit<Entry, 'enter'> {
   readonly upMs: number[];
   readonly killedMs: number[];
   readonly killedAgainMs: number[];
+  /** Why it left the contest. */
+  failure?: string;
 }
 
 export interface Measured {
@@ -31,6 +33,7 @@ const FIGURES: readonly (readonly [name: string, unit: string, samples: (one: Sa
 function conditionOf(one: Samples): string {
   const { name, missing, configuration, noRestart } = one;
   if (missing !== false) return `**${name}** was not run: ${missing}.`;
+  if (one.failure !== undefined) return `**${name}** FAILED, and has no figures: ${one.failure}`;
   const count = (field: keyof Deployment): string => total(one, (each) => each[field]).toLocaleString('en');
   return [
     `**${name}**: ${configuration}`,
@@ -44,7 +47,7 @@ function conditionOf(one: Samples): string {
 }
 
 export function outcomeOf({ versions, all }: Measured): Outcome {
-  const ran = all.filter(({ missing }) => missing === false);
+  const ran = all.filter(({ missing, failure }) => missing === false && failure === undefined);
   const figures = FIGURES.flatMap(([name, unit, samplesOf]): readonly Figure[] =>
     ran.map((one) => ({ name, of: one.name, unit, samples: samplesOf(one) })),
   ).filter(({ samples }) => samples.length > 0);

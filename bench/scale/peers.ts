@@ -14,6 +14,8 @@ export interface Peer {
   readonly name: string;
   readonly lack: string | false;
   readonly mostServices: number;
+  /** How long it is still busy once its services run. */
+  readonly settleMs: number;
   readonly server: ServerOptions;
   /** The name of its processes in /proc. */
   readonly program: string;
@@ -48,6 +50,7 @@ export const PEERS: readonly Peer[] = [
     name: 'systemd',
     lack: NO_SERVER,
     mostServices: 1_000,
+    settleMs: 1_000,
     server: { network: 'own' },
     program: 'systemd',
     setUp: (server) => writeFile(server.path('/etc/systemd/system/sleeper@.service'), UNIT),
@@ -64,6 +67,8 @@ export const PEERS: readonly Peer[] = [
     lack: NO_SERVER || NO_NOMAD,
     // Each service brings two processes of Nomad.
     mostServices: 100,
+    // It watches a new job for 10 s before it calls the deployment healthy.
+    settleMs: 15_000,
     server: NOMAD_SERVER,
     program: 'nomad',
     async setUp(server) {
@@ -106,7 +111,7 @@ export const measurePeer = (peer: Peer, sizes: readonly number[], spanMs: number
       present = size;
       const running = () => pause(500).then(() => processesOf(server, 'sleep').length);
       await until(running, (count) => count === size);
-      await pause(spanMs);
+      await pause(peer.settleMs);
       figures.push(...idle(size, peer.name, await usageOf(processesOf(server, peer.program), spanMs)));
       for (const [name, lines] of Object.entries(peer.timings)) {
         figures.push(at(size)(name, peer.name, await timed(name === START ? 3 : 5, () => sh(lines))));

@@ -6,9 +6,9 @@ import { type Fleet, makeFleet } from '../../tests/e2e/lib/fleet.ts';
 import type { Benchmark, Figure, Outcome, Run } from '../lib/benchmark.ts';
 import { idleFigures, workFigures } from './idunn.ts';
 
-const FULL = { sizes: [10, 100, 1_000], most: 5_000, step: 250, spanMs: 120_000, peerMs: 5_000, rounds: 10 };
+const FULL = { sizes: [10, 100, 1_000], most: 5_000, step: 500, spanMs: 120_000, peerMs: 5_000, rounds: 10 };
 const QUICK = { sizes: [10], most: 100, step: 90, spanMs: 3_000, peerMs: 1_000, rounds: 4 };
-const MINUTES = Number(process.env['IDUNN_BENCH_MINUTES'] ?? 12);
+const MINUTES = Number(process.env['IDUNN_BENCH_MINUTES'] ?? 18);
 /** What is kept of them for the last step of the growth, the measurements after it, and the end of the fleet. */
 const LAST_MINUTES = 3.5;
 
@@ -38,9 +38,14 @@ export const benchmark: Benchmark = {
       const watching = Promise.all(fleets.map(({ fleet, size }) => idleFigures(fleet, size, spanMs)));
       const [watched, peers] = await Promise.all([watching, measurePeers(run)]);
       const figures = watched.flat();
-      for (const { fleet, size } of fleets) {
+      const failures: string[] = [];
+      const work = async (fleet: Fleet, size: number): Promise<void> => {
         note(`working among ${size} services`);
-        figures.push(...(await workFigures(fleet, size, rounds)));
+        const measure = async () => void figures.push(...(await workFigures(fleet, size, rounds)));
+        failures.push(...(await failureOf(`The work among ${size} services`, measure)));
+      };
+      for (const { fleet, size } of fleets) {
+        await work(fleet, size);
         if (size !== sizes.at(-1)) await fleet.end();
       }
 
@@ -53,19 +58,22 @@ export const benchmark: Benchmark = {
         }
         if (size > from) {
           // The growth took several rounds, so the reports are spread evenly.
-          note(`watching ${size} idle services, then working among them`);
-          figures.push(...(await idleFigures(fleet, size, spanMs / 2)), ...(await workFigures(fleet, size, rounds)));
+          note(`watching ${size} idle services`);
+          figures.push(...(await idleFigures(fleet, size, spanMs / 2)));
+          await work(fleet, size);
         }
       });
       const conditions = [
         'Every service is a `sleep` without a route, state or build step. Idunn probes each by a command every 115 s.',
         `Idunn was watched idle for ${spanMs / 1_000} s; after the growth from ${from} services, for half as long.`,
+        ...failures,
         ...failure,
         ...(size < most && failure.length === 0
           ? [`${MINUTES} minutes were enough for ${size} of ${most} services.`]
           : []),
         ...peers.conditions,
       ];
+      note('ending the fleet');
       return { ...peers, figures: [...figures, ...peers.figures], axis: 'services', conditions };
     }),
 };

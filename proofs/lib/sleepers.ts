@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
 import type { Fleet } from '../../tests/e2e/lib/fleet.ts';
 
@@ -55,10 +57,20 @@ export async function addSleepers(
   present: number = 0,
 ): Promise<readonly string[]> {
   const names = Array.from({ length: count }, (_, index) => `sleeper-${present + index + 1}`);
+  const [firsts, others, copies]: [string[], string[], string[]] = [[], [], []];
   for (let from = 0; from < count; from += PER_REPOSITORY) {
-    await addRepository(fleet, present + from, names.slice(from, from + PER_REPOSITORY));
+    const [first = '', ...rest] = names.slice(from, from + PER_REPOSITORY);
+    await addRepository(fleet, present + from, [first, ...rest]);
+    firsts.push(first);
+    others.push(...rest);
+    copies.push(...rest.map((target) => `cp -al ${first}.git ${target}.git`));
   }
-  await deployAll(fleet, names, note);
+  await deployAll(fleet, firsts, note);
+  if (others.length === 0) return names;
+  // The others get the object cache of their repository's first target, which saves each a clone.
+  const [cache = ''] = globSync(`${fleet.work}/cache/git/{,*/}trusted-origins`);
+  execFileSync('sh', ['-e'], { cwd: dirname(cache), input: copies.join('\n') });
+  await deployAll(fleet, others, note);
   return names;
 }
 
