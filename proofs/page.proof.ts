@@ -38,7 +38,7 @@ export const proof: Proof = {
       const real = await withRealFleet(browser, scope, options, directory);
 
       note(`${SERVICES} made-up services`);
-      const crowd = await thousand(browser, real.status, quick ? 5 : 100, directory && join(directory, 'thousand.png'));
+      const crowd = await thousand(browser, real.status, quick ? 5 : 100, directory);
       const drawnMs = spread(crowd.drawnMs);
       const { planted, ...long } = crowd.longTasksMs;
       const longest = Object.entries(long).map(([when, tasks]) => [when, Math.max(0, ...tasks)] as const);
@@ -71,7 +71,7 @@ export const proof: Proof = {
           ),
           claim('the eight words for health have eight shapes', crowd.shapes === 8),
           claim('an empty fleet leads to the first service', crowd.emptyLeadsOn),
-          claim('axe and the console find nothing in the long list and the empty one', crowd.faults.length === 0),
+          claim('the long list, the empty one and rare states are drawn without a fault', crowd.faults.length === 0),
           claim('a task of 70 ms that the proof plants is noticed', planted.length > 0),
           // The quick form runs beside other work.
           ...(quick ? [] : timed),

@@ -80,6 +80,7 @@ test('a program finds a real Redis, run by the fleet or named by its binding', a
     const up = fleet.up('visitor');
     const waiting = () => statusOf('visitor').then((status) => status?.transaction?.waitingOn?.what ?? '');
     await until(waiting, (what) => what.includes(`127.0.0.1:${ports.outside} is not seen healthy: port`));
+    assert.equal((await statusOf('visitor'))?.dependencies?.[0]?.ready, false, 'a first deployment names its needs');
     const end = startRedis(t, ports.outside, password);
     assert.equal((await up).code, 0);
     assert.equal(await visit(ports.visitor), ':1');

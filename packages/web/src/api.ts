@@ -1,11 +1,13 @@
 import type { Answer, Problem, RefusalAnswer } from '@idunn/client';
 import { EventStreamParser } from '@idunn/client/event-stream';
 import { useEffect, useState } from 'react';
-import { after } from './clock.ts';
+import { after, nextTask } from './clock.ts';
 import { noteRefusal, withKey } from './login/key.ts';
 
 const RETRY_FIRST_MS = 250;
 const RETRY_LIMIT_MS = 3_000;
+/** Such a message gets a task of its own: a large fleet's first ones come in one chunk. */
+const LONG_MESSAGE_CHARACTERS = 20_000;
 
 const unreachable = (reason: string): RefusalAnswer => ({
   code: 'daemon-unreachable',
@@ -89,6 +91,8 @@ export async function stream<T>(
       if (chunk?.value === undefined) break;
       unwatch = watch();
       for (const { id, event, data } of parser.push(chunk.value)) {
+        if (data.length > LONG_MESSAGE_CHARACTERS) await nextTask();
+        if (signal.aborted) break;
         onMessage(JSON.parse(data) as T, event);
         lastId = id ?? lastId;
         retryMs = RETRY_FIRST_MS;

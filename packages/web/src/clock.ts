@@ -18,6 +18,14 @@ export function after(delayMs: number, act: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
+/** Lets the browser draw and take input. A timer would do that too, but a hidden tab's timers run late. */
+export function nextTask(): Promise<void> {
+  const { port1, port2 } = new MessageChannel();
+  port2.postMessage(null);
+  port1.start();
+  return new Promise((resolve) => port1.addEventListener('message', () => resolve(port1.close())));
+}
+
 const readers = new Set<() => void>();
 let ticker: ReturnType<typeof setInterval> | undefined;
 let ticked = now();

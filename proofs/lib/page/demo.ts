@@ -11,7 +11,7 @@ const NEEDS = { ledger: null, orders: 'ledger', storefront: 'orders', payments: 
  * freeze. `payments` has died under a hold, `ghostlight` has a lease, `mailer` is down, and `search` has never run.
  */
 export async function demoFleet(scope: Scope): Promise<{ fleet: Fleet; shop: Shop; daemon: number }> {
-  const fleet = await makeFleet(scope);
+  const fleet = await makeFleet(scope, 'corner-shop');
   const shop = await addShop(fleet, NEEDS);
   await addLadder(fleet);
   const daemon = await fleet.daemon();

@@ -21,7 +21,7 @@ export async function preview(api: RequestListener): Promise<{ readonly origin: 
     const file = pathname.startsWith('/assets/') ? pathname : 'index.html';
     const headers = {
       'content-type': TYPES[extname(file)] ?? 'text/html',
-      'content-security-policy': "default-src 'self'",
+      'content-security-policy': "default-src 'self'; img-src 'self' data:",
     };
     readFile(join(SITE, file)).then(
       (bytes) => answer.writeHead(200, headers).end(bytes),

@@ -1,12 +1,15 @@
+import { join } from 'node:path';
 import type { LiveMessage, Status, TargetHealth, TargetStatus } from '@idunn/client';
 import { liveMessage } from '@idunn/client/schemas';
 import type { Browser } from 'playwright-core';
 import { axe, openTab } from './browser.ts';
 import { preview } from './preview.ts';
+import { lookAtRare, rareStates } from './rare.ts';
 
 export const SERVICES = 1_000;
 const IN_A_MESSAGE = 100;
-const BEAT_MS = 2_000;
+/** The daemon reads so many services in each turn, and each has a newer probe than before. */
+const TURN = { everyMs: 500, services: 50 };
 const HEALTHS: readonly TargetHealth[] = [
   'unhealthy',
   'degraded',
@@ -17,18 +20,25 @@ const HEALTHS: readonly TargetHealth[] = [
   'never-run',
 ];
 
-/** `drawn(text)` answers when the first frame with the text is done. The task after a frame follows its paint. */
+/** `drawn(where, text)` answers after the first frame with the text. The task after a frame follows its paint. */
 const INSTRUMENTS = `
   window.longTasks = [];
   new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => duration)))
     .observe({ type: 'longtask' });
-  window.drawn = (text) => new Promise((resolve) => {
-    const watch = new MutationObserver(() => {
-      if (!document.querySelector('.services')?.textContent.includes(text)) return;
+  window.fourFrames = async () => {
+    for (let count = 0; count < 4; count += 1) await new Promise(requestAnimationFrame);
+  };
+  window.drawn = (where, text) => new Promise((resolve, reject) => {
+    const limit = setTimeout(() => reject(new Error(where + ' does not show ' + text)), 60_000);
+    const look = () => {
+      if (!document.querySelector(where)?.textContent.includes(text)) return;
       watch.disconnect();
+      clearTimeout(limit);
       requestAnimationFrame(() => setTimeout(() => resolve(Date.now())));
-    });
+    };
+    const watch = new MutationObserver(look);
     watch.observe(document, { subtree: true, childList: true, characterData: true });
+    look();
   });`;
 
 export interface Timing {
@@ -46,7 +56,7 @@ export interface Timing {
  * The built page before a feed of 1,000 services. They are renamed copies of one real service’s status, and no
  * daemon sends them: this measures the page alone.
  */
-export async function thousand(browser: Browser, real: Status, changes: number, shot?: string): Promise<Timing> {
+export async function thousand(browser: Browser, real: Status, changes: number, directory?: string): Promise<Timing> {
   const { targets: models, ...fleet } = real;
   const targets = copiesOf(models);
   let reader: { write(text: string): unknown } | undefined;
@@ -64,39 +74,44 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
       send({ ...(from === 0 && { reset: true, fleet }), targets: targets.slice(from, from + IN_A_MESSAGE), complete });
     }
   });
-  const beat = setInterval(() => send({}), BEAT_MS);
-  const { page, complaints, settled } = await openTab(browser, server.origin);
-  const longTasks = async (): Promise<number[]> => {
-    await settled();
-    return page.evaluate('longTasks.splice(0)');
-  };
+  let read = 0;
+  const beat = setInterval(() => {
+    send({ targets: targets.slice(read, read + TURN.services) });
+    read = (read + TURN.services) % SERVICES;
+  }, TURN.everyMs);
+  const { page, complaints } = await openTab(browser, server.origin);
+  // Playwright's locators bring a large script into the page, so none is used while tasks are counted.
+  const frames = () => page.evaluate('fourFrames()');
+  const longTasks = (): Promise<number[]> => page.evaluate('fourFrames().then(() => longTasks.splice(0))');
   try {
     await page.addInitScript(INSTRUMENTS);
     await page.goto('/');
-    await page.locator('.need').first().waitFor();
+    await page.evaluate(`drawn('.needs', 'service-0000')`);
     const load = await longTasks();
 
     // Each change lifts another service from far down to the top, lets the last one sink, and so moves the graph too.
     const drawnMs: number[] = [];
     let before: TargetStatus[] = [];
     for (let turn = 0; turn < changes; turn += 1) {
-      const one = targets[HEALTHS.length + ((turn * 137 + 500) % (SERVICES - HEALTHS.length))];
+      const index = HEALTHS.length + ((turn * 137 + 500) % (SERVICES - HEALTHS.length));
+      const one = targets[index];
       if (one === undefined) throw new Error('there is no such copy');
       const since = new Date().toISOString();
       const incident = { code: 'made-up', subject: one.target, since, detail: `change ${turn}.`, remedy: 'None.' };
-      await page.evaluate(`void (window.next = drawn('${incident.detail}'))`);
-      const sentAt = send({ targets: [...before, { ...one, health: 'unhealthy', incidents: [incident] }] });
+      await page.evaluate(`void (window.next = drawn('.services', '${incident.detail}'))`);
+      targets[index] = { ...one, health: 'unhealthy', incidents: [incident] };
+      const sentAt = send({ targets: [...before, targets[index]] });
       drawnMs.push((await page.evaluate<number>('next')) - sentAt);
+      targets[index] = one;
       before = [one];
-      await settled();
+      await frames();
     }
     const duringChanges = await longTasks();
 
-    // The proof's own queries would be long tasks too, so these steps use plain input and selectors.
     await page.mouse.move(600, 500);
     for (let step = 0; step < 10; step += 1) {
       await page.mouse.wheel(0, 400);
-      await settled();
+      await frames();
     }
     await page.keyboard.press('/');
     await page.keyboard.type('ice-099', { delay: 50 });
@@ -107,7 +122,7 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
 
     await page.goto('/');
     await page.locator('.need').first().waitFor();
-    if (shot !== undefined) await page.screenshot({ path: shot });
+    if (directory !== undefined) await page.screenshot({ path: join(directory, 'thousand.png') });
     const rows = await page.locator('[data-service]').count();
     const shapes = await page.evaluate<number>(
       `new Set([...document.querySelectorAll('search .shape')].map((shape) => shape.innerHTML)).size`,
@@ -117,9 +132,13 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
     await page.locator(`[data-index="${SERVICES - 1}"]`).waitFor();
     const reachesLast = isLinked && (await page.locator('[data-index="0"]').count()) === 0;
 
-    send({ reset: true, targets: models.filter(({ target }) => target === 'observer') });
+    clearInterval(beat);
+    send({ reset: true, ...rareStates(real) });
+    const rare = await lookAtRare(page, directory);
+
+    send({ reset: true, fleet, targets: models.filter(({ target }) => target === 'observer') });
     const emptyLeadsOn = (await page.getByRole('link', { name: 'Add your first' }).getAttribute('href')) === '/new';
-    const faults = [...violations, ...(await axe(page)).violations, ...complaints];
+    const faults = [...violations, ...rare, ...(await axe(page)).violations, ...complaints];
     const longTasksMs = { load, changes: duringChanges, use, planted };
     return { drawnMs, longTasksMs, rows, shapes, reachesLast, emptyLeadsOn, faults };
   } finally {
@@ -130,7 +149,7 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
 }
 
 /** Nine in ten need a service of their ten. The first seven have each health but `healthy`. */
-function copiesOf(models: readonly TargetStatus[]): readonly TargetStatus[] {
+function copiesOf(models: readonly TargetStatus[]): TargetStatus[] {
   const model = models.find(({ target }) => target === 'storefront');
   if (model?.health !== 'healthy') throw new Error('the model of the copies is not healthy');
   const nameOf = (index: number): string => `service-${String(index).padStart(4, '0')}`;

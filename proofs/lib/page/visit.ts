@@ -19,7 +19,7 @@ export const VIEWS = {
   ladder: ['/ladder', 'production'],
   machines: ['/machines', 'local'],
   activity: ['/activity', 'Stocktaking until noon'],
-  'new-service': ['/new', 'service'],
+  'new-service': ['/new', 'In place of a guess'],
 } as const;
 
 /** Runs `idunn open`, which relays the page until the scope ends. Answers its link. */
@@ -94,6 +94,7 @@ export async function staleness(page: Page) {
   const words = await page.locator('.health').allTextContents();
   await page.waitForFunction('document.title.startsWith("Stale")');
   const icon = await page.locator('link[rel=icon]').getAttribute('href');
-  const saysSo = words.length > 0 && words.every((word) => word.startsWith('was ')) && /stale/.test(icon ?? '');
+  const needsNoDaemon = icon?.startsWith('data:') === true;
+  const saysSo = words.length > 0 && words.every((word) => word.startsWith('was ')) && needsNoDaemon;
   return { afterMs, saysSo };
 }

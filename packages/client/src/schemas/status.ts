@@ -170,7 +170,7 @@ export const targetStatus = z.object({
         .nullable(),
     }),
   ),
-  /** Of what is admitted; left out where there are none. */
+  /** Of what is admitted, or else of what a transaction brings; left out where there are none. */
   dependencies: z.exactOptional(z.array(dependencyStatus)),
   /** The user of the admitted process and how far that separates it; left out where it is the daemon's own. */
   runsAs: z.exactOptional(z.object({ uid: z.int(), separation: z.enum(['user-per-target', 'user-per-workload']) })),

@@ -40,7 +40,7 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
   const views = await viewsOf(parts, only);
   const attended = await parts.attended(only);
   const runsAs = await parts.runsAs(views);
-  const needs = await parts.graphViews?.dependencies(only);
+  const needs = await parts.graphViews?.dependencies(views, only);
   return views
     .toSorted((a, b) => a.target.localeCompare(b.target))
     .map((view) => {

@@ -19,8 +19,11 @@ type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
 export interface GraphViews {
   /** Of a target, of `profile:NAME` or of the fleet, with everything that those need. */
   view(subject: string | null, signal: AbortSignal): Promise<Outcome<DeepReadonly<GraphAnswer>>>;
-  /** The dependencies of what is admitted, by target: of all, or `only` of some. */
-  dependencies(only?: readonly string[]): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
+  /** By target: the dependencies of what is admitted, or else of what a transaction brings. `only` names `views`. */
+  dependencies(
+    views: readonly TargetView[],
+    only?: readonly string[],
+  ): Promise<ReadonlyMap<string, readonly DependencyStatus[]>>;
 }
 
 const NOTHING: Omit<PlannedNode, 'target' | 'address'> = {
@@ -46,9 +49,11 @@ export function graphViews({ fleet, store }: Ground, release: ReleasePort, engin
   }
 
   return {
-    async dependencies(only) {
+    async dependencies(views, only) {
       const nodes = await (only === undefined ? admittedNodes(store) : admittedNodesOf(store, only));
-      const needing = [...nodes.values()].filter(({ dependencies }) => dependencies.length > 0);
+      const arriving = views.filter(({ target, transaction }) => transaction !== null && !nodes.has(target));
+      const first = await Promise.all(arriving.map(({ transaction }) => coming(transaction?.id)));
+      const needing = [...nodes.values(), ...first].flatMap((node) => (node?.dependencies.length ? node : []));
       const found = needing.map(
         async (one) => [one.target, await Promise.all(one.dependencies.map(statusOf))] as const,
       );

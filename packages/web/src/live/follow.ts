@@ -12,6 +12,7 @@ const LEADER_GONE: RefusalAnswer = {
   reason: 'the tab that held the connection has gone silent',
   remedy: 'This tab connects by itself now.',
 };
+const PAUSED: RefusalAnswer = { ...LEADER_GONE, reason: 'this tab was paused' };
 
 type News = { readonly message: LiveMessage } | { readonly lost: RefusalAnswer };
 
@@ -71,9 +72,18 @@ export function followInto(store: LiveStore, signal: AbortSignal): void {
       lead();
     });
   });
-  addEventListener('pagehide', () => leading.signal.aborted || tabs.postMessage('left'), { signal });
-  signal.addEventListener('abort', () => {
+  const leave = (): void => {
+    if (!leading.signal.aborted) tabs.postMessage('left');
     stop();
+    store.lose(PAUSED);
+  };
+  addEventListener('pagehide', leave, { signal });
+  addEventListener('pageshow', ({ persisted }) => persisted && lead(), { signal });
+  // A browser may freeze a hidden tab. Its title stays in sight, and its connection would stay taken.
+  document.addEventListener('freeze', leave, { signal });
+  document.addEventListener('resume', lead, { signal });
+  signal.addEventListener('abort', () => {
+    leave();
     tabs.close();
   });
   lead();

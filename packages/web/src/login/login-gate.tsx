@@ -99,7 +99,7 @@ export function Account() {
   const person = /\/page:(.*)/.exec(actor)?.[1] ?? actor.replace(/^\w+:|\/page$/g, '');
   return (
     <span className="account">
-      <span className="muted" title={`${actor}, until ${new Date(expiresAt).toLocaleString()}`}>
+      <span className="muted" title={`${actor}, until ${expiresAt}`}>
         {person} · {roles.join(', ')}
       </span>
       {failure !== null && <span role="alert">{failure}</span>}

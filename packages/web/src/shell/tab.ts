@@ -7,7 +7,8 @@ const ICONS = {
   calm: new URL('./icons/calm.svg', import.meta.url),
   attention: new URL('./icons/attention.svg', import.meta.url),
   failed: new URL('./icons/failed.svg', import.meta.url),
-  stale: new URL('./icons/stale.svg', import.meta.url),
+  // It is needed when the daemon cannot send it.
+  stale: new URL('./icons/stale.svg?inline', import.meta.url),
 };
 
 export const openIncidents = ({ fleet, targets }: LiveStore): number =>

@@ -1,15 +1,14 @@
 import './fleet.css';
-import { lazy, Suspense, useDeferredValue, useEffect, useMemo, useRef } from 'react';
+import { useDeferredValue, useEffect, useMemo, useRef } from 'react';
 import { Link, useSearchParams } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useFleet, useTargets } from '../../live/index.ts';
 import { counted, Health } from '../../parts/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
+import { Needs } from './needs.tsx';
 import { FleetNotices } from './notices.tsx';
-import { HEALTHS, isFleetWide, listed, OBSERVER } from './order.ts';
+import { aheadIn, HEALTHS, isFleetWide, listed, OBSERVER } from './order.ts';
 import { ServiceTable } from './table.tsx';
-
-const Needs = lazy(() => import('./needs.tsx'));
 
 export default function Fleet() {
   const fleet = useFleet();
@@ -17,9 +16,13 @@ export default function Fleet() {
   const isOperator = mayOperate(useSession());
   const [query, setQuery] = useSearchParams();
   const [text, health] = [query.get('q') ?? '', query.get('health')];
-  const shown = useMemo(() => listed(targets, text, health), [targets, text, health]);
+  const ahead = useMemo(() => aheadIn(fleet?.batches), [fleet]);
+  const shown = useMemo(() => listed(targets, ahead, text, health), [targets, ahead, text, health]);
   // The graph is drawn after the list, in a task of its own.
-  const related = useDeferredValue(useMemo(() => ({ targets, shown }), [targets, shown]));
+  const related = useDeferredValue(
+    useMemo(() => ({ targets, ahead, shown }), [targets, ahead, shown]),
+    null,
+  );
   const search = useRef<HTMLInputElement>(null);
   useEffect(() => {
     const focus = (event: KeyboardEvent): void => {
@@ -92,15 +95,13 @@ export default function Fleet() {
             />
           </search>
           {shown.length > 0 ? (
-            <ServiceTable targets={shown} />
+            <ServiceTable targets={shown} ahead={ahead} />
           ) : (
             <p className="card empty" role="status">
               No service matches. <Link href="/">Show all</Link>
             </p>
           )}
-          <Suspense>
-            {related.targets.some(({ dependencies }) => dependencies !== undefined) && <Needs {...related} />}
-          </Suspense>
+          {related && <Needs {...related} />}
         </>
       )}
     </>

@@ -1,24 +1,19 @@
-import { graphlib, layout } from '@dagrejs/dagre';
 import type { TargetStatus } from '@idunn/client';
-import { memo, useMemo } from 'react';
+import { memo, startTransition, useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
-import { useTarget } from '../../live/index.ts';
+import { useLive } from '../../live/index.ts';
 import { Health } from '../../parts/index.ts';
-import { type Relation, relationsOf } from './order.ts';
+import type { Layout, Point } from './layout.ts';
+import { type Ahead, relationsOf } from './order.ts';
 
-/** The layout runs in one piece, and must not block the page. */
-const RELATION_LIMIT = 20;
-const NODE = { width: 180, height: 50 };
-const LABEL_CHARACTER_PX = 7;
+/** More are too many to read, and to draw in one short task. */
+const RELATION_LIMIT = 60;
 
-interface Point {
-  readonly x: number;
-  readonly y: number;
-}
+type NeedsProps = Readonly<Record<'targets' | 'shown', readonly TargetStatus[]>> & { readonly ahead: Ahead };
 
 /** Who needs whom, among the services that the filter shows and their neighbours. */
-export default memo(function Needs(props: Readonly<Record<'targets' | 'shown', readonly TargetStatus[]>>) {
-  const { shown, all } = relationsOf(props.targets, props.shown, RELATION_LIMIT);
+export const Needs = memo(function Needs(props: NeedsProps) {
+  const { shown, all } = relationsOf(props.targets, props.ahead, props.shown, RELATION_LIMIT);
   if (all === 0) return null;
   return (
     <section className="card" aria-labelledby="needs">
@@ -34,9 +29,27 @@ export default memo(function Needs(props: Readonly<Record<'targets' | 'shown', r
   );
 });
 
+/** The last layout stays until the next has come. */
+function useLayout(relations: string): Layout | 'failed' | null {
+  const [layout, setLayout] = useState<Layout | 'failed' | null>(null);
+  const worker = useRef<Worker>(null);
+  useEffect(() => {
+    const made = new Worker(new URL('./layout.ts', import.meta.url), { type: 'module' });
+    made.addEventListener('message', ({ data }: MessageEvent<Layout>) => startTransition(() => setLayout(data)));
+    made.addEventListener('error', () => setLayout('failed'));
+    worker.current = made;
+    return () => made.terminate();
+  }, []);
+  useEffect(() => worker.current?.postMessage(relations), [relations]);
+  return layout;
+}
+
 /** `relations` is text, so that equal ones are not laid out again. */
 const Graph = memo(function Graph({ relations }: { readonly relations: string }) {
-  const { nodes, edges, width, height } = useMemo(() => laidOut(JSON.parse(relations) as Relation[]), [relations]);
+  const layout = useLayout(relations);
+  if (layout === null) return null;
+  if (layout === 'failed') return <p className="notice warn">The graph could not be drawn. Load the page again.</p>;
+  const { nodes, edges, width, height } = layout;
   return (
     <div className="scroll">
       <div className="needs" style={{ width, height }}>
@@ -59,44 +72,6 @@ const Graph = memo(function Graph({ relations }: { readonly relations: string })
   );
 });
 
-const labelOf = ({ kind, ready }: Relation): string =>
-  [kind !== 'required' && kind, !ready && 'not ready'].filter(Boolean).join(', ');
-
-function laidOut(relations: readonly Relation[]) {
-  const graph = new graphlib.Graph({ multigraph: true });
-  graph.setGraph({ rankdir: 'LR', nodesep: 12, ranksep: 80, marginx: 2, marginy: 2 });
-  for (const [index, relation] of relations.entries()) {
-    const room = { width: 1 + labelOf(relation).length * LABEL_CHARACTER_PX, height: 14, labelpos: 'c' };
-    graph.setNode(relation.dependent, { ...NODE }).setNode(relation.provider, { ...NODE });
-    graph.setEdge(relation.dependent, relation.provider, room, String(index));
-  }
-  layout(graph);
-  const sideOf = (name: string, side: -1 | 1): Point => {
-    const { x, y } = graph.node(name) as Point;
-    return { x: x + (side * NODE.width) / 2, y };
-  };
-  const edges = relations.map((relation, index) => {
-    const { dependent, provider, ready } = relation;
-    const { x, y, points } = graph.edge(dependent, provider, String(index)) as Point & { points: Point[] };
-    const label = labelOf(relation);
-    const sentence = `${dependent} needs ${provider}${label && ` (${label})`}.`;
-    return {
-      ready,
-      label,
-      sentence,
-      x,
-      y,
-      points: [sideOf(dependent, 1), ...points.slice(1, -1), sideOf(provider, -1)],
-    };
-  });
-  const nodes = graph
-    .nodes()
-    .map((name) => ({ name, ...sideOf(name, -1) }))
-    .sort((one, other) => one.x - other.x);
-  const { width, height } = graph.graph() as { width: number; height: number };
-  return { nodes, edges, width, height };
-}
-
 /** Level at each point, so that it meets the arrow's head from the left. */
 const curveThrough = (points: readonly Point[]): string =>
   points
@@ -106,12 +81,12 @@ const curveThrough = (points: readonly Point[]): string =>
     })
     .join('');
 
-function Service({ name, x, y }: Point & { readonly name: string }) {
-  const target = useTarget(name);
+function Service({ name, box }: Layout['nodes'][number]) {
+  const health = useLive((live) => live.target(name)?.health);
   return (
-    <div className="need" title={name} style={{ ...NODE, left: x, top: y - NODE.height / 2 }}>
-      {target === null ? <span>{name}</span> : <Link href={`/services/${name}`}>{name}</Link>}
-      {target === null ? <span className="muted">not in this fleet</span> : <Health health={target.health} />}
+    <div className="need" title={name} style={box}>
+      {health ? <Link href={`/services/${name}`}>{name}</Link> : <span>{name}</span>}
+      {health ? <Health health={health} /> : <span className="muted">not in this fleet</span>}
     </div>
   );
 }

@@ -2,6 +2,7 @@ import type { TargetStatus } from '@idunn/client';
 import type { ReactNode } from 'react';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Prose } from '../../parts/index.ts';
+import { remedyOf } from '../incidents/open.ts';
 import { isFleetWide, type StopStatus } from './order.ts';
 
 interface NoteProps {
@@ -60,8 +61,8 @@ const timed = (before: string, at: string, after = '', bare = false) => (
   </>
 );
 
-/** All that a person should know of a service beyond its columns, the worst first. */
-export function notesOf(status: TargetStatus): readonly ReactNode[] {
+/** What to know of a service beyond its columns, the worst first. A batch deploys `first` before it. */
+export function notesOf(status: TargetStatus, first?: string): readonly ReactNode[] {
   const { target, transaction, continuity, down, away, adoption, hold, replicas } = status;
   const notes: ReactNode[] = [];
   const add = (note: NoteProps): void => {
@@ -75,9 +76,11 @@ export function notesOf(status: TargetStatus): readonly ReactNode[] {
   const wait = transaction?.waitingOn;
   const kind = transaction?.kind === 'deploy' ? 'deployment' : transaction?.kind;
   const queued = status.queued.length > 0 ? ` (${status.queued.length} more in the queue)` : '';
-  for (const { code, since, detail, remedy } of status.incidents) {
+  const incidents = status.incidents.map((one) => ({ ...one, remedy: remedyOf(one, hold) }));
+  for (const { code, since, detail, remedy } of incidents) {
     add({ tone: 'bad', title: timed(`${code} for`, since, ':', true), text: detail, remedy });
   }
+  if (first) add({ tone: 'wait', title: 'Its deployment waits for that of', text: first });
   if (wait) {
     const title = timed(`Its ${kind} has waited`, wait.since, ' on', true);
     add({ tone: 'wait', title, text: wait.what + queued, remedy: wait.remedy });
@@ -98,8 +101,9 @@ export function notesOf(status: TargetStatus): readonly ReactNode[] {
     add({ tone: 'warn', title: `${length} of ${replicas.wanted} replicas serve` });
   }
   for (const [kind, stop] of [...status.freezes.map((one) => ['freeze', one] as const), ['hold', hold] as const]) {
-    // A wait on the stop has said it, and the whole fleet's stands above the list.
-    if (stop === null || isFleetWide(stop) || wait?.remedy === stop.clearedBy) continue;
+    // A wait or an incident has said it, and the whole fleet's stands above the list.
+    if (stop === null || isFleetWide(stop) || [wait, ...incidents].some((one) => one?.remedy === stop.clearedBy))
+      continue;
     notes.push(<StopNote key={notes.length} kind={kind} stop={stop} target={target} />);
   }
   if (adoption) add({ tone: 'info', title: `Adopting ${adoption.unit}:`, text: adoption.phase, remedy: adoption.next });
@@ -108,7 +112,7 @@ export function notesOf(status: TargetStatus): readonly ReactNode[] {
   else if (down && transaction === null) {
     const title = timed(`Taken down by ${down.actor}`, down.since, down.reason ? ':' : '');
     add({ title, text: down.reason, children: deploy });
-  } else if (status.health === 'never-run') add({ title: 'Never deployed', children: deploy });
+  } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
   return notes;
 }
 

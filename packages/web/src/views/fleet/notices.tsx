@@ -61,7 +61,7 @@ export function FleetNotices({
               is scheduled for {new Date(schedule.dueAt).toLocaleString()}, <Ago at={schedule.dueAt} />
             </>
           ) : (
-            `has ended ${members.length - open.length} of ${members.length}`
+            `is running; ${members.length - open.length} of ${members.length} have ended`
           );
         const text = `Asked by ${actor}. To come: ${open.slice(0, NAMES_SHOWN).join(', ')}${more}.`;
         return (

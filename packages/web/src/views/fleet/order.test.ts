@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DependencyStatus, TargetHealth, TargetStatus } from '@idunn/client';
-import { listed, relationsOf } from './order.ts';
+import type { BatchAnswer, DependencyStatus, TargetHealth, TargetStatus } from '@idunn/client';
+import { aheadIn, listed, relationsOf } from './order.ts';
 
 const service = (target: string, health: TargetHealth, more: Partial<TargetStatus> = {}) =>
   ({ target, health, incidents: [], freezes: [], hold: null, ...more }) as TargetStatus;
@@ -13,6 +13,7 @@ const needs = (provider: string) => ({
 });
 const names = (targets: readonly TargetStatus[]) => targets.map(({ target }) => target).join(' ');
 
+const NONE = aheadIn();
 const FLEET = [
   service('api', 'healthy', { ...frozen('--fleet'), ...needs('db') }),
   service('db', 'healthy', frozen('db')),
@@ -23,17 +24,35 @@ const FLEET = [
 ];
 
 test('trouble stands first, then what has a freeze of its own, and a healthy observer last', () => {
-  assert.equal(names(listed(FLEET, '', null)), 'wiki shop db api mail observer');
+  assert.equal(names(listed(FLEET, NONE, '', null)), 'wiki shop db api mail observer');
+});
+
+test('a healthy service whose provider is not Ready stands before the other healthy ones', () => {
+  const lacking = service('shop', 'healthy', { dependencies: [{ ready: false } as DependencyStatus] });
+  assert.equal(names(listed([service('api', 'healthy'), lacking], NONE, '', null)), 'shop api');
 });
 
 test('the filters combine, whatever the case of the text', () => {
-  assert.equal(names(listed(FLEET, ' I ', null)), 'wiki api mail');
-  assert.equal(names(listed(FLEET, 'i', 'healthy')), 'api');
+  assert.equal(names(listed(FLEET, NONE, ' I ', null)), 'wiki api mail');
+  assert.equal(names(listed(FLEET, NONE, 'i', 'healthy')), 'api');
 });
 
 test('the graph takes the relations of the first services, in either direction, and counts the rest', () => {
-  const { shown, all } = relationsOf(FLEET, listed(FLEET, '', null), 1);
+  const { shown, all } = relationsOf(FLEET, NONE, listed(FLEET, NONE, '', null), 1);
   assert.deepEqual([shown.map(({ dependent }) => dependent), all], [['shop'], 2]);
-  assert.equal(relationsOf(FLEET, listed(FLEET, 'db', null), 9).shown[0]?.dependent, 'api');
-  assert.equal(relationsOf(FLEET, listed(FLEET, 'wiki', null), 9).all, 0);
+  assert.equal(relationsOf(FLEET, NONE, listed(FLEET, NONE, 'db', null), 9).shown[0]?.dependent, 'api');
+  assert.equal(relationsOf(FLEET, NONE, listed(FLEET, NONE, 'wiki', null), 9).all, 0);
+});
+
+test('a service whose turn in a batch has not come stands with the trouble, and points to those that go first', () => {
+  const targets = [
+    { target: 'db', kind: 'up', state: 'ended', after: [] },
+    { target: 'shop', kind: 'up', state: 'running', after: [] },
+    { target: 'mail', kind: 'up', state: 'waiting', after: ['db', 'shop'] },
+  ];
+  const ahead = aheadIn([{ state: 'running', targets } as BatchAnswer]);
+  assert.equal(names(listed(FLEET, ahead, '', null)), 'wiki shop db mail api observer');
+  const { shown } = relationsOf(FLEET, ahead, listed(FLEET, ahead, 'mail', null), 9);
+  assert.deepEqual(shown, [{ dependent: 'mail', provider: 'shop', kind: 'waits for', ready: true }]);
+  assert.equal(aheadIn([{ state: 'scheduled', targets } as BatchAnswer]).size, 0);
 });

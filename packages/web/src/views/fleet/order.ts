@@ -1,4 +1,4 @@
-import type { TargetHealth, TargetStatus } from '@idunn/client';
+import type { FleetStatus, TargetHealth, TargetStatus } from '@idunn/client';
 
 /** The order of the list: trouble first. */
 export const HEALTHS: readonly TargetHealth[] = [
@@ -17,20 +17,35 @@ export const OBSERVER = 'observer';
 
 export type StopStatus = TargetStatus['freezes'][number];
 
-export const isFleetWide = ({ clearedBy }: StopStatus): boolean => clearedBy.includes('--fleet');
+export const isFleetWide = ({ clearedBy }: StopStatus): boolean => clearedBy.endsWith(' --fleet');
 
-function rankOf({ target, health, incidents, hold, freezes }: TargetStatus): number {
+/** By service: the others that a running batch deploys first. Until they are done, it has no transaction to say so. */
+export type Ahead = ReadonlyMap<string, readonly string[]>;
+
+export function aheadIn(batches: FleetStatus['batches'] = []): Ahead {
+  const entries = batches.flatMap(({ state, targets }) => {
+    const open = new Set(targets.filter((one) => one.state !== 'ended').map(({ target }) => target));
+    return targets
+      .filter((one) => state === 'running' && one.state === 'waiting' && one.kind === 'up')
+      .map(({ target, after }) => [target, after.filter((other) => open.has(other))] as const);
+  });
+  return new Map(entries.filter(([, others]) => others.length > 0));
+}
+
+function rankOf(status: TargetStatus, ahead: Ahead): number {
+  const { target, health, incidents, hold, freezes, dependencies = [] } = status;
   const rank = target === OBSERVER && health === 'healthy' ? HEALTHS.length : HEALTHS.indexOf(health);
-  const isMarked = incidents.length > 0 || [...freezes, hold].some((stop) => stop !== null && !isFleetWide(stop));
+  const isStopped = [...freezes, hold].some((stop) => stop !== null && !isFleetWide(stop));
+  const isMarked = isStopped || incidents.length > 0 || ahead.has(target) || dependencies.some(({ ready }) => !ready);
   return isMarked ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
 }
 
 /** Those that match, trouble first. `targets` come by name, and keep that order within a rank. */
-export function listed(targets: readonly TargetStatus[], text: string, health: string | null): TargetStatus[] {
+export function listed(targets: readonly TargetStatus[], ahead: Ahead, text: string, health: string | null) {
   const wanted = text.trim().toLowerCase();
   return targets
     .filter((one) => (health === null || one.health === health) && one.target.includes(wanted))
-    .map((target) => ({ target, rank: rankOf(target) }))
+    .map((target) => ({ target, rank: rankOf(target, ahead) }))
     .sort((one, other) => one.rank - other.rank)
     .map(({ target }) => target);
 }
@@ -51,6 +66,7 @@ export interface Relations {
 /** At most `limit` of the relations that touch `wanted`, those of its first services first. */
 export function relationsOf(
   targets: readonly TargetStatus[],
+  ahead: Ahead,
   wanted: readonly TargetStatus[],
   limit: number,
 ): Relations {
@@ -58,14 +74,17 @@ export function relationsOf(
   const placeOf = ({ dependent, provider }: Relation): number =>
     Math.min(place.get(dependent) ?? place.size, place.get(provider) ?? place.size);
   const all = targets
-    .flatMap(({ target, dependencies = [] }) =>
-      dependencies.map(({ provider, capability, kind, ready }) => ({
-        dependent: target,
+    .flatMap(({ target: dependent, dependencies = [] }): Relation[] => [
+      ...dependencies.map(({ provider, capability, kind, ready }) => ({
+        dependent,
         provider: provider ?? `(${capability})`,
         kind,
         ready,
       })),
-    )
+      ...(ahead.get(dependent) ?? [])
+        .filter((other) => !dependencies.some(({ provider }) => provider === other))
+        .map((provider) => ({ dependent, provider, kind: 'waits for', ready: true })),
+    ])
     .filter((relation) => placeOf(relation) < place.size)
     .sort((one, other) => placeOf(one) - placeOf(other));
   const shown = all.slice(0, limit);

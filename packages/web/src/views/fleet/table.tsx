@@ -4,9 +4,10 @@ import { memo, useRef } from 'react';
 import { Link } from 'wouter';
 import { Ago, Digest, Health } from '../../parts/index.ts';
 import { notesOf } from './notes.tsx';
-import { OBSERVER } from './order.ts';
+import { type Ahead, OBSERVER } from './order.ts';
 
 const ROW_PX = 37;
+const ABOVE_PX = 180;
 const COLUMNS = {
   Service: undefined,
   Health: undefined,
@@ -18,14 +19,16 @@ const COLUMNS = {
 };
 
 /** Only the rows in sight exist, and a row is drawn again only when its own service has changed. */
-export function ServiceTable({ targets }: { readonly targets: readonly TargetStatus[] }) {
+export function ServiceTable({ targets, ahead }: { readonly targets: readonly TargetStatus[]; readonly ahead: Ahead }) {
   const scroller = useRef<HTMLElement>(null);
   const list = useVirtualizer({
     count: targets.length,
     getScrollElement: () => scroller.current,
     getItemKey: (index) => targets[index]?.target ?? index,
     estimateSize: () => ROW_PX,
-    overscan: 6,
+    overscan: 4,
+    // The first rows are then made in the view's first render, which React cuts into short tasks.
+    initialRect: { width: innerWidth, height: innerHeight - ABOVE_PX },
     useFlushSync: false,
   });
   const items = list.getVirtualItems();
@@ -44,7 +47,7 @@ export function ServiceTable({ targets }: { readonly targets: readonly TargetSta
         <Gap px={items[0]?.start ?? 0} />
         {items.map(({ key, index }) => (
           <tbody key={key} ref={list.measureElement} data-index={index} data-service={key}>
-            {targets[index] && <Rows target={targets[index]} />}
+            {targets[index] && <Rows target={targets[index]} first={ahead.get(targets[index].target)?.join(', ')} />}
           </tbody>
         ))}
         <Gap px={list.getTotalSize() - (items.at(-1)?.end ?? 0)} />
@@ -56,9 +59,10 @@ export function ServiceTable({ targets }: { readonly targets: readonly TargetSta
 const Gap = ({ px }: { readonly px: number }) => px > 0 && <tbody aria-hidden="true" style={{ height: px }} />;
 const NONE = <span className="muted">–</span>;
 
-const Rows = memo(function Rows({ target }: { readonly target: TargetStatus }) {
+const Rows = memo(function Rows(props: { readonly target: TargetStatus; readonly first: string | undefined }) {
+  const { target } = props;
   const [first, ...others] = target.incarnations;
-  const notes = notesOf(target);
+  const notes = notesOf(target, props.first);
   const rowSpan = others.length + 1;
   return (
     <>

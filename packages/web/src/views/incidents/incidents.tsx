@@ -10,7 +10,7 @@ import { FleetCommand } from '../../parts/command.tsx';
 import { Ago, Duration, Health, Prose, Refusal, Shape } from '../../parts/index.ts';
 import { Subject } from '../../parts/subject.tsx';
 import { Table } from '../../parts/table.tsx';
-import { commandsIn, keyOf, type OpenIncident, openOnes } from './open.ts';
+import { commandsIn, keyOf, type OpenIncident, openOnes, remedyOf } from './open.ts';
 
 const OPEN_SHOWN = 30;
 
@@ -47,10 +47,12 @@ export default function Incidents() {
   );
 }
 
-function Open({ incident: { code, subject, since, detail, remedy } }: { readonly incident: OpenIncident }) {
+function Open({ incident }: { readonly incident: OpenIncident }) {
+  const { code, subject, since, detail } = incident;
   const names = useTargetNames();
-  const hold = useLive((live) => (code === 'continuity-held' ? live.target(subject)?.hold?.clearedBy : undefined));
-  const commands = hold === undefined ? commandsIn(remedy, subject, (word) => names.includes(word)) : [hold];
+  const remedy = useLive((live) => remedyOf(incident, live.target(subject)?.hold));
+  const isHeld = remedy !== incident.remedy;
+  const commands = isHeld ? [remedy] : commandsIn(remedy, subject, (word) => names.includes(word));
   const target = commands.includes('idunn restart observer') ? 'observer' : subject;
   return (
     <article className="card">
@@ -66,7 +68,8 @@ function Open({ incident: { code, subject, since, detail, remedy } }: { readonly
       </div>
       <p title={detail}>{abridged(detail)}</p>
       <p>
-        <strong>What to do:</strong> <Prose text={remedy} />
+        <strong>What to do:</strong>{' '}
+        <Prose text={isHeld ? 'Ask the person who engaged the hold, or clear it.' : remedy} />
       </p>
       <div className="row">
         <RemedyButtons remedy={commands.join('; ')} target={target} />

@@ -1,4 +1,4 @@
-import type { FleetStatus } from '@idunn/client';
+import type { FleetStatus, TargetStatus } from '@idunn/client';
 
 export type OpenIncident = FleetStatus['incidents'][number];
 
@@ -14,6 +14,10 @@ export function openOnes(live: readonly OpenIncident[], recorded: readonly OpenI
   const order = ({ subject, since }: OpenIncident): string => `${subject === '_fleet' ? 0 : 1} ${since}`;
   return [...new Map(all.map((one) => [keyOf(one), one])).values()].sort((a, b) => order(a).localeCompare(order(b)));
 }
+
+/** The catalogue sends its reader to `idunn status` for the hold's command, which the page has at hand. */
+export const remedyOf = ({ code, remedy }: OpenIncident, hold: TargetStatus['hold'] | undefined): string =>
+  code === 'continuity-held' && hold ? hold.clearedBy : remedy;
 
 const OF_TARGET = /^(?:logs|restart|rollback|up|down|remove|backup|inspect|history)$/;
 const OF_ID = /^(?:expire|cancel|certificate renew)$/;
