@@ -1,8 +1,10 @@
 export { uidOf } from '@idunn/release';
 export { type BatchDecision, decideBatch } from './decisions/batches/batch.ts';
+export { isSamePlan } from './decisions/candidate/preparing.ts';
 export { admissionsOf } from './decisions/checks/retention.ts';
 export { chooseRelease, whyStateMovedOn } from './decisions/checks/way-back.ts';
 export { decide } from './decisions/decide.ts';
+export { migrationFor, stateIn } from './decisions/migration/preparing.ts';
 export { decideContinuity } from './decisions/restart/continuity.ts';
 export type { ContinuityDecision, ContinuityEvidence } from './decisions/restart/restart-steps.ts';
 export { chooseFlip, hasNoProcess, whyLinkBarsRollback, whyMoved } from './decisions/site/flips.ts';
@@ -13,6 +15,7 @@ export type * from './engine/api.ts';
 export type * from './engine/batches-api.ts';
 export { createEngine } from './engine/create-engine.ts';
 export { inSlices } from './engine/in-slices.ts';
+export { blankTarget } from './engine/intake.ts';
 export type * from './engine/moves-api.ts';
 export type * from './engine/site-api.ts';
 export {

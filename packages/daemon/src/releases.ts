@@ -1,8 +1,12 @@
 import {
   type Admission,
   admissionsOf,
+  blankTarget,
   chooseRelease,
   flipsOf,
+  isSamePlan,
+  migrationFor,
+  stateIn,
   type TargetRecord,
   whyStateMovedOn,
 } from '@idunn/authority';
@@ -12,9 +16,9 @@ import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import type { Drivers } from './drivers.ts';
 import type { Ground } from './ground.ts';
-import { readRecord } from './records.ts';
+import { readRecord, readStaticPlan } from './records.ts';
 import { siteReleases } from './site-releases.ts';
-import { dossierOf } from './verify/dossier.ts';
+import { dossierOf, servedLast } from './verify/dossier.ts';
 
 type Listed = DeepReadonly<Releases['releases'][number]>;
 
@@ -22,7 +26,7 @@ type Listed = DeepReadonly<Releases['releases'][number]>;
 export function releaseParts(
   { store }: Ground,
   drivers: Drivers,
-): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared'> {
+): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared' | 'stateChange' | 'sitePlan'> {
   const sites = siteReleases(store, drivers);
 
   /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
@@ -33,9 +37,7 @@ export function releaseParts(
     const checked = await drivers.release.plan({ target: record.target, retained: { plan, release } }, signal);
     if (!checked.ok) return checked;
     const rows = plan.state === null ? absent : await drivers.lease.read(plan.state);
-    if (rows.kind === 'unknown') {
-      return refused(refusal('lease-row-unreadable', `The lease rows cannot be read: ${rows.because}.`));
-    }
+    if (rows.kind === 'unknown') return refused(unreadable(rows.because));
     const movedOn = whyStateMovedOn(record, admission, plan, rows);
     return movedOn === null ? ok(plan) : refused(movedOn);
   }
@@ -74,6 +76,26 @@ export function releaseParts(
       const chosen = chooseRelease(record, to);
       return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
     },
+    async sitePlan(target, release) {
+      const record = await readRecord(store, 'target', target);
+      const flip = record === null ? undefined : flipsOf(record).find((one) => one.release === release);
+      return flip === undefined ? null : readStaticPlan(store, flip.plan);
+    },
+    async stateChange(plan) {
+      if (isStaticPlan(plan) || plan.state === null || plan.transition === undefined) return null;
+      const record = (await readRecord(store, 'target', plan.target)) ?? blankTarget(plan.target, '');
+      const last = (await servedLast(store, plan.target))?.plan;
+      // The rows lie where the build that served last keeps them.
+      const state = last?.state?.root === plan.state.root ? last.state : plan.state;
+      const rows = await drivers.lease.read(state);
+      if (rows.kind === 'unknown') return { migration: null, refusal: unreadable(rows.because) };
+      const isOnDuty = record.admitted !== null && last !== undefined && isSamePlan(plan, last);
+      const chosen = migrationFor(record, plan, rows.kind === 'seen' ? stateIn(state, rows.value) : null, isOnDuty);
+      if (!chosen.ok) return { migration: null, refusal: chosen.refusal };
+      if (chosen.value === null) return { migration: null, refusal: null };
+      const { kind, from, to, migrations } = chosen.value;
+      return { migration: { kind, from, to, migrations }, refusal: null };
+    },
     async compared(plan) {
       if (isStaticPlan(plan)) return sites.compared(plan);
       const record = await readRecord(store, 'target', plan.target);
@@ -92,6 +114,8 @@ export function releaseParts(
     },
   };
 }
+
+const unreadable = (because: string) => refusal('lease-row-unreadable', `The lease rows cannot be read: ${because}.`);
 
 function roleOf(record: TargetRecord, { release }: Admission): Listed['role'] {
   const previous = chooseRelease(record, null);

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { AuthorizationAnswer } from './authorization.ts';
 import { fault, instant, refusal } from './common.ts';
+import { staticPlan } from './plan.ts';
 import { dossier, type SealedReleaseAnswer } from './sealed.ts';
 import type { IncarnationStatus, TargetStatus } from './status.ts';
 import type { TransactionAnswer } from './transaction.ts';
@@ -71,6 +72,8 @@ export const inspect = z.object({
   value: z.json(),
   /** What was sealed and what runs of it; `null` when nothing of it was sealed. */
   dossier: dossier.nullable(),
+  /** Only of a static release that is retained. */
+  sitePlan: z.exactOptional(staticPlan),
 });
 
 /** One thing that `idunn doctor` looked at. `unknown` is what could not be read, never a pass (I10). */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digest, rollout } from './common.ts';
+import { digest, refusal, rollout } from './common.ts';
 import { manager, proxy } from './drivers.ts';
 import { graphContract } from './graph.ts';
 
@@ -358,6 +358,21 @@ export const plan = z.object({
   region: z.exactOptional(
     z.object({ warmCopies: z.int(), group: z.string().nullable(), filesEveryMs: z.number().nullable() }),
   ),
+  /** What the deployment would do to the state as it is now. Only the preview of a plan with `transition` has it. */
+  stateChange: z.exactOptional(
+    z.object({
+      /** `migrations` are places in `transition.migrations`, in the order of their run. */
+      migration: z
+        .object({
+          kind: z.enum(['migrate', 'fresh-root']),
+          from: z.string(),
+          to: z.string(),
+          migrations: z.array(z.int()),
+        })
+        .nullable(),
+      refusal: refusal.nullable(),
+    }),
+  ),
   /** How it differs from the admitted release. Only a preview has it, and it is no part of the recorded plan. */
   difference: z.exactOptional(
     z.object({
@@ -377,7 +392,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 /** The plan of a static release: how it is built, and `site` in place of all that is about a process. */
 export const staticPlan = plan
   .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true })
-  .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true })
+  .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true, stateChange: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),
     site: z.object({

@@ -9,17 +9,21 @@ import { targetStatusOf, transactionAnswerOf } from './views.ts';
  */
 export async function inspect(parts: ApiParts, word: string): Promise<Outcome<DeepReadonly<Inspect>>> {
   const id = await wholeId(parts, word);
-  const answer = async (found: DeepReadonly<Inspected>, incarnation: string | null) =>
+  const answer = async (found: DeepReadonly<Inspected>, incarnation: string | null, more = {}) =>
     ok<DeepReadonly<Inspect>>({
       schema: 'idunn.inspect/v1',
       kind: found.kind,
       id,
       value: found.value,
       dossier: found.kind === 'release' ? await parts.dossier({ release: id }) : await dossier(parts, incarnation),
+      ...more,
     });
   if (isDigest(id)) {
     const release = await parts.release(id);
-    if (release.ok) return answer({ kind: 'release', value: release.value }, null);
+    if (release.ok) {
+      const sitePlan = await parts.sitePlan(release.value.target, id);
+      return answer({ kind: 'release', value: release.value }, null, sitePlan === null ? {} : { sitePlan });
+    }
     const authorization = await parts.authorization(id);
     return authorization === null ? release : answer({ kind: 'authorization', value: authorization }, null);
   }

@@ -18,6 +18,7 @@ import type {
   KeyAnswer,
   Keys,
   LadderAnswer,
+  PlanAnswer,
   Releases,
   SecretChanges,
   SecretKeyRotated,
@@ -28,7 +29,7 @@ import type {
   Version,
 } from '@idunn/client';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
-import type { AnyPlan, BuildChoices, Plan, SealedRelease, UploadedArtifact } from '@idunn/release';
+import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { CertificateParts } from '../certificates/parts.ts';
 import type { ExecService } from '../exec/service.ts';
@@ -116,6 +117,10 @@ export interface ApiParts {
   rollbackPlan(target: string, to: string | null, signal: AbortSignal): Promise<Outcome<AnyPlan>>;
   /** The plan with its difference from the admitted one, if there is one. */
   compared(plan: AnyPlan): Promise<DeepReadonly<AnyPlanAnswer>>;
+  /** What a deployment of the plan would do to the state now; `null` for a plan without `transition`. */
+  stateChange(plan: AnyPlan): Promise<DeepReadonly<NonNullable<PlanAnswer['stateChange']>> | null>;
+  /** The plan of a static release that is retained. */
+  sitePlan(target: string, release: string): Promise<StaticPlan | null>;
   releases(target: string, signal: AbortSignal): Promise<DeepReadonly<Releases>>;
   /** The plan that is admitted, where the target's binding has become another file since; otherwise `null`. */
   outdatedPlan(target: string): Promise<Plan | null>;

@@ -1,6 +1,5 @@
 import { planRequest, rollbackPlanRequest } from '@idunn/client/schemas';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
@@ -23,15 +22,6 @@ export function planRoutes(
     reply.raw.on('close', () => gone.abort());
     return send(reply, await ask(gone.signal));
   }
-  const preview = (
-    reply: FastifyReply,
-    target: string,
-    plan: (signal: AbortSignal) => Promise<Outcome<AnyPlan>>,
-  ): Promise<unknown> =>
-    answer(reply, target, async (signal) => {
-      const planned = await plan(signal);
-      return planned.ok ? ok(await parts.compared(planned.value)) : planned;
-    });
 
   server.post('/v1/plan', async (request, reply) => {
     const body = readBody(planRequest, request.body);
@@ -39,13 +29,21 @@ export function planRoutes(
     const { target, ref, artifacts = [] } = body.value;
     const broughtBy = artifacts.length === 0 ? '' : (await whoAsks(parts, request)).actor;
     const prebuilt = artifacts.map((artifact) => ({ ...artifact, broughtBy }));
-    return preview(reply, target, (signal) => parts.plan(target, ref, signal, { prebuilt }));
+    return answer(reply, target, async (signal) => {
+      const planned = await parts.plan(target, ref, signal, { prebuilt });
+      if (!planned.ok) return planned;
+      const stateChange = await parts.stateChange(planned.value);
+      return ok({ ...(await parts.compared(planned.value)), ...(stateChange !== null && { stateChange }) });
+    });
   });
   server.post('/v1/plan/rollback', async (request, reply) => {
     const body = readBody(rollbackPlanRequest, request.body);
     if (!body.ok) return send(reply, body);
     const { target, to } = body.value;
-    return preview(reply, target, (signal) => parts.rollbackPlan(target, to, signal));
+    return answer(reply, target, async (signal) => {
+      const planned = await parts.rollbackPlan(target, to, signal);
+      return planned.ok ? ok(await parts.compared(planned.value)) : planned;
+    });
   });
   server.get<{ Params: { target: string } }>('/v1/targets/:target/releases', async ({ params: { target } }, reply) =>
     answer(reply, target, async (signal) => ok(await parts.releases(target, signal))),

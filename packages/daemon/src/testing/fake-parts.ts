@@ -236,6 +236,8 @@ export function fakeParts(engine: EngineApi): ApiParts {
     rollbackPlan: (target) =>
       Promise.resolve(refused(refusal('nothing-to-roll-back', `${target} has no earlier release.`))),
     keepUpload: (target) => Promise.resolve(refused(refusal('prebuilt-not-admitted', `${target} admits no upload.`))),
+    stateChange: () => Promise.resolve(null),
+    sitePlan: () => Promise.resolve(null),
     compared: (plan) => Promise.resolve(plan),
     releases: (target) => Promise.resolve({ schema: 'idunn.releases/v1', target, releases: [] }),
     incidents: () => Promise.resolve([]),

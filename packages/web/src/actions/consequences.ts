@@ -17,35 +17,19 @@ export interface StateEffect {
   readonly isIrreversible: boolean;
 }
 
-/**
- * What a deployment would do to the state, judged by the schema of the release that served last. The daemon decides by
- * the lease row. Without such a release the schema is unknown, so every migration is named.
- */
-export function stateChanges({ state, transition, difference }: PlanAnswer): StateEffect[] {
-  if (state === null) return [];
-  const { kind = 'none', migrations = [], everyRelease, permitsIrreversible = false } = transition ?? {};
-  const found = difference?.changes.find(({ setting }) => setting === 'state.schema')?.before ?? state.schema;
-  if (kind === 'fresh-root' && !state.accepts.includes(found)) {
-    return [{ text: `The state of ${found} is set aside; ${state.schema} begins empty.`, isIrreversible: false }];
-  }
-  const standing = migrations[everyRelease ?? -1];
-  const others = migrations.filter((one) => one !== standing);
-  let chain: typeof migrations = [];
-  for (let at = found; at !== state.schema; ) {
-    const here = at;
-    const next = others.find((one) => one.from.includes(here) && !chain.includes(one));
-    chain = next === undefined ? [] : [...chain, next];
-    at = next?.to ?? state.schema;
-  }
-  if (chain.length === 0 && found !== state.schema && !state.accepts.includes(found)) {
-    const text = `No migration leads from ${found} to ${state.schema}, and the build does not accept ${found}.`;
-    return [{ text, isIrreversible: false }];
-  }
-  return [...(difference === undefined ? others : chain), ...(standing === undefined ? [] : [standing])].map((one) => {
-    const step = one === standing ? 'The command for every release' : `${one.from.join(' or ')} → ${one.to}`;
-    const when = difference === undefined && one !== standing ? ', if the state has that schema' : '';
-    const isPermitted = (one === standing || kind === 'migrate') && (one.reversible || permitsIrreversible);
-    const how = isPermitted ? 'runs after a backup' : 'is not permitted by the binding, so the daemon will refuse';
-    return { text: `${step} ${how}${when}.`, isIrreversible: !one.reversible };
+/** The daemon's choice of migrations, in words. */
+export function stateChanges({ transition, stateChange }: PlanAnswer): StateEffect[] {
+  const migration = stateChange?.migration ?? null;
+  if (migration === null || transition === undefined) return [];
+  const { kind, from, to, migrations } = migration;
+  if (kind === 'fresh-root')
+    return [{ text: `The state of ${from} is set aside; ${to} begins empty.`, isIrreversible: false }];
+  return migrations.flatMap((place) => {
+    const one = transition.migrations[place];
+    if (one === undefined) return [];
+    const step =
+      place === transition.everyRelease ? 'As for every new release' : `${one.from.join(' or ')} → ${one.to}`;
+    const how = one.run === null ? 'a backup, then the service migrates by itself' : 'a backup, then its command';
+    return { text: `${step}: ${how}.`, isIrreversible: !one.reversible };
   });
 }

@@ -71,18 +71,14 @@ test('a remedy gets a button only for what the dialog does exactly', () => {
   assert.deepEqual(kinds('as grace: idunn freeze clear --store /srv/freeze.json --target-id shop'), []);
 });
 
-test('a plan names the migrations from the schema that served last, and which cannot be undone', () => {
-  const step = (from: string, to: string, reversible = true) => ({ from: [from], to, reversible });
-  const told = (before: string | null, permitsIrreversible = true) =>
+test('a plan names the migrations that the daemon chose and no others, and which cannot be undone', () => {
+  const step = (from: string, to: string, reversible = true) => ({ from: [from], to, reversible, run: {} });
+  const told = (migrations: number[] | null) =>
     stateChanges({
-      state: { schema: 'v3', accepts: ['v3'] },
-      transition: { kind: 'migrate', permitsIrreversible, migrations: [step('v1', 'v2', false), step('v2', 'v3')] },
-      ...(before !== null && { difference: { changes: [{ setting: 'state.schema', before }] } }),
-    } as unknown as PlanAnswer).map(({ text, isIrreversible }) => (isIrreversible ? `! ${text}` : text));
-  assert.deepEqual(told('v1'), ['! v1 → v2 runs after a backup.', 'v2 → v3 runs after a backup.']);
-  assert.deepEqual(told('v2'), ['v2 → v3 runs after a backup.']);
-  assert.deepEqual(told('v3'), []);
-  assert.match(told('v4').join(), /^No migration leads from v4 to v3/);
-  assert.match(told('v1', false)[0] ?? '', /not permitted/);
-  assert.match(told(null)[0] ?? '', /^! .*if the state has that schema/);
+      transition: { migrations: [step('v1', 'v2', false), step('v2', 'v3'), step('v3', 'v3')], everyRelease: 2 },
+      stateChange: { migration: migrations && { kind: 'migrate', migrations } },
+    } as unknown as PlanAnswer).map(({ text, isIrreversible }) => `${isIrreversible ? '! ' : ''}${text.split(':')[0]}`);
+  assert.deepEqual(told([0, 1]), ['! v1 → v2', 'v2 → v3']);
+  assert.deepEqual(told([1, 2]), ['v2 → v3', 'As for every new release']);
+  assert.deepEqual(told(null), []);
 });

@@ -1,6 +1,6 @@
 import type { AnyPlanAnswer, BatchPlan, History, TransactionResultAnswer } from '@idunn/client';
 import { useAnswer } from '../api.ts';
-import { Ago, Digest, Duration } from '../parts/index.ts';
+import { Ago, Digest, Duration, Refusal } from '../parts/index.ts';
 import { handoverOf, stateChanges } from './consequences.ts';
 
 const STATE_CHANGES =
@@ -20,7 +20,8 @@ interface PlanProps {
 export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
   const { source, steps, difference, target } = plan;
   const service = plan.schema === 'idunn.plan/v1' ? plan : null;
-  const changes = service === null || isRollback ? [] : stateChanges(service);
+  const changes = service === null ? [] : stateChanges(service);
+  const refusal = service?.stateChange?.refusal ?? null;
   const providers = batch?.targets.filter((one) => one.target !== target) ?? [];
   return (
     <>
@@ -43,7 +44,9 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
           {service?.state && changes.length === 0 && <LastGap target={target} />}
         </dd>
         {service?.state && <dt>State</dt>}
-        {service?.state && changes.length === 0 && <dd>Stays as it is.</dd>}
+        {service?.state && changes.length === 0 && (
+          <dd>{refusal ? 'As it is now, it makes the daemon refuse this deployment.' : 'Idunn runs no migration.'}</dd>
+        )}
         {changes.map(({ text, isIrreversible }) => (
           <dd key={text}>
             {text} {isIrreversible && <span className="tag bad">irreversible</span>}
@@ -51,6 +54,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         ))}
         {changes.length > 0 && <dd>A migration is first rehearsed on a copy, which gives the expected gap.</dd>}
       </dl>
+      {refusal && <Refusal refusal={refusal} />}
       {changes.some(({ isIrreversible }) => isIrreversible) && (
         <p className="notice bad">If an irreversible migration fails, nothing serves until an operator steps in.</p>
       )}

@@ -1,8 +1,9 @@
-import { type Digest, refusal } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
+import type { LeaseRow } from '../../ports/lease-port.ts';
 import type { Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
-import { lastServed, onDuty } from '../../records/target.ts';
+import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareStop } from '../candidate/stopping.ts';
@@ -20,29 +21,53 @@ export function* planMigration(
   plan: Plan,
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
-  const found = plan.transition === undefined ? null : ((yield* stateAtHand(tx, e, plan)) ?? emptyState(plan));
+  const found = plan.transition === undefined ? null : yield* stateAtHand(tx, e, plan);
+  const chosen = migrationFor(e.target, plan, found, onDuty(e.target)?.plan === digest);
+  if (!chosen.ok) return yield fail(chosen.refusal);
+  if (chosen.value !== null) return { migration: chosen.value };
+  yield* failOn(whyForeign(tx, e, plan));
+  return {};
+}
+
+interface FoundState {
+  readonly schema: string;
+  readonly state: StateContract;
+}
+
+/** What a deployment does to the state that it finds. A preview asks the same, so the two cannot differ. */
+export function migrationFor(
+  target: TargetRecord,
+  plan: Plan,
+  written: FoundState | null,
+  isOnDuty: boolean,
+): Outcome<Migration | null> {
+  const found = written ?? emptyState(plan);
   // The state of a target that is down may have been restored or emptied since its build served.
-  const isNew = onDuty(e.target)?.plan !== digest || e.target.cut !== undefined;
-  const chosen = found === null ? null : chooseMigration(plan, found.schema, isNew, e.target.migrated?.left);
-  if (chosen?.ok === false) {
+  const isNew = !isOnDuty || target.cut !== undefined;
+  const chosen = found === null ? ok(null) : chooseMigration(plan, found.schema, isNew, target.migrated?.left);
+  if (!chosen.ok) {
     // An open cut says more about a state that nothing leads on from.
-    const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(e.target, plan, null) : null;
-    return yield fail(unfit ?? chosen.refusal);
+    const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(target, plan, null) : null;
+    return refused(unfit ?? chosen.refusal);
   }
-  const migration = chosen?.value ?? null;
-  yield* failOn(whyUnfit(e.target, plan, migration) ?? (migration === null ? whyForeign(tx, e, plan) : null));
-  if (migration === null || found === null || plan.state === null) return {};
+  const unfit = whyUnfit(target, plan, chosen.value);
+  if (unfit !== null) return refused(unfit);
+  if (chosen.value === null || found === null || plan.state === null) return ok(null);
   // One backup must fit the build before and the build after.
-  if (layoutOf(found.state) !== layoutOf(plan.state)) {
-    const reason = `The build changes the stores of ${tx.target}, or where its lease lies, and also needs a migration.`;
-    const remedy = 'Deploy the two changes apart. For the one of the stores, leave out what runs at every release.';
-    yield fail(refusal('migration-unsupported', reason, { remedy }));
-  }
-  return { migration };
+  if (layoutOf(found.state) === layoutOf(plan.state)) return chosen;
+  const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
+  const remedy = 'Deploy the two changes apart. For the one of the stores, leave out what runs at every release.';
+  return refused(refusal('migration-unsupported', reason, { remedy }));
+}
+
+/** `null` for a state that nobody wrote. */
+export function stateIn(state: StateContract, rows: Readonly<Record<string, LeaseRow>>): FoundState | null {
+  const [row] = Object.values(rows);
+  return row === undefined || row.epoch === 0 ? null : { schema: row.stateSchema, state };
 }
 
 /** A program for every release also makes the tables of a state that nobody wrote. */
-function emptyState({ state, transition }: Plan): { readonly schema: string; readonly state: StateContract } | null {
+function emptyState({ state, transition }: Plan): FoundState | null {
   const run = transition?.migrations[transition.everyRelease ?? -1]?.run ?? null;
   return state === null || run === null ? null : { schema: state.schema, state };
 }
@@ -51,11 +76,7 @@ const layoutOf = ({ root, lease, stores }: StateContract): string =>
   JSON.stringify([root, lease, stores.map(({ kind, path }) => `${kind} ${path}`).toSorted()]);
 
 /** The schema in the lease rows, where the build that served last keeps them; `null` for a state that nobody wrote. */
-function* stateAtHand(
-  tx: TransactionRecord,
-  e: DeployEvidence,
-  plan: Plan,
-): Fallible<{ readonly schema: string; readonly state: StateContract } | null> {
+function* stateAtHand(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<FoundState | null> {
   const untilMs = deadlineMs(tx, 'planned', null);
   const what = 'the schema in the lease rows';
   const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;
@@ -69,8 +90,7 @@ function* stateAtHand(
     if (effect !== null && rows !== e.rows) yield repeat(e, effect, unread);
     return yield wait(unread.what, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
   }
-  const [row] = Object.values(rows.value);
-  return row === undefined || row.epoch === 0 ? null : { schema: row.stateSchema, state };
+  return stateIn(state, rows.value);
 }
 
 /** `sealed`: the migration runs on a copy while the incumbent serves (I7). Its time is the expected gap. */

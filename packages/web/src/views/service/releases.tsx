@@ -57,7 +57,7 @@ function Release({ id }: { readonly id: string }) {
   if (found.value.kind !== 'release') return <p className="notice bad">{id} is not a release.</p>;
   const sealed = found.value.value as SealedReleaseAnswer;
   const dossier: Partial<DossierAnswer> = found.value.dossier ?? {};
-  const { source, steps, prebuilt, signer } = dossier.plan ?? {};
+  const { source, steps, prebuilt, signer } = dossier.plan ?? found.value.sitePlan ?? {};
   const authorization = source?.authorization;
   return (
     <>
