@@ -44,16 +44,29 @@ test('a repository without a recipe is drafted, added and deployed, and its own 
   }
 
   const wishes = { origin, directory: 'site', port: Number(new URL(fleet.url).port) + 1 };
+  const add = async (asked: object) =>
+    (await post('/v1/services', { wishes: asked, digest: (await post('/v1/services/draft', asked)).digest })).refusal;
   const draft = await post('/v1/services/draft', wishes);
   assert.deepEqual([draft.target, draft.ref, draft.recipe.committed], ['site', 'refs/heads/trunk', false]);
   assert.equal((await post('/v1/services', { wishes, digest: 'another' })).refusal?.code, 'service-draft-changed');
-  const both = await Promise.all([1, 2].map(() => post('/v1/services', { wishes, digest: draft.digest })));
-  assert.deepEqual(new Set(both.map(({ refusal }) => refusal?.code)), new Set([undefined, 'target-name-taken']));
+  const mistaken = { ...wishes, port: wishes.port + 1 };
+  assert.equal(await add(mistaken), undefined);
+  const written = await readFile(draft.binding.path, 'utf8');
+  await writeFile(draft.binding.path, `${written}# Edited.\n`);
+  assert.equal((await add(wishes))?.code, 'target-name-taken', 'a binding that somebody edited stays');
+  await writeFile(draft.binding.path, written);
+  assert.equal(await add(wishes), undefined, 'a guess that never served is replaced');
   assert.equal(await readFile(draft.binding.path, 'utf8'), draft.binding.text);
   assert.match((await fleet.idunn('history', 'site')).out, /(?:user|login):\w+.*granted|granted.*(?:user|login):\w+/);
 
   assert.equal((await fleet.up('site')).code, 0);
   assert.equal(await (await fetch(`http://127.0.0.1:${wishes.port}`)).text(), 'one');
+  assert.equal((await add(mistaken))?.code, 'target-name-taken', 'a binding that has served stays');
+  const { difference } = JSON.parse((await fleet.idunn('plan', 'site', '--json')).out);
+  assert.equal(
+    JSON.parse((await fleet.idunn('inspect', difference.release, '--json')).out).sitePlan.source.origin,
+    origin,
+  );
   const verified = await fleet.idunn('verify', 'site', '--source', '--json');
   assert.equal(verified.code, 0, verified.out);
   assert.match(verified.out, /the recipe came from the binding/);

@@ -94,7 +94,7 @@ export interface SecretParts {
 
 /** What the API speaks for. Composition fills it; tests fill it with fakes. */
 export interface ApiParts {
-  readonly drafting?: Omit<DraftMeans, 'isKnown'>;
+  readonly drafting?: Omit<DraftMeans, 'isKnown' | 'unproven'>;
   /** Who asks over this connection, as far as it can be proven, and how it is known. */
   requester(socket: Socket): Promise<string>;
   readonly engine: EngineApi;

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { askedEntry, type Requester } from '@idunn/authority';
@@ -14,7 +14,7 @@ const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' 
 /** Writes the binding that the person saw. It comes last, so that no binding names what is not there. */
 export async function addService(
   { store, machine, fleet }: Ground,
-  { draft, users, directories: [state, ...inside] }: Drafted,
+  { draft, users, replaces, directories: [state, ...inside] }: Drafted,
   seen: string,
   by: Requester,
 ): Promise<Outcome<Drafted['draft']>> {
@@ -40,7 +40,10 @@ export async function addService(
       for (const one of [state, ...inside]) await mkdir(one, { recursive: true, mode: 0o700 });
     }
     await mkdir(dirname(binding.path), { recursive: true, mode: 0o755 });
-    if ((await writeNewFile(binding.path, binding.text, 0o644)) === 'exists') throw new Error(`${binding.path} exists`);
+    const file = replaces ? `${binding.path}.new` : binding.path;
+    if (replaces) await rm(file, { force: true });
+    if ((await writeNewFile(file, binding.text, 0o644)) === 'exists') throw new Error(`${file} exists`);
+    if (replaces) await rename(file, binding.path);
   } catch (error) {
     await record('binding.failed');
     const remedy = 'Mend that on the daemon’s machine and add it again, or use idunn init there.';

@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
-import { lstat, readdir } from 'node:fs/promises';
+import { lstat, readdir, readFile } from 'node:fs/promises';
 import { join, posix, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
-import { freePort, isFreePort, RECIPE, readMachine, readSources } from '@idunn/client/init';
+import { freePort, isFreePort, quoted, RECIPE, readMachine, readSources } from '@idunn/client/init';
 import type { CommitView } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type DraftAnswer, parseOrigin } from '@idunn/release';
@@ -31,10 +31,13 @@ export interface DraftMeans {
   readonly drivers: Pick<Drivers, 'source' | 'delegated'>;
   /** Whether the records or the region know a target of this name. */
   readonly isKnown: (target: string) => Promise<boolean>;
+  /** The digest of the binding that was added for the target, while nothing has been admitted under it. */
+  readonly unproven: (target: string) => Promise<string | null>;
 }
 
 export interface Drafted extends Pick<Examined, 'users' | 'directories'> {
   readonly draft: DeepReadonly<ServiceDraft>;
+  readonly replaces: boolean;
 }
 
 /** Reads the commit as the fleet's reader, and drafts its files. It changes nothing but an object cache. */
@@ -45,12 +48,15 @@ export async function draftService(
 ): Promise<Outcome<Drafted>> {
   const { ground, drivers } = means;
   const { directory: fleet } = ground.fleet;
-  const transport = parseOrigin(wishes.origin.startsWith('/') ? resolve(wishes.origin) : wishes.origin)?.transport;
+  const { root, home } = ground.machine.account;
+  // Whoever types ~ at a root daemon hardly means root's home.
+  const typed = !root && wishes.origin.startsWith('~/') ? join(home, wishes.origin.slice(2)) : wishes.origin;
+  const transport = parseOrigin(typed.startsWith('/') ? resolve(typed) : typed)?.transport;
   if (transport === undefined) {
     const remedy = 'Give a path that begins with a slash, or an https address without a password.';
     return refused(refusal('request-invalid', 'Idunn cannot read a repository by this name.', { remedy }));
   }
-  const origin = transport === 'file' ? resolve(wishes.origin) : wishes.origin;
+  const origin = transport === 'file' ? resolve(typed) : typed;
   await ground.fleet.read();
   const ref = wishes.branch === undefined ? null : `refs/heads/${wishes.branch}`;
   const read = await drivers.source.look({ origin, ref }, (view) => readCommit(view, wishes.directory ?? ''), signal);
@@ -71,7 +77,8 @@ export async function draftService(
   if (!examined.ok) return examined;
   const { binding: text, checked, missing, users, directories, ...shown } = examined.value;
   const path = join(fleet, 'bindings', `${shown.target}.toml`);
-  const obstacles = await obstaclesOf(means, examined.value, path, port);
+  const replaces = await isFailedGuess(means, shown.target, path, origin);
+  const obstacles = await obstaclesOf(means, examined.value, { file: path, port, replaces });
   const drafts = {
     fleet: { directory: fleet, text: null },
     recipe: { file: shown.recipe.path, text: checked.recipe },
@@ -79,9 +86,21 @@ export async function draftService(
   };
   const { faults } = missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>(CHECKER, drafts, signal);
   const about = { schema: 'idunn.service-draft/v1', ref: found.ref, commit: found.commit } as const;
-  const draft = { ...about, ...shown, binding: { path, text }, digest: digestBytes(text), faults, obstacles };
-  return ok({ draft, users, directories });
+  const doubts = replaces ? [replacing(shown.target), ...shown.doubts] : shown.doubts;
+  const draft = { ...about, ...shown, doubts, binding: { path, text }, digest: digestBytes(text), faults, obstacles };
+  return ok({ draft, users, directories, replaces });
 }
+
+/** A binding that was added from this origin, that nobody has edited, and under which nothing ever served. */
+async function isFailedGuess({ unproven }: DraftMeans, target: string, file: string, origin: string): Promise<boolean> {
+  const text = await readFile(file, 'utf8').catch(() => '');
+  return text.includes(`\norigin = ${quoted(origin)}\n`) && digestBytes(text) === (await unproven(target));
+}
+
+const replacing = (target: string) => ({
+  what: `${target} was added before, and has never served`,
+  remedy: 'Adding it again replaces its binding with this one.',
+});
 
 async function readCommit({ ref, commit, files, read }: CommitView, prefix: string) {
   const top = prefix === '' ? '' : `${prefix}/`;
@@ -97,18 +116,19 @@ async function readCommit({ ref, commit, files, read }: CommitView, prefix: stri
 async function obstaclesOf(
   { ground, isKnown }: DraftMeans,
   { target, recipe, missing, directories: [state] }: Examined,
-  file: string,
-  port: number,
+  { file, port, replaces }: { readonly file: string; readonly port: number; readonly replaces: boolean },
 ): Promise<Refusal[]> {
   const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
   const remedy = recipe.committed ? `Change target in ${recipe.path}, and commit it.` : 'Choose another name.';
   const hasFile = (await lstat(file).catch(() => null)) !== null;
-  if (hasFile || target === OBSERVER_TARGET || ground.fleet.last.targets.includes(target) || (await isKnown(target))) {
-    return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy })];
+  const isTaken = hasFile || ground.fleet.last.targets.includes(target) || (await isKnown(target));
+  if (target === OBSERVER_TARGET || (isTaken && !replaces)) {
+    const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
+    return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];
   }
   // A name must not be a way to somebody's data, such as /srv/www.
   const inside = state === undefined ? [] : await readdir(state).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));
-  if (inside.length > 0) {
+  if (inside.length > 0 && !replaces) {
     const rest = `${remedy} To run on that data, use idunn init.`;
     found.push(refusal('target-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
   }

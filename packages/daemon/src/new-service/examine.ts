@@ -80,7 +80,7 @@ export function examine(asked: Examination): Answer<Examined> {
       recipe: users.length === 0 ? recipe : recipe.replace(DJANGO_MIGRATION, ''),
       binding: bindingText(proposal, facts, { stateRoot, port }).text,
     },
-    guesses: proposal.guesses,
+    guesses: proposal.guesses.map(({ what, because }) => ({ what: withoutSlots(what), because })),
     doubts: [...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })), ...unset],
     grants: Object.entries(grants).flatMap(([what, value]) => (value === '' ? [] : [{ what, value }])),
     missing,
@@ -110,6 +110,11 @@ function fallbackText(recipe: string, path: string): string {
   const value = isLiteral ? `'''\n${recipe}'''` : quoted(recipe);
   return `\n# Used while the commit has no ${path}.\n[source.fallback]\nrecipe = ${value}\n`;
 }
+
+const withoutSlots = (guess: string): string =>
+  guess
+    .replace(/is filled with state-path:\S+/, 'tells it where its state lies')
+    .replace('is filled with endpoint-port', 'tells it the port to listen on');
 
 /** Where `idunn init` names a flag, the page has a field. */
 const onPage = (remedy: string): string =>

@@ -8,11 +8,22 @@ import { whoAsks } from '../api/requester.ts';
 import type { DraftMeans } from './draft.ts';
 
 const WAITING_LIMIT = 8;
+const ENTRIES_LIMIT = 500;
+const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
 
 /** `POST /v1/services/draft` and `POST /v1/services`. */
 export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void {
   const isKnown = async (target: string) =>
     (await parts.engine.target(target)) !== null || whereElse(parts, target) !== null;
+  async function unproven(target: string): Promise<string | null> {
+    if ((await parts.engine.target(target))?.transaction || whereElse(parts, target) !== null) return null;
+    for (const { kind, body } of await parts.history({ subject: target, limit: ENTRIES_LIMIT })) {
+      const { outcome, digest = null } = body as { outcome?: string; digest?: string };
+      if (kind === 'binding.granted') return digest;
+      if (kind === 'transaction.outcome' && !FAILED.has(outcome)) return null;
+    }
+    return null;
+  }
   let last: Promise<unknown> = Promise.resolve();
   let waiting = 0;
   /** One at a time: they share an object cache, and the second must see the port and the name that the first took. */
@@ -25,7 +36,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts): void
     const gone = new AbortController();
     reply.raw.on('close', () => gone.abort());
     waiting += 1;
-    const result = last.then(() => work({ ...drafting, isKnown }, gone.signal)).finally(() => (waiting -= 1));
+    const result = last.then(() => work({ ...drafting, isKnown, unproven }, gone.signal)).finally(() => (waiting -= 1));
     last = result.catch(() => undefined);
     return send(reply, await result);
   }

@@ -3,6 +3,7 @@ import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 /** What clients notice of the handover. */
 export function handoverOf(plan: AnyPlanAnswer): string {
   if (plan.schema !== 'idunn.plan/v1') return 'One link is renamed. There is no gap.';
+  if (plan.difference === undefined || plan.difference.down) return 'None: no process runs now.';
   if (plan.rollout.strategy === 'stop-then-start') {
     return `An outage: the old process stops before the new one starts (${plan.rollout.reason}).`;
   }

@@ -22,6 +22,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
   const service = plan.schema === 'idunn.plan/v1' ? plan : null;
   const changes = service === null ? [] : stateChanges(service);
   const refusal = service?.stateChange?.refusal ?? null;
+  const isServing = difference !== undefined && !difference.down;
   const providers = batch?.targets.filter((one) => one.target !== target) ?? [];
   return (
     <>
@@ -40,8 +41,8 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         ))}
         <dt>Handover</dt>
         <dd>
-          {changes.length === 0 ? handoverOf(plan) : STATE_CHANGES}{' '}
-          {service?.state && changes.length === 0 && <LastGap target={target} />}
+          {changes.length === 0 || !isServing ? handoverOf(plan) : STATE_CHANGES}{' '}
+          {service?.state && changes.length === 0 && isServing && <LastGap target={target} />}
         </dd>
         {service?.state && <dt>State</dt>}
         {service?.state && changes.length === 0 && (

@@ -5,6 +5,7 @@ export const Prose = ({ text }: { readonly text: string }) =>
   text.split(/`([^`]+)`/).map((piece, index) => (index % 2 === 0 ? piece : <code key={index}>{piece}</code>));
 
 export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonly refusal: RefusalAnswer }) {
+  const { lastLines } = (detail ?? {}) as { lastLines?: unknown };
   return (
     <div className="notice bad" role="alert">
       <p className={/^[a-z]+ /.test(reason) ? 'sentence' : undefined}>
@@ -13,6 +14,7 @@ export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonl
       <p>
         <Prose text={remedy} />
       </p>
+      {Array.isArray(lastLines) && lastLines.length > 0 && <pre>{lastLines.join('\n')}</pre>}
       {detail !== undefined && detail !== null && (
         <details>
           <summary>Details</summary>

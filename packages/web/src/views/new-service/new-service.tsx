@@ -1,13 +1,16 @@
 import './new-service.css';
 import type { RefusalAnswer, ServiceDraft, ServiceWishes } from '@idunn/client';
-import { type ComponentProps, type FormEvent, useState } from 'react';
-import { useLocation } from 'wouter';
+import { type ComponentProps, type FormEvent, useEffect, useRef, useState } from 'react';
+import { useLocation, useSearchParams } from 'wouter';
 import { openAction } from '../../actions/action-button.tsx';
 import { post } from '../../api.ts';
 import { Refusal } from '../../parts/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { Draft } from './draft.tsx';
 import { wishesOf } from './wishes.ts';
+
+/** The form of each service that this tab has added, to correct it after a failed deployment. */
+const added = new Map<string, FormData>();
 
 export default function NewService() {
   const [, navigate] = useLocation();
@@ -17,6 +20,16 @@ export default function NewService() {
   const [busy, setBusy] = useState<'looking' | 'adding' | null>(null);
   const [isEdited, setEdited] = useState(false);
   const [hasLooked, setLooked] = useState(false);
+  const form = useRef<HTMLFormElement>(null);
+  const again = useSearchParams()[0].get('again');
+  useEffect(() => {
+    if (again === null) return;
+    for (const [name, value] of [...(added.get(again) ?? []), ['target', again] as const]) {
+      const field = form.current?.elements.namedItem(name) as HTMLInputElement | null;
+      if (field && typeof value === 'string') field.value = value;
+    }
+    if (added.has(again)) form.current?.requestSubmit();
+  }, [again]);
 
   async function look(event: FormEvent<HTMLFormElement>): Promise<void> {
     event.preventDefault();
@@ -36,6 +49,9 @@ export default function NewService() {
     const answer = await post<ServiceDraft>('/v1/services', { wishes, digest });
     setBusy(null);
     if (!answer.ok) return setRefusal(answer.refusal);
+    // Whoever has left the view meanwhile has gone on to something else.
+    if (form.current === null) return;
+    added.set(target, new FormData(form.current));
     navigate(`/services/${target}`);
     openAction({ kind: 'up', target });
   }
@@ -52,7 +68,7 @@ export default function NewService() {
         </p>
       )}
       <div className="sides">
-        <form className="card stack" onSubmit={(event) => void look(event)} onChange={() => setEdited(true)}>
+        <form ref={form} className="card stack" onSubmit={(event) => void look(event)} onChange={() => setEdited(true)}>
           <Field label="Repository" name="origin" hint="a path on the daemon’s machine, or an https address" required />
           <Field label="Name" name="target" hint="optional" placeholder={seen?.draft.target} disabled={isSaid} />
           <Field label="Port" name="port" hint="optional" type="number" min={1024} max={65535} />

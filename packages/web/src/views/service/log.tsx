@@ -106,7 +106,13 @@ function FollowedLog({ status: { target, incarnations } }: { readonly status: Ta
           </button>
         )}
       </div>
-      {typeof ended === 'object' ? <Refusal refusal={ended} /> : <Lines lines={shown} label={`Log of ${target}`} />}
+      {typeof ended !== 'object' ? (
+        <Lines lines={shown} label={`Log of ${target}`} />
+      ) : ended.code === 'log-absent' ? (
+        <p className="muted">{ended.reason}. The last lines of a failed build or rehearsal stand under Overview.</p>
+      ) : (
+        <Refusal refusal={ended} />
+      )}
     </section>
   );
 }

@@ -122,6 +122,14 @@ function Overview({ status, version }: { readonly status: TargetStatus; readonly
       <div className="stack">
         <Batches target={target} linked={query.get('batch')} />
         <Builds status={status} />
+        {status.health === 'down' && !status.down && !transaction && (
+          <p className="notice info">
+            <span>
+              If the program is at fault, commit a fix and press Deploy. If you added it here and a guess was wrong,{' '}
+              <Link href={`/new?again=${target}`}>correct the guess</Link>.
+            </span>
+          </p>
+        )}
         <Details status={status} />
       </div>
       <div className="stack">
