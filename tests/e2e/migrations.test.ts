@@ -33,11 +33,18 @@ test('a migration that fails is undone by its backup, and the mended one only on
   const [newest] = listed.ok ? listed.value.backups : [];
   assert.deepEqual([newest?.file, newest?.kind], [outcome.migration?.backup, 'migration']);
 
+  const foreseen = async () => JSON.parse((await fleet.idunn('plan', 'ghostlight', '--json')).out).stateChange;
   const restore = () => fleet.idunn('restore', 'ghostlight', '--from', newest?.file ?? '');
   const refused = await restore();
   assert.match(refused.out + refused.err, /backup-not-accepted.*idunn down/s);
   await fleet.idunn('down', 'ghostlight');
+  assert.equal((await foreseen()).migration, null);
   assert.equal((await restore()).code, 0);
+  assert.deepEqual(
+    (await foreseen()).migration?.from,
+    'ghostlight/1',
+    'a preview goes by the state, not by the release',
+  );
   assert.equal((await fleet.up('ghostlight', '--ref', first.revision ?? '')).outcome.outcome, 'admitted');
   assert.deepEqual([await journal(fleet.url), world.shape()], [before, 'ghostlight/1']);
 });

@@ -82,6 +82,8 @@ export function useLog(target: string, previous: boolean, turn: string) {
   const [lines, setLines] = useState<readonly ShownLine[] | null>(null);
   const [ended, setEnded] = useState<RefusalAnswer | boolean>(false);
   const isVisible = useIsVisible();
+  // The lines stay while the daemon is away, but never under the other launch's name.
+  useEffect(() => setLines(null), [previous]);
   useEffect(() => {
     if (!isVisible) return undefined;
     const following = new AbortController();
@@ -91,6 +93,7 @@ export function useLog(target: string, previous: boolean, turn: string) {
       const path = `/v1/targets/${target}/logs/entries?lines=${FIRST_LINES}&${previous ? 'previous' : 'follow'}=true`;
       const answer = await request(path, { signal });
       if (!answer.ok) return answer.refusal;
+      add([]);
       const reader = answer.value.body?.pipeThrough(new TextDecoderStream()).getReader();
       for (let rest = ''; ; ) {
         const chunk = await reader?.read().catch(() => null);

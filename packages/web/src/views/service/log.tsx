@@ -106,13 +106,15 @@ function FollowedLog({ status: { target, incarnations } }: { readonly status: Ta
           </button>
         )}
       </div>
-      {typeof ended !== 'object' ? (
-        <Lines lines={shown} label={`Log of ${target}`} />
-      ) : ended.code === 'log-absent' ? (
-        <p className="muted">{ended.reason}. The last lines of a failed build or rehearsal stand under Overview.</p>
-      ) : (
-        <Refusal refusal={ended} />
-      )}
+      {typeof ended === 'object' &&
+        (ended.code === 'log-absent' ? (
+          <p className="muted sentence">
+            {ended.reason}. The last lines of a failed build or rehearsal stand under Overview.
+          </p>
+        ) : (
+          <Refusal refusal={ended} />
+        ))}
+      {(all.length > 0 || typeof ended !== 'object') && <Lines lines={shown} label={`Log of ${target}`} />}
     </section>
   );
 }

@@ -125,7 +125,7 @@ function Overview({ status, version }: { readonly status: TargetStatus; readonly
         {status.health === 'down' && !status.down && !transaction && (
           <p className="notice info">
             <span>
-              If the program is at fault, commit a fix and press Deploy. If you added it here and a guess was wrong,{' '}
+              If the program is at fault, commit a fix and deploy. If you added it here and a guess was wrong,{' '}
               <Link href={`/new?again=${target}`}>correct the guess</Link>.
             </span>
           </p>

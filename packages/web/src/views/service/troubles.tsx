@@ -1,4 +1,5 @@
 import type { TargetStatus } from '@idunn/client';
+import { abridged } from '@idunn/client/words';
 import { actionsIn } from '../../actions/action.ts';
 import { RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Copy, Prose, Refusal } from '../../parts/index.ts';
@@ -15,7 +16,7 @@ export function Troubles({ status }: { readonly status: TargetStatus }) {
       {incidents.map(({ code, since, detail, remedy }) => (
         <div key={code + detail} className="notice bad">
           <p>
-            <strong>{code}</strong>, opened <Ago at={since} />: <Prose text={detail} />
+            <strong>{code}</strong>, opened <Ago at={since} />: <Prose text={abridged(detail)} />
           </p>
           <p>
             <Prose text={remedy.replaceAll('TARGET', target)} /> <RemedyButtons remedy={remedy} target={target} />
