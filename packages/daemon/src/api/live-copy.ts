@@ -3,6 +3,7 @@ import type { ReadTarget } from './status.ts';
 
 /** Keeps each message small enough for a browser to read between two frames. */
 const TARGETS_IN_A_MESSAGE = 100;
+const CHARACTERS_IN_A_MESSAGE = 256 * 1024;
 /** A reader from before the oldest kept removal gets everything again. */
 const KEPT_REMOVALS = 1_000;
 
@@ -53,20 +54,19 @@ export class LiveCopy {
   since(known: number | null, at: string): DeepReadonly<LiveMessage>[] {
     const reset = known === null || known < this.#oldestResumable || known > this.#version;
     const isNew = (version: number): boolean => reset || version > known;
-    const targets = [...this.#targets.values()].filter(({ version }) => isNew(version)).map(({ value }) => value);
+    const pieces = inPieces([...this.#targets.values()].filter(({ version }) => isNew(version)));
     const removed = reset ? [] : [...this.#removed].filter(([, version]) => isNew(version)).map(([target]) => target);
     const first = {
       ...(reset && { reset }),
       ...(this.#fleet !== undefined && isNew(this.#fleet.version) && { fleet: this.#fleet.value }),
       removed,
     };
-    const length = Math.max(1, Math.ceil(targets.length / TARGETS_IN_A_MESSAGE));
-    return Array.from({ length }, (_, index) => ({
+    return pieces.map((targets, index) => ({
       schema: 'idunn.live/v1',
       at,
       ...(index === 0 ? first : { removed: [] }),
-      targets: targets.slice(index * TARGETS_IN_A_MESSAGE, (index + 1) * TARGETS_IN_A_MESSAGE),
-      complete: index === length - 1,
+      targets,
+      complete: index === pieces.length - 1,
     }));
   }
 
@@ -74,4 +74,21 @@ export class LiveCopy {
     const text = JSON.stringify(value);
     return text === before?.text ? before : { value, text, version: ++this.#version };
   }
+}
+
+/** At least one piece, which may be empty. */
+function inPieces(targets: readonly Kept<ReadTarget>[]): ReadTarget[][] {
+  let piece: ReadTarget[] = [];
+  let characters = 0;
+  const pieces = [piece];
+  for (const { value, text } of targets) {
+    if (piece.length >= TARGETS_IN_A_MESSAGE || characters >= CHARACTERS_IN_A_MESSAGE) {
+      piece = [];
+      characters = 0;
+      pieces.push(piece);
+    }
+    piece.push(value);
+    characters += text.length;
+  }
+  return pieces;
 }

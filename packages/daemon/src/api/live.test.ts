@@ -162,3 +162,15 @@ test('a reader from before the kept removals gets all again', () => {
   assert.equal(copy.since(before, '')[0]?.reset, true);
   assert.equal(copy.since(before + 1, '')[0]?.removed.length, 1_000);
 });
+
+test('targets with much to say come in messages that the parser of the stream takes', () => {
+  const copy = new LiveCopy();
+  const incidents = [{ code: 'code', subject: 'app', since: '', detail: 'x'.repeat(20_000), remedy: '' }];
+  copy.setTargets(
+    [],
+    Array.from({ length: 100 }, (_, n) => ({ ...targetStatusOf(view(`app-${n}`)), incidents })),
+  );
+  const messages = copy.since(null, '');
+  assert.equal(messages.flatMap(names).length, 100);
+  for (const message of messages) assert.ok(JSON.stringify(message).length < 512 * 1024);
+});
