@@ -18,13 +18,15 @@ export interface BackupPlace {
 /** A backup that lacks a file of a store is no way back, so it is refused. */
 export async function backUpFor(
   backup: BackupDriver,
-  { plan, from }: StateChange,
+  { plan, from, migrations }: StateChange,
   { id, directory, atMs, revision }: BackupPlace,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const { fleet, target, launch, source } = plan;
   const state = stateOf(plan);
-  const keepsSchema = from === state.schema;
+  // An older build that accepts the state's schema keeps it too. A fresh root has no steps.
+  const steps = migrations.flatMap((place) => plan.transition?.migrations[place] ?? []);
+  const keepsSchema = steps.length > 0 && steps.every((step) => step.from.includes(step.to));
   const about = {
     fleet,
     target,

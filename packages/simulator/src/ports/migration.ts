@@ -26,7 +26,8 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
   const end = (grant: MigrationGrant, outcome: MigrationEnd['outcome']): MigrationEnd => {
     const [book, { target, state, transition }] = [bookOf(grant), grant.plan];
     if (book.end !== undefined) return book.end;
-    const reached = transition?.migrations[0]?.run === null ? grant.from : (state?.schema ?? null);
+    const found = grant.from.replace('-half-migrated', '');
+    const reached = transition?.migrations[0]?.run === null ? found : (state?.schema ?? null);
     world.ledger.note({ kind: 'migration', target, step: 'ended', schema: outcome === 'succeeded' ? reached : null });
     book.end = { outcome, tookMs: RUN_MS, detail: `It ${outcome}.` };
     return book.end;

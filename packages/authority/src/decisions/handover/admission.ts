@@ -10,6 +10,7 @@ import { routeNames } from '../checks/member.ts';
 import { receiptAtHand } from '../checks/receipt.ts';
 import { withAdmission } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
+import { withEarlierSchemas } from '../migration/cut.ts';
 import { isRestart } from '../operator/freeze.ts';
 import { type Decision, type Entered, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { Confirmation } from '../steps/effects.ts';
@@ -76,12 +77,13 @@ export function admit(h: HandoverContext, epoch: number | null, { report }: Conf
   if (wakeAtMs !== null) return wait(`the first write of ${launch.id}`, 'it ends by itself', { wakeAtMs });
   const leaving = handover.predecessors;
   const note = leaving.length === 0 ? { note: 'nothing leaves' } : {};
+  const earlier = withEarlierSchemas(e.target, h.plan);
   const outcome = h.kind === 'restart' ? 'restored' : 'admitted';
   return enter(
     { phase: 'draining', admitted: replica, leaving },
     {
       entered: [{ phase: 'fence-cleared' }, { phase: 'draining', ...note }],
-      target: { admitted, stranded: null, takenBy: null, ...withAdmission(e, admitted) },
+      target: { admitted, stranded: null, takenBy: null, ...withAdmission(e, admitted), ...earlier },
       extra: proofOf(tx, e, handover, replica),
       leaves: 'detach',
       result: { outcome, ...resultAbout(replica, null), writeGapMs: writeGapMs(e, handover, epoch), ...counted },

@@ -6,6 +6,7 @@ const PARTIAL = '-half-migrated';
 /** What the row says of a state that a program has left half done. No build accepts it unless its recipe names it. */
 export const partial = (schema: string): string => (isPartial(schema) ? schema : `${schema}${PARTIAL}`);
 export const isPartial = (schema: string): boolean => schema.endsWith(PARTIAL);
+export const unmarked = (schema: string): string => (isPartial(schema) ? schema.slice(0, -PARTIAL.length) : schema);
 
 /** A binding that only asks for backups has not asked for schemas to be compared. */
 export const comparesSchemas = ({ transition }: Plan): boolean =>
@@ -15,6 +16,20 @@ export const comparesSchemas = ({ transition }: Plan): boolean =>
 /** Migrations have left the build's schema behind, and `found` is none of those before it. `left` is oldest first. */
 export const isOlderThan = (schema: string, found: string, left: readonly string[] = []): boolean =>
   left.includes(schema) && !left.slice(0, left.indexOf(schema)).includes(found);
+
+/**
+ * Whether the state is ahead of the build. Records can be removed or put back, so where they do not know, names that
+ * differ only in their numbers are ordered by those.
+ */
+export function isBehind({ state, transition }: Plan, found: string, left: readonly string[] = []): boolean {
+  if (state === null) return false;
+  if (isOlderThan(state.schema, found, left)) return true;
+  if (transition === undefined || left.includes(found) || chainOf(transition, found, state.schema).length > 0) {
+    return false;
+  }
+  const isAlike = state.schema.replaceAll(/\d+/g, '0') === found.replaceAll(/\d+/g, '0');
+  return isAlike && state.schema.localeCompare(found, 'en', { numeric: true }) < 0;
+}
 
 /**
  * What a build must do to a state of the schema `from`; `null`: nothing. A plan without `transition` compares no
@@ -38,13 +53,21 @@ export function chooseMigration(
   const chain = chainOf(transition, from, state.schema);
   const why = chain.length > 0 ? whyNotRun(plan, transition, from, chain) : null;
   if (why !== null) return refused(why);
-  const isOlder = chain.length === 0 && isOlderThan(state.schema, from, left);
+  const isOlder = chain.length === 0 && isBehind(plan, from, left);
   const compares = comparesSchemas(plan) || isOlder || isPartial(from);
   if (chain.length === 0 && !isAccepted && compares) return refused(noPath(plan, from));
   const { everyRelease } = transition;
   const all = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
   // What an older build runs for every release undoes no migration.
   return all.length === 0 ? ok(null) : chosen('migrate', all, isOlder ? from : state.schema);
+}
+
+/** The schemas that the build's migrations lead away from, oldest first. */
+export function earlierSchemas({ state, transition }: Plan): readonly string[] {
+  if (state === null || transition === undefined) return [];
+  const distance = (schema: string): number => chainOf(transition, schema, state.schema).length;
+  const all = transition.migrations.flatMap(({ from }) => from).filter((one) => !isPartial(one) && distance(one) > 0);
+  return all.toSorted((one, other) => distance(other) - distance(one));
 }
 
 /** Empty if no migrations lead from the one schema to the other. */
@@ -81,7 +104,7 @@ export function noPath({ target, state, transition }: Plan, from: string): Refus
   const reason = `The state of ${target} has the schema ${from}; the build opens ${state?.accepts.join(', ')}.`;
   const add = `[[migration]] with from = ["${from}"] and to = "${state?.schema}" to the recipe`;
   const remedy = isPartial(from)
-    ? `Restore the backup of kind migration that idunn backup ${target} --list shows, or add a ${add}.`
+    ? `Restore the backup from before the migration (idunn backup ${target} --list), or add a ${add}.`
     : `Deploy a build that opens it, add a ${add}, or add "${from}" to state.accepts. To begin with an empty ` +
       'state, set transition = "fresh-root" in the binding.';
   const isDue = transition !== undefined && chainOf(transition, from, state?.schema ?? from).length > 0;

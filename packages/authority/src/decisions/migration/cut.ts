@@ -5,7 +5,17 @@ import type { Migration, OpenCut } from '../../records/migration.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { CommonEvidence } from '../steps/evidence.ts';
-import { comparesSchemas, isOlderThan, isPartial, noPath, partial, runsOnce, stepsOf } from './choose.ts';
+import {
+  comparesSchemas,
+  earlierSchemas,
+  isBehind,
+  isPartial,
+  noPath,
+  partial,
+  runsOnce,
+  stepsOf,
+  unmarked,
+} from './choose.ts';
 
 /** While a cut is open, a build starts only on a whole state whose schema it accepts. */
 export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
@@ -55,6 +65,12 @@ export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan)
   return isApart || isPartial(found) || (isAgain && (isLater || comparesSchemas(plan))) ? noPath(plan, found) : null;
 }
 
+/** A build that began on an empty state has migrated nothing, but its recipe tells which schemas are earlier. */
+export function withEarlierSchemas({ migrated }: TargetRecord, plan: Plan): Pick<TargetRecord, 'migrated'> {
+  const left = migrated === undefined ? earlierSchemas(plan).slice(-64) : [];
+  return plan.state === null || left.length === 0 ? {} : { migrated: { left, to: plan.state.schema } };
+}
+
 /** The cause of a failure, with what is where and the commands that lead on. */
 export const givenUp = (cause: Refusal, cut: OpenCut, { target, state }: Plan, more: string): Refusal => ({
   ...cause,
@@ -92,9 +108,10 @@ export function schemaAtGrant(
   plan: Plan,
   state: StateContract,
 ): string {
-  const found = rows.kind === 'seen' ? Object.values(rows.value)[0]?.stateSchema : undefined;
+  const said = rows.kind === 'seen' ? Object.values(rows.value)[0]?.stateSchema : undefined;
+  const found = said === undefined ? undefined : unmarked(said);
   if (found === undefined || !state.accepts.includes(found)) return state.schema;
-  const isOlder = isOlderThan(state.schema, found, migrated?.left);
+  const isOlder = isBehind(plan, found, migrated?.left);
   const isDue = plan.transition?.migrations.some((one) => runsOnce(one) && one.from.includes(found)) === true;
   return isOlder || isDue ? found : state.schema;
 }

@@ -9,7 +9,16 @@ import { expiredBy } from '../operator/withdrawing.ts';
 import { isPast } from '../steps/deadline.ts';
 import { type Decision, type Persist, persist } from '../steps/decision.ts';
 import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
-import { isOlderThan, limitMs, migratesAtStart, runsOnce, schemaAfterRun, stepsOf } from './choose.ts';
+import {
+  earlierSchemas,
+  isOlderThan,
+  limitMs,
+  migratesAtStart,
+  runsOnce,
+  schemaAfterRun,
+  stepsOf,
+  unmarked,
+} from './choose.ts';
 import { named } from './preparing.ts';
 import { awaitRows, finishMove, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
@@ -99,9 +108,9 @@ function afterRun({ e: { target } }: HandoverContext, whole: boolean): Pick<Pers
 
 /** The state is wholly of the new schema. */
 function completion(h: HandoverContext, migration: Migration): Partial<Persist> {
-  const { from, to } = migration;
-  const known = h.e.target.migrated?.left ?? [];
-  const passed = [...known, from, ...stepsOf(h.plan, migration).flatMap((one) => one.from)];
+  const [from, to] = [unmarked(migration.from), migration.to];
+  const known = h.e.target.migrated?.left ?? earlierSchemas(h.plan);
+  const passed = [...known, from, ...stepsOf(h.plan, migration).flatMap((one) => one.from.map(unmarked))];
   // On a restored state a schema stays an earlier one: the later state may be restored too. Only a way back ends that.
   const staysEarlier = known.includes(to) && (from === to || !isOlderThan(to, from, known));
   const left = [...new Set(passed)].filter((schema) => schema !== to || staysEarlier).slice(-64);

@@ -11,7 +11,7 @@ import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, repeat } from '../steps/steps.ts';
-import { chooseMigration, limitMs } from './choose.ts';
+import { chooseMigration, limitMs, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 
 /** `planned`: what the deployment does to the state. A refusal here costs neither a build nor a gap (I7). */
@@ -43,8 +43,11 @@ export function migrationFor(
 ): Outcome<Migration | null> {
   const found = written ?? emptyState(plan);
   // The state of a target that is down may have been restored or emptied since its build served.
-  const isNew = !isOnDuty || target.cut !== undefined;
-  const chosen = found === null ? ok(null) : chooseMigration(plan, found.schema, isNew, target.migrated?.left);
+  const { cut, migrated } = target;
+  const isNew = !isOnDuty || cut !== undefined;
+  // Only the cut knows that what left the mark may run again.
+  const schemaOf = (said: string): string => (cut?.whole === false && cut.once !== true ? unmarked(said) : said);
+  const chosen = found === null ? ok(null) : chooseMigration(plan, schemaOf(found.schema), isNew, migrated?.left);
   if (!chosen.ok) {
     // An open cut says more about a state that nothing leads on from.
     const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(target, plan, null) : null;
@@ -54,7 +57,7 @@ export function migrationFor(
   if (unfit !== null) return refused(unfit);
   if (chosen.value === null || found === null || plan.state === null) return ok(null);
   // One backup must fit the build before and the build after.
-  if (layoutOf(found.state) === layoutOf(plan.state)) return chosen;
+  if (layoutOf(found.state) === layoutOf(plan.state)) return ok({ ...chosen.value, from: found.schema });
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
   const remedy = 'Deploy the two changes apart. For the one of the stores, leave out what runs at every release.';
   return refused(refusal('migration-unsupported', reason, { remedy }));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { refusal } from '@idunn/kernel';
+import { refusal, seen } from '@idunn/kernel';
+import { rows } from '../../testing/samples.ts';
 import type { Effect } from '../steps/effects.ts';
 import { follow, refusedWith, written } from '../testing/follow.ts';
 import { migrating, vacated } from '../testing/migration.ts';
@@ -23,8 +24,9 @@ test('a restored state closes the cut, and the incumbent returns', () => {
 });
 
 test('an irreversible run fails closed, and so does a restore that fails', () => {
+  const journal = { ...(rows(5, null)['journal'] ?? assert.fail()), stateSchema: 'events-v1-half-migrated' };
   for (const { result, cut } of [
-    written(migrating({ failure, reversible: false }), vacated(), spent),
+    written(migrating({ failure, reversible: false }), { ...vacated(), rows: seen({ journal }) }, spent),
     written(migrating({ failure, restoreEpoch: 6 }), refusing('replace-state', 'restore-failed')),
   ]) {
     assert.equal(result?.outcome, 'operator-required');

@@ -57,9 +57,10 @@ function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolea
 }
 
 /** The state itself says that it is half migrated, and so does any copy of it. A full disk delays this only briefly. */
-function* markPartial(h: HandoverContext, { step, from }: Migration): Steps {
+function* markPartial(h: HandoverContext, { step, from, reversible }: Migration): Steps {
   const { tx, e, plan } = h;
-  if (step !== 'backed-up' || e.target.cut?.once !== true || h.progress.at === 'unreadable') return;
+  const isNeeded = e.target.cut?.once === true || !reversible;
+  if (step !== 'backed-up' || !isNeeded || h.progress.at === 'unreadable') return;
   const mark = partial(from);
   const isTried = Object.values(e.answers).some(({ effect }) => effect.kind === 'swap' && effect.stateSchema === mark);
   const untilMs = tx.clock.startedAt.monotonicMs + plan.deadlines.handoverMs;
@@ -114,7 +115,8 @@ function* halt(h: HandoverContext, migration: Migration, why: Refusal, because: 
   const { cut } = e.target;
   if (cut === undefined) throw new Error('nothing runs before its cut is recorded');
   const isWritable = h.progress.at !== 'unreadable' && !isPast(e, h.untilMs);
-  if (migration.step === 'migrated' && isWritable) yield* vacate(h, schemaAfterRun(plan, migration));
+  const reached = schemaAfterRun(plan, migration);
+  if (migration.step === 'migrated' && isWritable) yield* vacate(h, cut.whole ? reached : partial(reached));
   return yield* giveUp(h, givenUp(why, cut, plan, because), cut);
 }
 

@@ -10,7 +10,7 @@ import {
 } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import { type HandoverContext, mayBeTorn, mayHaveMoved, planFor, progressOf } from '../handover/progress.ts';
-import { fitsCut } from '../migration/cut.ts';
+import { fitsCut, foreignRow } from '../migration/cut.ts';
 import { wayOut } from '../migration/failing.ts';
 import { isExpired } from '../operator/withdrawing.ts';
 import { type Decision, enter, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
@@ -78,13 +78,17 @@ export function beginReturn(
 ): Persist {
   const incumbent = handover.predecessors[0];
   const candidate = { ...handover.successor, spent: handover.spent };
-  const back = incumbent === undefined ? null : backwards(e, handover, incumbent);
+  const back = incumbent === undefined || isShutOut(e, handover, incumbent) ? null : backwards(e, handover, incumbent);
   const highestEpoch = Math.max(back?.move?.to.epoch ?? 0, e.target.highestEpoch);
   return enter(
     { phase: 'returning', why, candidate, passage: back, settled: false, gone: false, stuck: null },
     { note: why.code, target: { ...taking, highestEpoch } },
   );
 }
+
+/** After a restore, of the state or of the records, the incumbent may not open the state. Epoch 0 is a new row. */
+const isShutOut = (e: DeployEvidence, handover: Handover, incumbent: Replica): boolean =>
+  leaseStaysPut(e, handover, incumbent) && (foreignRow(e, planOf(e, incumbent.plan))?.epoch ?? 0) > 0;
 
 /** The same handover with the two sides swapped, under the next epoch. */
 function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): Handover {

@@ -81,7 +81,7 @@ function* revokeLease(e: DeployEvidence, state: Returning, plan: Plan): Steps {
   // The next deployment can move rows that agree, but cannot finish half a move (I1).
   if (isSuperseded(e, state.stuck) && agreedPosition(e.rows) !== null) return;
   const move = { from: { epoch, activation }, to: { epoch: epoch + 1, activation: null } };
-  const effect = { ...swapOf(state.candidate.subject, plan, move), release: null };
+  const effect = { ...swapOf(state.candidate.subject, plan, move), release: null, stateSchema: row.stateSchema };
   const what = 'the lease row to name nobody';
   const answer = yield* retryForever(e, effect, { what, untilMs: null });
   const busy = answer.kind === 'busy' ? `: somebody holds the database of store ${answer.store}` : '';
