@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import type { SchemaBuild } from './testing/builds.ts';
+import { type Course, type CourseAct, follow, GOOD } from './testing/course.ts';
+import { courses } from './testing/courses.ts';
+
+const up = (level: number, more: Partial<SchemaBuild> = {}): CourseAct => ({
+  kind: 'up',
+  build: { ...GOOD, level, ...more },
+});
+const TOLERANT = { accepts: 'newer' } as const;
+const COMMAND = { everyRelease: 'command' } as const;
+const TEARS = { ...COMMAND, fails: 'command', irreversible: true } as const;
+const COPY = { kind: 'copy-records' } as const;
+const FORGET = { kind: 'restore-records' } as const;
+
+async function holds(course: Course): Promise<readonly string[]> {
+  const { fault, told } = await follow(course);
+  assert.equal(fault, null, [fault, ...told].join('\n'));
+  return told;
+}
+
+/** Each with what its last act ends in. All go on to a good build of the last schema. */
+const KNOWN: readonly (readonly [name: string, acts: readonly CourseAct[], last: string, numbered?: true])[] = [
+  ['an older build after a first deployment', [up(3), up(1, TOLERANT)], 'admitted; row sharded'],
+  [
+    'an older build after a removal',
+    [up(1), up(2), { kind: 'remove', deleteState: false }, up(1, TOLERANT)],
+    'admitted; row events-v2',
+    true,
+  ],
+  [
+    'an older build that fails on a target that is down',
+    [up(1), up(2), { kind: 'down' }, up(1, { ...TOLERANT, fails: 'exits-after-grant' })],
+    'row indexed',
+  ],
+  [
+    'a failed migration whose incumbent is one of older records',
+    [up(1), COPY, up(2), FORGET, up(3, { fails: 'last-step' })],
+    'rolled-back migration-failed; row indexed',
+  ],
+  ['older records after a failed command', [up(1), COPY, up(1, TEARS), FORGET], 'row plain-half-migrated'],
+  ['a mended command', [up(1), up(1, TEARS), up(1, COMMAND)], 'admitted; row plain;'],
+  [
+    'the backup of a retry',
+    [up(1), up(1, TEARS), up(1, TEARS), { kind: 'restore', back: 0 }],
+    'backup-not-accepted; row plain-half-migrated',
+  ],
+];
+
+for (const [name, acts, last, numbered = false] of KNOWN) {
+  test(`${name}: ${last}`, async () => {
+    const told = await holds({ gated: false, numbered, acts: acts.map((act) => ({ act, blow: null })) });
+    assert.ok(told[acts.length - 1]?.includes(last), told.join('\n'));
+  });
+}
+
+test('in any order of commands, data is migrated once and opened only by builds that can', async () => {
+  const [numRuns, seed] = [Number(process.env['LINEAGE_RUNS'] ?? 15), Number(process.env['LINEAGE_SEED'] ?? 1)];
+  const property = fc.asyncProperty(courses, async (course) => void (await holds(course)));
+  await fc.assert(property, { numRuns, seed });
+});
