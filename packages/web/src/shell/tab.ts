@@ -2,6 +2,7 @@ import { useEffect } from 'react';
 import { useLive } from '../live/index.ts';
 import type { LiveStore } from '../live/store.ts';
 import { counted, HEALTH_WORDS } from '../parts/index.ts';
+import { isNotUp } from '../views/fleet/order.ts';
 
 const ICONS = {
   calm: new URL('./icons/calm.svg', import.meta.url),
@@ -20,6 +21,8 @@ function troubleOf(live: LiveStore): string {
     return length === 0 ? [] : [`${length} ${HEALTH_WORDS[health]}`];
   });
   const [incidents, faults] = [openIncidents(live), live.fleet?.faults.length ?? 0];
+  const notUp = live.targets.filter(isNotUp).length;
+  if (notUp > 0) parts.push(`${notUp} not up`);
   if (incidents > 0) parts.push(counted(incidents, 'incident'));
   if (faults > 0) parts.push(counted(faults, 'file fault'));
   return parts.join(', ');

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Prose } from '../../parts/index.ts';
 import { remedyOf } from '../incidents/open.ts';
-import { isFleetWide, type StopStatus } from './order.ts';
+import { isFleetWide, isNotUp, type StopStatus } from './order.ts';
 
 interface NoteProps {
   readonly tone?: 'bad' | 'warn' | 'wait' | 'info';
@@ -113,6 +113,9 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     const title = timed(`Taken down by ${down.actor}`, down.since, down.reason ? ':' : '');
     add({ title, text: down.reason, children: deploy });
   } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
+  else if (isNotUp(status) && !first) {
+    add({ tone: 'bad', title: 'Not up:', text: 'no deployment got through. Open it to see why.', children: deploy });
+  }
   return notes;
 }
 

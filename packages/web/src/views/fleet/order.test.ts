@@ -56,3 +56,13 @@ test('a service whose turn in a batch has not come stands with the trouble, and 
   assert.deepEqual(shown, [{ dependent: 'mail', provider: 'shop', kind: 'waits for', ready: true }]);
   assert.equal(aheadIn([{ state: 'scheduled', targets } as BatchAnswer]).size, 0);
 });
+
+test('a service whose first deployment failed stands with the trouble, and one that was taken down does not', () => {
+  const down = { actor: 'ada', since: '', revision: null };
+  const fleet = [
+    service('api', 'healthy'),
+    service('mail', 'down', { desired: 'down', down }),
+    service('wiki', 'down', { desired: 'up' }),
+  ];
+  assert.equal(names(listed(fleet, NONE, '', null)), 'wiki api mail');
+});

@@ -32,12 +32,16 @@ export function aheadIn(batches: FleetStatus['batches'] = []): Ahead {
   return new Map(entries.filter(([, others]) => others.length > 0));
 }
 
+/** Somebody asked for it and nobody took it down, yet nothing runs: its first deployment did not get through. */
+export const isNotUp = ({ health, desired, down, away }: TargetStatus): boolean =>
+  health === 'down' && desired === 'up' && down === undefined && away === undefined;
+
 function rankOf(status: TargetStatus, ahead: Ahead): number {
   const { target, health, incidents, hold, freezes, dependencies = [] } = status;
   const rank = target === OBSERVER && health === 'healthy' ? HEALTHS.length : HEALTHS.indexOf(health);
   const isStopped = [...freezes, hold].some((stop) => stop !== null && !isFleetWide(stop));
   const isMarked = isStopped || incidents.length > 0 || ahead.has(target) || dependencies.some(({ ready }) => !ready);
-  return isMarked ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
+  return isMarked || isNotUp(status) ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
 }
 
 /** Those that match, trouble first. `targets` come by name, and keep that order within a rank. */
