@@ -25,7 +25,8 @@ export async function migration(
     const passed = await port.rehearse(change, signal);
     return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
   }
-  const grant = { ...change, id: effect.id, epoch: effect.epoch, incarnation: subject.incarnation };
+  const { id, epoch, keepsSchema } = effect;
+  const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation };
   if (effect.kind === 'back-up') return port.backUp(grant, signal);
   if (effect.kind === 'migrate') return port.run(grant, signal);
   const end = await port.revoke(grant);

@@ -18,6 +18,8 @@ export interface MigrationGrant extends StateChange {
   readonly incarnation: IncarnationKey;
   /** The lease names nobody under this epoch; under any other the grant is void. */
   readonly epoch: number;
+  /** Its backup is then one of a deployment, which retention deletes in time. */
+  readonly keepsSchema: boolean;
 }
 
 export interface MigrationBackup {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { StateChange } from '@idunn/authority';
+import type { MigrationGrant } from '@idunn/authority';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type BackupFile, fileNameOf } from '../backup/directory.ts';
 import type { BackupDriver } from '../backup/driver.ts';
@@ -18,15 +18,12 @@ export interface BackupPlace {
 /** A backup that lacks a file of a store is no way back, so it is refused. */
 export async function backUpFor(
   backup: BackupDriver,
-  { plan, from, migrations }: StateChange,
+  { plan, from, keepsSchema }: Pick<MigrationGrant, 'plan' | 'from' | 'keepsSchema'>,
   { id, directory, atMs, revision }: BackupPlace,
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const { fleet, target, launch, source } = plan;
   const state = stateOf(plan);
-  // An older build that accepts the state's schema keeps it too. A fresh root has no steps.
-  const steps = migrations.flatMap((place) => plan.transition?.migrations[place] ?? []);
-  const keepsSchema = steps.length > 0 && steps.every((step) => step.from.includes(step.to));
   const about = {
     fleet,
     target,

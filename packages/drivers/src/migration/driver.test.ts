@@ -85,6 +85,7 @@ async function fenced(t: TestContext, text: string, { sandbox = without, timeout
     from: 'v1',
     migrations: [0],
     epoch: 0,
+    keepsSchema: false,
     id: `tx${bench.root.slice(-6)}-migration`,
     incarnation: `game@${RELEASE}`,
   };
@@ -120,13 +121,15 @@ test('I6: a grant runs once, after its backup, and the next daemon answers the s
   assert.match(readFileSync(log, 'utf8'), /not confined/);
 });
 
-test('the backup before an older build’s command for every release is one of a deployment', GROUPS, async (t) => {
+test('the backup of a grant that keeps the schema is one of a deployment', GROUPS, async (t) => {
   const { bench, grant, port } = await fenced(t, ADDS);
-  const { state, transition } = grant.plan;
-  const migrations = [{ ...transition?.migrations[0], from: ['v0'], to: 'v0' }];
-  const older = { state: { ...state, schema: 'v0', accepts: ['v0', 'v1'] }, transition: { ...transition, migrations } };
-  must(await port.backUp({ ...grant, plan: { ...grant.plan, ...older } as Plan }, signal));
+  must(await port.backUp({ ...grant, keepsSchema: true }, signal));
   assert.equal((await listBackups(bench.root, 'game')).backups[0]?.manifest.kind, 'deployment');
+});
+
+test('a rehearsal takes a state whose new row says the schema of an earlier candidate', GROUPS, async (t) => {
+  const { grant, port } = await fenced(t, ADDS);
+  assert.equal((await port.rehearse({ ...grant, from: 'v2' }, signal)).ok, true);
 });
 
 test('I1, I2: nothing runs under another epoch, of a changed file, or once revoked', GROUPS, async (t) => {

@@ -42,9 +42,10 @@ export async function rehearseChange(
   const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
   try {
     const order = { id, directory: kept, atMs: clock.wallMs(), revision: plan.source.commit };
-    const taken = await timed(() => backUpFor(backup, change, order, signal));
+    const taken = await timed(() => backUpFor(backup, { plan, from, keepsSchema: false }, order, signal));
     if (!taken.ok) return taken;
-    const accepting = { ...plan, state: { ...state, accepts: [from] } };
+    // The row of a state that nobody wrote may say the schema of an earlier candidate.
+    const accepting = { ...plan, state: { ...state, accepts: [taken.value.manifest.stateSchema] } };
     const unpacked = await backup.verify({ id, plan: accepting, file: taken.value.file }, signal);
     if (!unpacked.ok) return unpacked;
     const isFresh = change.migrations.length === 0;

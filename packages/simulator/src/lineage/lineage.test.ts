@@ -12,6 +12,9 @@ const up = (level: number, more: Partial<SchemaBuild> = {}): CourseAct => ({
 const TOLERANT = { accepts: 'newer' } as const;
 const COMMAND = { everyRelease: 'command' } as const;
 const TEARS = { ...COMMAND, fails: 'command', irreversible: true } as const;
+const EXITS = { fails: 'exits-at-start' } as const;
+const BREAKS = up(3, { fails: 'last-step', irreversible: true });
+const FAILS_TO_MEND = up(3, { mends: true, atStart: true, irreversible: true, fails: 'exits-after-grant' });
 const COPY = { kind: 'copy-records' } as const;
 const FORGET = { kind: 'restore-records' } as const;
 
@@ -41,6 +44,14 @@ const KNOWN: readonly (readonly [name: string, acts: readonly CourseAct[], last:
     'rolled-back migration-failed; row indexed',
   ],
   ['older records after a failed command', [up(1), COPY, up(1, TEARS), FORGET], 'row plain-half-migrated'],
+  ['an older build on a row that was never granted', [up(2, EXITS), up(1, TOLERANT)], 'admitted; row events-v1', true],
+  ['a newer build on such a row', [up(1, EXITS), up(2, { accepts: 'older' })], 'admitted; row indexed'],
+  ['a command on such a row', [up(1, EXITS), up(2, COMMAND)], 'admitted; row indexed'],
+  [
+    'a program after a service failed to mend its result',
+    [up(2), BREAKS, FAILS_TO_MEND, up(3)],
+    'migration-unfinished',
+  ],
   ['a mended command', [up(1), up(1, TEARS), up(1, COMMAND)], 'admitted; row plain;'],
   [
     'the backup of a retry',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Plan } from '@idunn/release';
 import { planOf } from '../../testing/samples.ts';
 import { accepting, MIGRATION, planWith, stepOf } from '../testing/migration.ts';
-import { chooseMigration, limitMs, schemaAfterRun } from './choose.ts';
+import { chooseMigration, keepsSchema, limitMs, schemaAfterRun } from './choose.ts';
 
 function chosen(plan: Plan, from: number, isNew = true): string | null {
   const choice = chooseMigration(plan, `events-v${from}`, isNew);
@@ -58,5 +58,14 @@ test('what an older build does for every release neither undoes a migration nor 
   assert.deepEqual(
     [to(accepting(older, 'events-v3'), 'events-v3'), to(older, 'events-v3'), to(older, 'events-v1')],
     ['events-v3', 'migration-missing', 'events-v2'],
+  );
+});
+
+test('a backup before a change of the schema is kept, also if only the step for every release runs', () => {
+  const plan = planWith([stepOf(2, 2, { run: null })], { kind: 'none', everyRelease: 0 });
+  const keeps = (from: string, to = 'events-v2') => keepsSchema(plan, { ...MIGRATION, from, to });
+  assert.deepEqual(
+    [keeps('events-v1'), keeps('events-v2'), keeps('events-v2-half-migrated'), keeps('events-v3', 'events-v3')],
+    [false, true, true, true],
   );
 });

@@ -119,6 +119,10 @@ export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'
 /** A program between two schemas is written to run once. What runs for every release, or in the service, is not. */
 export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !== null && !from.includes(to);
 
+/** Only what runs for every release runs, and the row then says the schema that it said before. */
+export const keepsSchema = (plan: Plan, { from, to, migrations }: Migration): boolean =>
+  unmarked(from) === to && migrations.length === 1 && migrations[0] === plan.transition?.everyRelease;
+
 /** The service does a part of the migration itself, after its grant. */
 export const migratesAtStart = (plan: Plan, migration: Migration): boolean =>
   stepsOf(plan, migration).some(({ run }) => run === null);

@@ -77,3 +77,9 @@ test('a command for every release does not lead on from the middle of a failed c
     ['migration-unfinished', undefined, undefined],
   );
 });
+
+test('a service that mends a half-migrated state by itself writes its own schema', () => {
+  const mark = 'events-v1-half-migrated';
+  const plan = accepting(planWith([stepOf(1, 2), stepOf(1, 2, { from: [mark], run: null })]), 'events-v1');
+  assert.equal(schemaAtGrant(evidence({ rows: saying(mark) }), plan, plan.state ?? assert.fail()), 'events-v2');
+});

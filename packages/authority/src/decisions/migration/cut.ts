@@ -108,10 +108,12 @@ export function schemaAtGrant(
   plan: Plan,
   state: StateContract,
 ): string {
-  const said = rows.kind === 'seen' ? Object.values(rows.value)[0]?.stateSchema : undefined;
-  const found = said === undefined ? undefined : unmarked(said);
-  if (found === undefined || !state.accepts.includes(found)) return state.schema;
+  const row = rows.kind === 'seen' ? Object.values(rows.value)[0] : undefined;
+  // Nobody has written under epoch 0. That row says the schema of whichever candidate made it.
+  if (row === undefined || row.epoch === 0) return state.schema;
+  const found = unmarked(row.stateSchema);
+  if (!state.accepts.includes(found)) return state.schema;
   const isOlder = isBehind(plan, found, migrated?.left);
   const isDue = plan.transition?.migrations.some((one) => runsOnce(one) && one.from.includes(found)) === true;
-  return isOlder || isDue ? found : state.schema;
+  return isOlder || (isDue && !isPartial(row.stateSchema)) ? found : state.schema;
 }

@@ -12,6 +12,7 @@ import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/ste
 import {
   earlierSchemas,
   isOlderThan,
+  isPartial,
   limitMs,
   migratesAtStart,
   runsOnce,
@@ -94,9 +95,12 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
 /** The row says which schema the state has, also if the candidate never gets it. */
 function* recordSchema(h: HandoverContext, migration: Migration): Steps<Persist> {
   const { plan } = h;
-  yield* vacate(h, schemaAfterRun(plan, migration));
+  const reached = schemaAfterRun(plan, migration);
+  yield* vacate(h, reached);
   const next = { ...migration, step: 'migrated' } as const;
-  const changes = migratesAtStart(plan, migration) ? afterRun(h, false) : completion(h, migration);
+  // Where the service itself mends what a program left half done, the cut goes on saying that it was a program.
+  const untilStart = isPartial(reached) ? {} : afterRun(h, false);
+  const changes = migratesAtStart(plan, migration) ? untilStart : completion(h, migration);
   return persist(h.state, { ...changes, migration: next, clock: 'restart' });
 }
 

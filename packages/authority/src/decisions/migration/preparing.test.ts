@@ -5,8 +5,8 @@ import type { LeaseRows } from '../../ports/lease-port.ts';
 import { answered, evidence, NEW, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { checkedPlan } from '../candidate/preparing.ts';
 import { decideBy } from '../steps/steps.ts';
-import { MIGRATION, planWith, stepOf } from '../testing/migration.ts';
-import { forecast, planMigration } from './preparing.ts';
+import { CUT, MIGRATION, planWith, stepOf } from '../testing/migration.ts';
+import { forecast, migrationFor, planMigration } from './preparing.ts';
 
 function planned(
   read: Evidence<LeaseRows>,
@@ -79,4 +79,11 @@ test('a deployment of the admitted build does not wait for a restart that waits 
     return 'kind' in decideBy(checkedPlan(transaction({ phase: 'planned' }), e, { ref: null }));
   };
   assert.deepEqual([waits('events-v1'), waits('events-v0')], [true, false]);
+});
+
+test('a cut lifts only a mark of its own, so no program runs on one that older records found', () => {
+  const [plan, schema] = [planWith([stepOf(1, 2)]), 'events-v1-half-migrated'];
+  const found = { schema, state: plan.state ?? assert.fail() };
+  const runs = (from: string) => migrationFor({ ...TARGET, cut: { ...CUT, from } }, plan, found, false).ok;
+  assert.deepEqual([runs('events-v1'), runs(schema)], [true, false]);
 });

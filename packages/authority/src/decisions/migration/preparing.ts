@@ -45,8 +45,9 @@ export function migrationFor(
   // The state of a target that is down may have been restored or emptied since its build served.
   const { cut, migrated } = target;
   const isNew = !isOnDuty || cut !== undefined;
-  // Only the cut knows that what left the mark may run again.
-  const schemaOf = (said: string): string => (cut?.whole === false && cut.once !== true ? unmarked(said) : said);
+  // Only the cut knows that what left the mark may run again. It knows nothing of a mark that it found.
+  const mayRepeat = cut?.whole === false && cut.once !== true;
+  const schemaOf = (said: string): string => (mayRepeat && said !== cut.from ? unmarked(said) : said);
   const chosen = found === null ? ok(null) : chooseMigration(plan, schemaOf(found.schema), isNew, migrated?.left);
   if (!chosen.ok) {
     // An open cut says more about a state that nothing leads on from.
@@ -138,9 +139,12 @@ export function* intendMigration(at: CandidateContext, migration: Migration): Fa
   yield* blockedBy(at, isRestarting(tx, e, true) ? `${restart}, which is being cleared away` : null);
   yield* blockedBy(at, draining.length > 0 ? `${draining.length} earlier processes that are still leaving` : null);
   const intent = yield* prepareStop(at);
-  const other = e.rows.kind === 'seen' && Object.values(e.rows.value).find((row) => row.stateSchema !== migration.from);
-  if (typeof other === 'object') {
-    const reason = `The state had the schema ${migration.from} at planning, and has ${other.stateSchema} now.`;
+  // As at planning, a state that nobody wrote has the build's schema.
+  const schemaIn = (row: LeaseRow): string | undefined => (row.epoch === 0 ? at.plan.state?.schema : row.stateSchema);
+  const schemas = e.rows.kind === 'seen' ? Object.values(e.rows.value).map(schemaIn) : [];
+  const other = schemas.find((schema) => schema !== migration.from);
+  if (other !== undefined) {
+    const reason = `The state had the schema ${migration.from} at planning, and has ${other} now.`;
     yield fail(refusal('lease-row-unexpected', reason, { remedy: `Run idunn up ${tx.target} again.` }));
   }
   const { state } = intent;

@@ -10,14 +10,16 @@ import { conclude, type Decision, persist, resultAbout, wait } from '../steps/de
 import type { MigrationAsks } from '../steps/effects.ts';
 import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
-import { partial, schemaAfterRun } from './choose.ts';
+import { keepsSchema, partial, schemaAfterRun } from './choose.ts';
 import { fitsCut, givenUp, told } from './cut.ts';
 import { finishMove, vacate } from './rows.ts';
 
 /** The single-use grant. The record binds it to source, release, schema, epoch and incarnation. */
-export function grantOf({ tx, handover }: HandoverContext, { from, migrations, epoch }: Migration): MigrationAsks {
+export function grantOf({ tx, handover, plan }: HandoverContext, migration: Migration): MigrationAsks {
+  const { from, migrations, epoch } = migration;
   if (epoch === undefined) throw new Error('a migration is granted only by its intent');
-  return { subject: handover.successor.subject, from, migrations, id: `${tx.id}-migration`, epoch };
+  const { subject } = handover.successor;
+  return { subject, from, migrations, id: `${tx.id}-migration`, epoch, keepsSchema: keepsSchema(plan, migration) };
 }
 
 /** A failed deployment that no client has reached: the state goes back if it may, and otherwise nothing serves. */

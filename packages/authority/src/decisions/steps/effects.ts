@@ -43,7 +43,7 @@ export interface Confirmation {
 export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
 
 /** A `MigrationGrant`, with digests in the place of documents. */
-export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations'> {
+export interface MigrationAsks extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations' | 'keepsSchema'> {
   readonly subject: Deployable;
 }
 
@@ -128,7 +128,7 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
   'rehearse-migration': {
-    asks: Omit<MigrationAsks, 'id' | 'epoch'>;
+    asks: Omit<MigrationAsks, 'id' | 'epoch' | 'keepsSchema'>;
     answers: { expectedGapMs: number; tookMs: number };
   };
   'back-up': { asks: MigrationAsks; answers: MigrationBackup };

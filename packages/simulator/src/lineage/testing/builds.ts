@@ -11,7 +11,7 @@ export interface SchemaBuild {
   readonly irreversible: boolean;
   /** The service takes the last step between schemas by itself. */
   readonly atStart: boolean;
-  /** It has a program for the states that failed programs have left. */
+  /** It has a step for the states that failed programs have left. */
   readonly mends: boolean;
 }
 
@@ -36,12 +36,13 @@ export function planOf(build: SchemaBuild, shape: TargetShape, schemas: readonly
     timeoutMs: 500,
   });
   const earlier = schemas.slice(0, level - 1);
+  const last = build.atStart && everyRelease !== 'command' ? null : program;
   const migrations = earlier.map((from, index) => {
     const to = schemas[index + 1] ?? '';
-    return step([from], to, build.atStart && to === schema && everyRelease !== 'command' ? null : program);
+    return step([from], to, to === schema ? last : program);
   });
   const marks = earlier.map((one) => `${one}-half-migrated`);
-  if (build.mends && level === LAST_LEVEL) migrations.push(step(marks, schema, program));
+  if (build.mends && level === LAST_LEVEL) migrations.push(step(marks, schema, last));
   const standing = everyRelease === 'none' ? {} : { everyRelease: migrations.length };
   if (everyRelease !== 'none') migrations.push(step([schema], schema, everyRelease === 'command' ? program : null));
   const accepts = [schema, ...{ own: [], newer: schemas.slice(level), older: earlier }[build.accepts]];

@@ -28,6 +28,9 @@ const STEP_MS = 20;
 const stepsOf = ({ plan, migrations }: MigrationGrant): readonly PlannedMigration[] =>
   migrations.flatMap((place) => plan.transition?.migrations[place] ?? []);
 
+const isMend = ({ from }: Pick<PlannedMigration, 'from'>): boolean =>
+  from.some((one) => one.endsWith('-half-migrated'));
+
 /** The model of one target's data and backups, and the ports that change them. */
 export class TrueData {
   content = EMPTY;
@@ -47,6 +50,8 @@ export class TrueData {
   /** The last backup that a deployment took of whole data. */
   #wayBack: string | null = null;
   #seen = 0;
+  /** The row has left epoch 0. */
+  #wasMoved = false;
 
   constructor(world: World, schemas: readonly string[]) {
     this.#world = world;
@@ -65,11 +70,12 @@ export class TrueData {
     const { entries } = this.#world.ledger;
     for (const entry of entries.slice(this.#seen)) {
       if (entry.kind === 'row' && entry.activation !== null) this.#granted(entry.activation);
+      if (entry.kind === 'row') this.#wasMoved = entry.epoch > 0;
       if (entry.kind === 'routed' && entry.activations.length > 0) this.write();
       if (entry.kind === 'migration' && entry.step === 'put-back') this.#putBack(entry.file, entry.asked);
     }
     this.#seen = entries.length;
-    if (this.#rowSchema === undefined) this.content = EMPTY;
+    if (this.#rowSchema === undefined) [this.content, this.#wasMoved] = [EMPTY, false];
   }
 
   write(): void {
@@ -112,8 +118,8 @@ export class TrueData {
     const { build, plan } = this.#known(commit);
     const own = this.#atStart?.commit === commit ? this.#atStart.steps : [];
     this.#atStart = null;
-    // A documented limit: an empty state keeps the schema of a first deployment that has failed.
-    const said = this.#schemas.indexOf(this.#rowSchema ?? '') + 1;
+    // A documented limit: an empty state keeps the schema of a first deployment that failed after it moved the row.
+    const said = this.#wasMoved ? this.#schemas.indexOf(this.#rowSchema ?? '') + 1 : 0;
     if (this.content.level === 0) this.content = { ...this.content, level: Math.max(build.level, said) };
     for (const step of own) this.#apply(step, !build.fails.startsWith('exits'));
     // A service that migrates by itself does so at every start, also on a restored state.
@@ -130,7 +136,7 @@ export class TrueData {
       this.#apply(due, true);
     }
     const { level, torn } = this.content;
-    if (own.length > 0 && torn === 'repeatable') return;
+    if ((own.length > 0 && torn === 'repeatable') || (torn !== null && own.some(isMend))) return;
     if (torn !== null) this.faults.push(`a build started on half-migrated data (${torn})`);
     else if (plan.state?.accepts.includes(this.#schemas[level - 1] ?? '') !== true) {
       this.faults.push('a build started on data that it cannot open');
@@ -148,7 +154,7 @@ export class TrueData {
     const { level, torn } = this.content;
     const reached = this.#schemas.indexOf(to) + 1;
     const isOnce = run !== null && !from.includes(to);
-    const mends = from.some((one) => one.endsWith('-half-migrated'));
+    const mends = isMend({ from });
     if (!mends && torn === 'once') this.faults.push('a step ran on what a program has left half done');
     else if (!mends && isOnce && level !== 0 && level !== reached - 1) {
       this.faults.push(level >= reached ? 'a step ran on data that it has migrated' : 'a step was left out');
@@ -156,7 +162,7 @@ export class TrueData {
     const next = level === 0 || !from.includes(to) ? Math.max(level, reached) : level;
     this.content = {
       ...this.content,
-      ...(ends ? { level: next, torn: null } : { torn: isOnce ? 'once' : 'repeatable' }),
+      ...(ends ? { level: next, torn: null } : { torn: isOnce || torn === 'once' ? 'once' : 'repeatable' }),
     };
   }
 
@@ -202,7 +208,7 @@ export class TrueData {
         const file = `/backups/${grant.id}`;
         this.backUp(file);
         if (this.content.torn === null) this.#wayBack = file;
-        if (stepsOf(grant).every(({ from, to }) => from.includes(to))) this.#prune(file, target?.cut?.backup);
+        if (grant.keepsSchema) this.#prune(file, target?.cut?.backup);
         return ok({ file, digest: file });
       },
       run: async (grant) => {
