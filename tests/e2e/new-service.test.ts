@@ -57,6 +57,17 @@ test('a repository without a recipe is drafted, added and deployed, and its own 
   await writeFile(draft.binding.path, written);
   assert.equal(await add(wishes), undefined, 'a guess that never served is replaced');
   assert.equal(await readFile(draft.binding.path, 'utf8'), draft.binding.text);
+  const other = { origin, directory: 'site', port: mistaken.port, target: 'taken' };
+  assert.equal(await add(other), undefined);
+  const again = await post('/v1/services/draft', api);
+  assert.match(again.obstacles[0]?.reason ?? '', /data\/taken is there already/, 'adding again adopts no data');
+  // Root would create users on this machine.
+  if (!IS_ROOT) {
+    const own = { ...api, target: 'own' };
+    assert.equal(await add(own), undefined);
+    await writeFile(join(fleet.directory, 'data/own/left-by-a-failed-start'), '');
+    assert.equal(await add({ ...own, health: '/up' }), undefined, 'a state that was granted stays granted');
+  }
   assert.match((await fleet.idunn('history', 'site')).out, /(?:user|login):\w+.*granted|granted.*(?:user|login):\w+/);
 
   assert.equal((await fleet.up('site')).code, 0);

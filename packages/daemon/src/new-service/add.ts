@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { mkdir, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { askedEntry, type Requester } from '@idunn/authority';
 import { useradd } from '@idunn/client/init';
@@ -40,7 +40,7 @@ export async function addService(
       for (const one of [state, ...inside]) await mkdir(one, { recursive: true, mode: 0o700 });
     }
     await mkdir(dirname(binding.path), { recursive: true, mode: 0o755 });
-    const file = replaces ? `${binding.path}.new` : binding.path;
+    const file = replaces ? join(dirname(binding.path), `.${target}.adding`) : binding.path;
     if (replaces) await rm(file, { force: true });
     if ((await writeNewFile(file, binding.text, 0o644)) === 'exists') throw new Error(`${file} exists`);
     if (replaces) await rename(file, binding.path);

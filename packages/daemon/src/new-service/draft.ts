@@ -7,7 +7,7 @@ import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
 import { freePort, isFreePort, quoted, RECIPE, readMachine, readSources } from '@idunn/client/init';
 import type { CommitView } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type DraftAnswer, parseOrigin } from '@idunn/release';
+import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { type Ground, OBSERVER_TARGET } from '../ground.ts';
 import type { Examination, Examined } from './examine.ts';
@@ -77,8 +77,9 @@ export async function draftService(
   if (!examined.ok) return examined;
   const { binding: text, checked, missing, users, directories, ...shown } = examined.value;
   const path = join(fleet, 'bindings', `${shown.target}.toml`);
-  const replaces = await isFailedGuess(means, shown.target, path, origin);
-  const obstacles = await obstaclesOf(means, examined.value, { file: path, port, replaces });
+  const replaced = await failedGuess(means, shown.target, path, origin);
+  const replaces = replaced !== null;
+  const obstacles = await obstaclesOf(means, examined.value, { file: path, port, replaced });
   const drafts = {
     fleet: { directory: fleet, text: null },
     recipe: { file: shown.recipe.path, text: checked.recipe },
@@ -91,10 +92,17 @@ export async function draftService(
   return ok({ draft, users, directories, replaces });
 }
 
-/** A binding that was added from this origin, that nobody has edited, and under which nothing ever served. */
-async function isFailedGuess({ unproven }: DraftMeans, target: string, file: string, origin: string): Promise<boolean> {
+/** The text of a binding that was added from this origin, that nobody has edited, and under which nothing served. */
+async function failedGuess({ unproven }: DraftMeans, target: string, file: string, origin: string) {
   const text = await readFile(file, 'utf8').catch(() => '');
-  return text.includes(`\norigin = ${quoted(origin)}\n`) && digestBytes(text) === (await unproven(target));
+  const isOurs = text.includes(`\norigin = ${quoted(origin)}\n`) && digestBytes(text) === (await unproven(target));
+  return isOurs ? text : null;
+}
+
+/** Only the binding's own field counts: the recipe that it holds is the repository's word. */
+function stateRootIn(binding: string | null, file: string): string | undefined {
+  const parsed = binding === null ? null : parseBinding(binding, file);
+  return parsed?.ok ? parsed.value.binding.state?.root : undefined;
 }
 
 const replacing = (target: string) => ({
@@ -116,19 +124,19 @@ async function readCommit({ ref, commit, files, read }: CommitView, prefix: stri
 async function obstaclesOf(
   { ground, isKnown }: DraftMeans,
   { target, recipe, missing, directories: [state] }: Examined,
-  { file, port, replaces }: { readonly file: string; readonly port: number; readonly replaces: boolean },
+  { file, port, replaced }: { readonly file: string; readonly port: number; readonly replaced: string | null },
 ): Promise<Refusal[]> {
   const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
   const remedy = recipe.committed ? `Change target in ${recipe.path}, and commit it.` : 'Choose another name.';
   const hasFile = (await lstat(file).catch(() => null)) !== null;
   const isTaken = hasFile || ground.fleet.last.targets.includes(target) || (await isKnown(target));
-  if (target === OBSERVER_TARGET || (isTaken && !replaces)) {
+  if (target === OBSERVER_TARGET || (isTaken && replaced === null)) {
     const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
     return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];
   }
-  // A name must not be a way to somebody's data, such as /srv/www.
+  // A name must not be a way to somebody's data, such as /srv/www. A root that was granted before was empty then.
   const inside = state === undefined ? [] : await readdir(state).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));
-  if (inside.length > 0 && !replaces) {
+  if (inside.length > 0 && state !== stateRootIn(replaced, file)) {
     const rest = `${remedy} To run on that data, use idunn init.`;
     found.push(refusal('target-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
   }
