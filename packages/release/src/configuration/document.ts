@@ -1,6 +1,6 @@
 import { decodeText, lookalikeAt } from '@idunn/kernel';
 import { parse, TomlError } from 'smol-toml';
-import { type ConfigFault, type ConfigLocation, unreadable } from './fault.ts';
+import { type ConfigFault, type ConfigLocation, unreadable, withoutCredentials } from './fault.ts';
 import { locate } from './locate.ts';
 import { fieldName, type Path } from './path.ts';
 
@@ -29,7 +29,7 @@ export function parseDocument(source: string | Uint8Array, file: string): Docume
     file,
     line,
     column,
-    text: (lines[line - 1] ?? '').slice(0, SHOWN_CHARACTERS),
+    text: withoutCredentials((lines[line - 1] ?? '').slice(0, 2 * SHOWN_CHARACTERS), file).slice(0, SHOWN_CHARACTERS),
   });
   const syntax = (line: number, column: number, message: string): ConfigFault => ({
     ...placeAt(line, column),

@@ -5,7 +5,7 @@ export interface ConfigLocation {
   readonly file: string;
   readonly line: number;
   readonly column: number;
-  /** The source line's text. */
+  /** The source line's text, by `withoutCredentials`. */
   readonly text: string;
 }
 
@@ -20,10 +20,21 @@ export interface ConfigFault extends ConfigLocation {
   readonly related?: ConfigLocation;
 }
 
+/**
+ * Faults reach the history and every viewer of the page. So a line shows no URL's user or password, and in fleet.toml
+ * no URL's path, which is the secret of many a webhook. Columns stay as they are.
+ */
+export function withoutCredentials(line: string, file: string): string {
+  const hide = (_: string, before: string, secret: string): string => before + '*'.repeat(secret.length);
+  const shown = line.replaceAll(/(https?:\/\/)([^\s"'/]+)(?=@)/gi, hide);
+  return /(?:^|\/)fleet\.toml$/.test(file) ? shown.replaceAll(/(https?:\/\/[^\s"'/?]+[/?])([^\s"']+)/gi, hide) : shown;
+}
+
 /** The fault of a file that cannot be read, or not as text. */
 export function unreadable(file: string, { line, column, shown, because }: TextFault): ConfigFault {
   const message = `the file cannot be read: ${because}`;
-  return { code: 'configuration-unreadable', file, line, column, text: shown, field: '', message };
+  const text = withoutCredentials(shown, file);
+  return { code: 'configuration-unreadable', file, line, column, text, field: '', message };
 }
 
 /** At most so many faults are carried; the reason says how many there were. */
