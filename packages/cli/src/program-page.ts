@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { momentName, portNumber, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { type Finish, reason } from './program-options.ts';
+import { instantMs } from './when.ts';
 
 function roles(text: string, before: readonly string[] = []): readonly string[] {
   const named = text.split(',');
@@ -16,6 +17,12 @@ function personName(text: string): string {
   throw new InvalidArgumentError('Expected a name or an e-mail address of up to 64 characters.');
 }
 
+function sessionEnd(text: string, nowMs: number): string {
+  const endMs = instantMs(momentName(text), nowMs);
+  if (endMs >= instantMs('1s', nowMs) && endMs <= instantMs('30d', nowMs)) return text;
+  throw new InvalidArgumentError('A session ends in the future, and lasts at most 30 days.');
+}
+
 export function pageCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('open')
@@ -23,7 +30,9 @@ export function pageCommands(idunn: Command, environment: Environment, finish: F
     .argument('[target]', 'open it at this target', targetName)
     .option('--role <role>', 'view, operate or steward:TARGET; may be repeated (default: operate)', roles)
     .option('--for <name>', 'whom the link is for; the history shows it, and no browser opens', personName)
-    .option('--expires <when>', 'how long the session lasts, such as 8h or 30d (default: 12h)', momentName)
+    .option('--expires <when>', 'how long the session lasts, such as 8h or 30d (default: 12h)', (text) =>
+      sessionEnd(text, environment.nowMs()),
+    )
     .option('--port <port>', 'relay this port of 127.0.0.1 (default: one that follows from the fleet)', portNumber)
     .option('--print', 'only print the link; open no browser')
     .addOption(reason)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PlanAnswer } from '@idunn/client';
-import { prebuiltRows } from './plan.ts';
+import { prebuiltRows, stateChangeRows } from './plan.ts';
 
 const BUILD = `sha256:${'b'.repeat(64)}`;
 const FILE = `sha256:${'f'.repeat(64)}`;
@@ -20,4 +20,12 @@ test('the artifact of a promoted build is not called missing, though nobody brou
 test('an artifact that was brought for an authorized build names who brought it', () => {
   const brought = { id: 'app', sha256: FILE, url: null, broughtBy: 'user:ci' };
   assert.deepEqual(said(BUILD, brought), [`app: ${FILE} uploaded by user:ci; not built by Idunn`]);
+});
+
+test('a plan says what would happen to the state this time', () => {
+  const now = (stateChange: NonNullable<PlanAnswer['stateChange']>) => stateChangeRows({ stateChange })[0]?.[1];
+  const migration = { kind: 'migrate' as const, from: 'a/1', to: 'a/3', migrations: [0, 1] };
+  assert.equal(now({ migration, refusal: null }), 'a backup, then 2 migrations from a/1 to a/3');
+  assert.equal(now({ migration: null, refusal: null }), 'no migration runs');
+  assert.deepEqual(stateChangeRows({}), []);
 });

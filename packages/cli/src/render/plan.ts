@@ -61,6 +61,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
     ...transitionRows(plan),
+    ...stateChangeRows(plan),
     ['route', route === null ? 'none' : routeOf(route)],
     ...(plan.replicas === undefined ? [] : [['replicas', String(plan.replicas)] satisfies [string, string]]),
     ...graphRows(plan),
@@ -166,6 +167,18 @@ function transitionRows({ transition }: PlanAnswer): [string, string][] {
     return ['migration', `${when}: a backup, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`];
   });
   return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
+}
+
+/** What this deployment would do to the state as it is now. */
+export function stateChangeRows({ stateChange }: Pick<PlanAnswer, 'stateChange'>): [string, string][] {
+  if (stateChange === undefined) return [];
+  const { migration, refusal } = stateChange;
+  if (refusal !== null) return [['this time', `refused, ${refusal.code}: ${refusal.reason} ${refusal.remedy}`]];
+  if (migration === null) return [['this time', 'no migration runs']];
+  const { kind, from, to, migrations } = migration;
+  if (kind === 'fresh-root') return [['this time', `the state of ${from} is set aside; ${to} begins empty`]];
+  const schemas = from === to ? `on ${to}` : `from ${from} to ${to}`;
+  return [['this time', `a backup, then ${plural(migrations.length, 'migration')} ${schemas}`]];
 }
 
 function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {

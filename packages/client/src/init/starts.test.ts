@@ -152,6 +152,16 @@ test('what a program writes beside itself is doubted, because no store could hol
   assert.doesNotMatch(doubts(`fs.appendFileSync(process.env.DATA_DIR + '/visits.txt', 'x')`), /sealed release/);
 });
 
+test('what a build script writes is not doubted, unless the program runs that file too', () => {
+  const doubts = (start: string): string => {
+    const scripts = { build: 'node ./build.js', start };
+    const files = { 'package.json': JSON.stringify({ scripts }), 'build.js': `fs.writeFileSync('out.txt', 'x')` };
+    return JSON.stringify(proposed(factsOf({ ...files, 'server.js': '' })).doubts);
+  };
+  assert.doesNotMatch(doubts('node server.js'), /sealed release/);
+  assert.match(doubts('node build.js'), /sealed release/);
+});
+
 test('a script that cannot be followed is doubted, and so is one that does not end in exec', () => {
   const doubts = (text: string): string =>
     proposed(factsOf({ 'start.sh': text, 'app.py': '' }), 'sh', 'start.sh')

@@ -1,7 +1,8 @@
 import { basename } from 'node:path';
-import { anyOf, evidence, type Facts, sources } from '../facts.ts';
+import { anyOf, evidence, type Facts, type SourceText, sources } from '../facts.ts';
 import type { Doubt, Guess, ProposedArgument, Store } from '../model.ts';
 import type { ReadVariable } from './environment.ts';
+import { manifestOf } from './manifest.ts';
 
 const SQLITE = anyOf(
   /["'](?:better-sqlite3|node:sqlite|sqlite3|sqlite|bun:sqlite|@libsql\/client)["']/,
@@ -61,12 +62,21 @@ export function guessStores(facts: Facts, variables: readonly ReadVariable[], ta
 
 /** What a program writes that is said to keep nothing. */
 function doubtsOfWrites(facts: Facts): readonly Doubt[] {
-  const written = evidence(sources(facts), WRITES);
+  const running = sources(facts).filter(isNotOfBuild(facts));
+  const written = evidence(running, WRITES);
   if (written !== null) return [lost(written)];
-  const somewhere = evidence(sources(facts), WRITES_SOMEWHERE);
+  const somewhere = evidence(running, WRITES_SOMEWHERE);
   if (somewhere === null) return [];
   const what = `${somewhere.where} writes a file, and it is not known whether that must be kept`;
   return [{ what, remedy: 'If it must, say where with --state files:DIRECTORY; else the next deployment loses it.' }];
+}
+
+/** A file that the script `build` names, and `start` does not, writes before the release is sealed. */
+function isNotOfBuild(facts: Facts): (source: SourceText) => boolean {
+  const { build, start } = manifestOf(facts)?.scripts ?? {};
+  const wordsOf = (script: unknown) => (typeof script === 'string' ? script.split(/[\s;&|"']+(?:\.\/)?/) : []);
+  const [built, started] = [wordsOf(build), wordsOf(start)];
+  return ({ path }) => !built.includes(path) || started.includes(path);
 }
 
 const lost = ({ where, match }: NonNullable<ReturnType<typeof evidence>>): Doubt => ({

@@ -102,14 +102,19 @@ function Measures({ result }: { readonly result: TransactionResultAnswer }) {
     }),
   };
   return (
-    <dl className="figures">
-      {Object.entries(figures).map(([name, value]) => (
-        <div key={name}>
-          <dt className="muted">{name}</dt>
-          <dd>{value}</dd>
-        </div>
-      ))}
-    </dl>
+    <>
+      <dl className="figures">
+        {Object.entries(figures).map(([name, value]) => (
+          <div key={name}>
+            <dt className="muted">{name}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+      </dl>
+      {hasMoved && writeGapMs === null && (
+        <p className="muted">Only a program that embeds Idunn, and writes during a handover, reports its gap.</p>
+      )}
+    </>
   );
 }
 
