@@ -1,9 +1,12 @@
 import './theme.css';
 import { createRoot } from 'react-dom/client';
+import { nextTask } from './clock.ts';
 import { Account, LoginGate } from './login/login-gate.tsx';
 import { Shell } from './shell/shell.tsx';
 import { restoreTheme } from './shell/theme-switch.tsx';
 
+// The first look into the browser's storage waits for another process, so it gets a task of its own.
+await nextTask();
 restoreTheme();
 createRoot(document.getElementById('root') ?? document.body).render(
   <LoginGate>

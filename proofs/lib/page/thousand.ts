@@ -60,19 +60,28 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
   const { targets: models, ...fleet } = real;
   const targets = copiesOf(models);
   let reader: { write(text: string): unknown } | undefined;
-  const send = (fields: Partial<LiveMessage>): number => {
+  const textOf = (fields: Partial<LiveMessage>): string => {
     const message = { schema: 'idunn.live/v1', at: new Date().toISOString(), targets: [], removed: [], complete: true };
-    const text = `data: ${JSON.stringify(liveMessage.parse({ ...message, ...fields }))}\n\n`;
+    return `data: ${JSON.stringify(liveMessage.parse({ ...message, ...fields }))}\n\n`;
+  };
+  const send = (fields: Partial<LiveMessage>): number => {
+    const text = textOf(fields);
     const sentAt = Date.now();
     reader?.write(text);
     return sentAt;
   };
+  // Made beforehand: checking them would take a core from the page while it loads.
+  const whole = Array.from({ length: SERVICES / IN_A_MESSAGE }, (_, index) => {
+    const [from, to] = [index * IN_A_MESSAGE, (index + 1) * IN_A_MESSAGE];
+    return textOf({
+      ...(from === 0 && { reset: true, fleet }),
+      targets: targets.slice(from, to),
+      complete: to === SERVICES,
+    });
+  });
   const server = await preview((_asked, answer) => {
     reader = answer.writeHead(200, { 'content-type': 'text/event-stream' });
-    for (let from = 0; from < SERVICES; from += IN_A_MESSAGE) {
-      const complete = from + IN_A_MESSAGE === SERVICES;
-      send({ ...(from === 0 && { reset: true, fleet }), targets: targets.slice(from, from + IN_A_MESSAGE), complete });
-    }
+    for (const text of whole) reader.write(text);
   });
   let read = 0;
   const beat = setInterval(() => {
