@@ -7,8 +7,10 @@ cd "$memory"
 mkdir clone clone-work programs programs-work home
 
 # The clone: this repository as it is built, without what a quickstart made in it before.
+mkdir -p clone/packages/web
 mknod clone/.quickstart c 0 0
-chown "$account" clone home
+mknod clone/packages/web/site c 0 0
+chown "$account" clone clone/packages/web home
 mount -t overlay -o "lowerdir=$root,upperdir=clone,workdir=clone-work" overlay "$clone"
 # npx marks its user's file as a program.
 chown "$account" "$clone/bin/idunn"
