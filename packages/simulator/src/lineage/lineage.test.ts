@@ -48,6 +48,11 @@ const KNOWN: readonly (readonly [name: string, acts: readonly CourseAct[], last:
   ['a newer build on such a row', [up(1, EXITS), up(2, { accepts: 'older' })], 'admitted; row indexed'],
   ['a command on such a row', [up(1, EXITS), up(2, COMMAND)], 'admitted; row indexed'],
   [
+    'such a row in a root that was emptied',
+    [up(2), { kind: 'down' }, { kind: 'empty-root' }, up(1, EXITS), up(2)],
+    'admitted; row indexed',
+  ],
+  [
     'a program after a service failed to mend its result',
     [up(2), BREAKS, FAILS_TO_MEND, up(3)],
     'migration-unfinished',

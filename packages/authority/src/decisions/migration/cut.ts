@@ -59,6 +59,8 @@ export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan)
   const found = row.stateSchema;
   const isApart = e.target.migrated?.left.some((left) => left === plan.state?.schema || left === found) === true;
   const isAgain = tx.request.kind === 'continuity' || tx.request.kind === 'restart';
+  // A deployment migrates nothing under epoch 0, so it could never get past the schema of the candidate that made it.
+  if (row.epoch === 0 && !isAgain) return null;
   // Data that was copied in is at most one epoch ahead, and then names nobody. A service without migrations restarts on
   // it (I9). Any later row comes from a deployment that the records do not know, which may have migrated.
   const isLater = row.epoch > (onDuty(e.target)?.epoch ?? 0) + Number(row.activation === null);

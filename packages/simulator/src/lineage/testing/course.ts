@@ -10,6 +10,7 @@ export type CourseAct =
   | { readonly kind: 'up'; readonly build: SchemaBuild }
   | { readonly kind: 'again' | 'rollback' | 'restore'; readonly back: number }
   | { readonly kind: 'remove'; readonly deleteState: boolean }
+  | { readonly kind: 'empty-root' }
   | { readonly kind: 'down' | 'restart' | 'kill' | 'reboot' | 'backup' | 'copy-records' | 'restore-records' };
 
 export interface Course {
@@ -125,6 +126,9 @@ class Operator {
         return this.#order({ kind: act.kind });
       case 'backup':
         if (this.data.serves) this.data.backUp(`/backups/manual-${this.#orders}`);
+        return null;
+      case 'empty-root':
+        simulation.world.states.delete('app');
         return null;
       case 'kill':
         simulation.kill('app');
