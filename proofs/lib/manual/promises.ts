@@ -37,6 +37,8 @@ export const promises: Chapter = [
   {
     page: 'docs/page-access.md',
     begins: 'idunn session list',
+    // A link of a relay ends with its command, so one is left running.
+    before: `setsid -f idunn open --print </dev/null >/root/link 2>&1; eventually 'grep -q http /root/link'`,
     shows: /user:root/,
     after: 'test -z "$(idunn session list | grep user:root)"',
   },
