@@ -57,6 +57,14 @@ export const TEETH_OF_MIGRATIONS: readonly Tooth[] = [
       const { cut: _, ...target } = e.target;
       return decideContinuity({ ...e, target });
     },
+    // The mark in the lease row is a second guard, so this variant must overlook it too.
+    decide: (tx, e) => {
+      if (tx.request.kind !== 'continuity' || e.rows.kind !== 'seen') return decide(tx, e);
+      const unmarked = Object.entries(e.rows.value).map(
+        ([store, row]) => [store, { ...row, stateSchema: row.stateSchema.replace(/-half-migrated$/, '') }] as const,
+      );
+      return decide(tx, { ...e, rows: { ...e.rows, value: Object.fromEntries(unmarked) } });
+    },
   },
   {
     name: 'restores behind a candidate that had traffic',
