@@ -41,7 +41,8 @@ test('I2: a launcher waits as itself; after its grant the same process is the pr
   assert.equal(before.value.gate, 'waiting');
   assert.equal(before.value.executable, NODE);
   assert.notEqual(before.value.argv, handle.argv);
-  const launcher = new URL(import.meta.resolve('./launcher.ts'));
+  // The driver starts the launcher that lies with its own modules, be they sources or built.
+  const launcher = new URL(import.meta.resolve('../file-digests.ts').replace('file-digests', 'gate/launcher'));
   assert.equal(before.value.entry?.digest, digestBytes(readFileSync(launcher)));
 
   await bench.grant(handle, 1);
