@@ -52,6 +52,7 @@ export type * from './ports/observer-port.ts';
 export type * from './ports/removal-port.ts';
 export type * from './ports/restore-port.ts';
 export type * from './ports/route-port.ts';
+export type * from './ports/share-port.ts';
 export type * from './ports/site-port.ts';
 export type * from './ports/workload-port.ts';
 export type { BatchEntry, BatchRecord } from './records/batch.ts';

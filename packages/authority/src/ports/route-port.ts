@@ -1,6 +1,7 @@
 import type { Evidence, Outcome } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { RouteContract } from '@idunn/release';
+import type { SharePort } from './share-port.ts';
 
 export interface RouteMember {
   readonly incarnation: IncarnationKey;
@@ -94,7 +95,7 @@ export const ROUTE_DEFAULTS: RouteCapabilities = {
 };
 
 /** The route of one target in the proxy. Other routes are never touched. */
-export interface RoutePort {
+export interface RoutePort extends Partial<SharePort> {
   /** Left out: it has all of them. */
   readonly capabilities?: RouteCapabilities;
   /** Where they differ from route to route; it goes before `capabilities`. */

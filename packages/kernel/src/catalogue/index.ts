@@ -4,29 +4,38 @@ import { authorityErrors } from './authority.ts';
 import { backupErrors } from './backup.ts';
 import { batchesErrors } from './batches.ts';
 import { certificatesErrors } from './certificates.ts';
+import { compiledErrors } from './compiled.ts';
+import { contractsErrors } from './contracts.ts';
 import { daemonErrors } from './daemon.ts';
 import { driversErrors } from './drivers.ts';
 import type { CatalogueEntry } from './entry.ts';
 import { graphErrors } from './graph.ts';
 import { kernelErrors } from './kernel.ts';
 import { ladderErrors } from './ladder.ts';
+import { lifeErrors } from './life.ts';
 import { migrationRunsErrors } from './migration-runs.ts';
 import { migrationsErrors } from './migrations.ts';
 import { newServiceErrors } from './new-service.ts';
 import { optionalDriversErrors } from './optional-drivers.ts';
 import { pageErrors } from './page.ts';
+import { policiesErrors } from './policies.ts';
+import { preconditionsErrors } from './preconditions.ts';
 import { readinessErrors } from './readiness.ts';
 import { regionErrors } from './region.ts';
+import { registryErrors } from './registry.ts';
 import { releaseErrors } from './release.ts';
 import { remoteErrors } from './remote.ts';
 import { replicasErrors } from './replicas.ts';
+import { rolloutsErrors } from './rollouts.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
 import { setupErrors } from './setup.ts';
+import { sharesErrors } from './shares.ts';
 import { siteFlipErrors } from './site-flips.ts';
 import { sitePlansErrors } from './site-plans.ts';
 import { siteServerErrors } from './site-server.ts';
 import { sitesErrors } from './sites.ts';
+import { trustErrors } from './trust.ts';
 import { upgradeErrors } from './upgrade.ts';
 import { workloadErrors } from './workload.ts';
 
@@ -44,6 +53,9 @@ export const catalogueByRoom = {
   graph: graphErrors,
   batches: batchesErrors,
   replicas: replicasErrors,
+  releases: { ...lifeErrors, ...registryErrors, ...trustErrors, ...contractsErrors, ...compiledErrors },
+  rollouts: { ...policiesErrors, ...rolloutsErrors, ...sharesErrors },
+  preconditions: preconditionsErrors,
   adopt: adoptErrors,
   upgrade: upgradeErrors,
   secrets: secretsErrors,
@@ -76,6 +88,15 @@ const parts = {
   ...graphErrors,
   ...batchesErrors,
   ...replicasErrors,
+  ...lifeErrors,
+  ...preconditionsErrors,
+  ...rolloutsErrors,
+  ...policiesErrors,
+  ...sharesErrors,
+  ...registryErrors,
+  ...trustErrors,
+  ...contractsErrors,
+  ...compiledErrors,
   ...adoptErrors,
   ...upgradeErrors,
   ...secretsErrors,

@@ -1,0 +1,60 @@
+import type { Evidence, Outcome } from '@idunn/kernel';
+import type { IncarnationKey } from '@idunn/readiness';
+
+export interface ShareOrder {
+  /** Seeds the hash that gives each client its place, so that a larger share only adds clients. */
+  readonly rollout: string;
+  readonly candidate: {
+    readonly incarnation: IncarnationKey;
+    readonly activation: string;
+    readonly backend: { readonly host: string; readonly port: number };
+  };
+  /** From 0 to 100, to a hundredth. */
+  readonly percent: number;
+  /** `client`, `request` or `cookie:NAME`. */
+  readonly by: string;
+  /** The candidate gets only `GET` and `HEAD`, and both sides count only those. */
+  readonly readsOnly: boolean;
+  /** Under another name the counts begin from zero. */
+  readonly window: string;
+  /** `false`: the window counts no new request, and its open ones may still answer. */
+  readonly counting: boolean;
+  /** Without a renewal, all traffic goes back after this time. */
+  readonly termMs: number;
+}
+
+/** Each request that has begun is in exactly one of the seven counts after `begun`. */
+export interface SideTally {
+  readonly begun: number;
+  readonly good: number;
+  readonly clientErrors: number;
+  readonly serverErrors: number;
+  readonly failed: number;
+  readonly clientLeft: number;
+  readonly handedBack: number;
+  readonly open: number;
+  /** Distinct clients, counted up to a limit. */
+  readonly clients: number;
+  /** Time to the first byte: the upper bound and the count of each bucket that is not empty, in rising order. */
+  readonly firstByte: readonly (readonly [upToMs: number, count: number])[];
+}
+
+export interface Tally {
+  readonly window: string;
+  readonly percent: number;
+  readonly counting: boolean;
+  /** The proxy's own name for this count. It changes whenever the counts begin anew, also after a restart. */
+  readonly run: string;
+  /** Why the counts are no evidence: the share lapsed, or the route or a member changed meanwhile. */
+  readonly voidBecause: string | null;
+  readonly candidate: SideTally;
+  readonly incumbent: SideTally;
+}
+
+/** What a proxy offers if it can send a part of a route's traffic to a process that is not a member. */
+export interface SharePort {
+  /** Sets or renews the route's share; `null` ends it. It is not durable, and safe to repeat. */
+  share(route: string, order: ShareOrder | null): Promise<Outcome<'shared'>>;
+  /** `absent`: the route has no share. */
+  tally(route: string): Promise<Evidence<Tally>>;
+}
