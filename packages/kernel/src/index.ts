@@ -85,6 +85,7 @@ export { type RecordCodec, type RecordKind, recordCodec } from './store/kinds.ts
 export { STORE_FORMAT } from './store/limits.ts';
 export {
   type Batch,
+  type BatchGuards,
   type CommitResult,
   type HistoryDraft,
   type HistoryEntry,
@@ -92,7 +93,9 @@ export {
   type RecordKey,
   type RecordStore,
   type RecordValue,
+  type RequiredRecord,
   type Space,
+  STATE_VERSION_KEY,
   type StoredRecord,
   StoreFault,
 } from './store/port.ts';

@@ -212,6 +212,7 @@ function prepared(
     return { ...encoded, mutations: encoded.mutations.map((mutation) => ({ ...mutation, value: null })) };
   }
   return {
+    ...batch,
     mutations: batch.mutations.map(({ key, expect, next }) => ({ key, expect, text: null, value: frozen(next) })),
     history: batch.history?.map(frozen) ?? [],
   };
@@ -227,7 +228,7 @@ function frozen<T>(value: T): T {
 
 function commit(codec: RecordCodec, disk: Disk, hook: FakeStoreHook, life: Life, batch: Batch): CommitResult {
   const encoded = prepared(codec, disk, batch);
-  const conflict = conflictOf(encoded, (key) => rowAt(disk, key)?.generation ?? 'absent');
+  const conflict = conflictOf(encoded, (key) => rowAt(disk, key)?.generation ?? 'absent', disk.versions.catalogue);
   if (conflict !== null) return { kind: 'conflict', ...conflict };
 
   switch (hook.beforeWrite?.(batch) ?? 'go') {

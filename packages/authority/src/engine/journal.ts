@@ -1,4 +1,5 @@
 import {
+  type BatchGuards,
   type CommitResult,
   canonicalJson,
   type HistoryDraft,
@@ -7,6 +8,7 @@ import {
   type RecordKey,
   type RecordStore,
   type RecordValue,
+  type RequiredRecord,
 } from '@idunn/kernel';
 import { isFurther, replicaIn, targetOf } from '../model/replica-name.ts';
 import { type KindName, keyOf, type RecordOf } from '../records/kinds.ts';
@@ -30,6 +32,10 @@ export class Journal {
     return stored === null ? null : { value: stored.value as unknown as RecordOf<K>, generation: stored.generation };
   }
 
+  stateVersion(): Promise<number> {
+    return this.#store.stateVersion();
+  }
+
   /** Every record of a kind, read in pages. */
   async all<K extends KindName>(kind: K): Promise<readonly Versioned<RecordOf<K>>[]> {
     const { space } = keyOf(kind, '');
@@ -44,8 +50,12 @@ export class Journal {
   }
 
   /** One compare-and-swap. An uncertain answer is settled by reading the first record back before anything follows. */
-  async commit(mutations: readonly Mutation[], history: readonly HistoryDraft[]): Promise<CommitResult> {
-    const result = await this.#store.commit({ mutations, history: history.map(underTarget) });
+  async commit(
+    mutations: readonly Mutation[],
+    history: readonly HistoryDraft[],
+    guards?: BatchGuards,
+  ): Promise<CommitResult> {
+    const result = await this.#store.commit({ ...guards, mutations, history: history.map(underTarget) });
     if (result.kind !== 'unknown') return result;
     const first = mutations[0];
     if (first === undefined) return result;
@@ -78,3 +88,9 @@ export function put<K extends KindName>(
   const key: RecordKey = keyOf(kind, id);
   return { key, expect, next: value as unknown as RecordValue | null };
 }
+
+/** For a commit's `requires`: the record is still as it was read, or still absent. */
+export const unchanged = (kind: KindName, id: string, read: Versioned<unknown> | null): RequiredRecord => ({
+  key: keyOf(kind, id),
+  generation: read?.generation ?? 'absent',
+});

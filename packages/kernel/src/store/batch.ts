@@ -1,10 +1,18 @@
 import { canonicalJson } from '../canonical.ts';
 import type { RecordCodec } from './kinds.ts';
 import { MAX_BATCH, MAX_PAGE, MAX_VALUE_BYTES } from './limits.ts';
-import type { Batch, HistoryDraft, Mutation, RecordKey, Space } from './port.ts';
+import {
+  type Batch,
+  type BatchGuards,
+  type HistoryDraft,
+  type Mutation,
+  type RecordKey,
+  type Space,
+  STATE_VERSION_KEY,
+} from './port.ts';
 
 /** A batch as a backend applies it: everything checked and encoded, nothing left that could be refused for its form. */
-export interface EncodedBatch {
+export interface EncodedBatch extends BatchGuards {
   readonly mutations: readonly {
     readonly key: RecordKey;
     readonly expect: Mutation['expect'];
@@ -32,6 +40,7 @@ export function encodeBatch(codec: RecordCodec, batch: Batch): EncodedBatch {
     throw new TypeError('a history entry is too long');
   }
   return {
+    ...checkedGuards(codec, batch),
     mutations: batch.mutations.map(({ key, expect, next }) => {
       checkKey(codec, key);
       return { key, expect, text: next === null ? null : codec.encode(key, next) };
@@ -40,17 +49,29 @@ export function encodeBatch(codec: RecordCodec, batch: Batch): EncodedBatch {
   };
 }
 
+function checkedGuards(codec: RecordCodec, { requires, atStateVersion }: BatchGuards): BatchGuards {
+  if ((requires?.length ?? 0) > MAX_BATCH) throw new TypeError(`a batch requires at most ${MAX_BATCH} records`);
+  for (const { key } of requires ?? []) checkKey(codec, key);
+  return { ...(requires && { requires }), ...(atStateVersion === undefined ? {} : { atStateVersion }) };
+}
+
 /** The versions after a batch: each rises by one when the batch names a record of its space. */
 export function raised(versions: Versions, batch: EncodedBatch): Versions {
   const touches = (space: Space): number => (batch.mutations.some(({ key }) => key.space === space) ? 1 : 0);
   return { catalogue: versions.catalogue + touches('catalogue'), journal: versions.journal + touches('journal') };
 }
 
-/** The first mutation whose precondition does not hold, and what is there instead. */
+/** The first precondition that does not hold, and what is there instead. */
 export function conflictOf(
   batch: EncodedBatch,
   generationOf: (key: RecordKey) => number | 'absent',
+  stateVersion: number,
 ): { readonly key: RecordKey; readonly actual: number | 'absent' } | null {
+  if ((batch.atStateVersion ?? stateVersion) !== stateVersion) return { key: STATE_VERSION_KEY, actual: stateVersion };
+  for (const { key, generation } of batch.requires ?? []) {
+    const actual = generationOf(key);
+    if (generation !== actual) return { key, actual };
+  }
   for (const { key, expect } of batch.mutations) {
     const actual = generationOf(key);
     if (expect !== 'any' && expect !== actual) return { key, actual };

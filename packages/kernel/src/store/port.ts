@@ -58,7 +58,23 @@ export interface HistoryEntry extends HistoryDraft {
   readonly digest: Digest;
 }
 
-export interface Batch {
+/** A record that must be as it was read, and that the batch need not write. */
+export interface RequiredRecord {
+  readonly key: RecordKey;
+  readonly generation: number | 'absent';
+}
+
+/** Preconditions without a write. The store checks them in the commit itself, before those of the mutations. */
+export interface BatchGuards {
+  readonly requires?: readonly RequiredRecord[];
+  /** The catalogue's state version before this batch. Another one is a conflict on `STATE_VERSION_KEY`. */
+  readonly atStateVersion?: number;
+}
+
+/** What a conflict names when `atStateVersion` does not hold. No record has this key. */
+export const STATE_VERSION_KEY: RecordKey = { space: 'catalogue', kind: 'state-version', id: 'catalogue' };
+
+export interface Batch extends BatchGuards {
   readonly mutations: readonly Mutation[];
   readonly history?: readonly HistoryDraft[];
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { digestJson } from '../digest.ts';
 import type { RecordKind } from '../store/kinds.ts';
 import type { CommitResult, HistoryDraft, Mutation, RecordKey, RecordStore, RecordValue } from '../store/port.ts';
-import { StoreFault } from '../store/port.ts';
+import { STATE_VERSION_KEY, StoreFault } from '../store/port.ts';
 
 /** One empty store that can be closed and opened again. */
 export interface RecordStoreHarness {
@@ -126,6 +126,44 @@ export function recordStoreContract(name: string, fresh: () => Promise<RecordSto
       assert.equal(await store.get(target('c')), null);
       assert.equal(await store.stateVersion(), 1);
       assert.deepEqual(await store.history(), []);
+    });
+
+    test('a batch may require a record that it does not write', async () => {
+      await commit(put(target('a'), 'absent'));
+      const requiring = (key: RecordKey, generation: number | 'absent'): Promise<CommitResult> =>
+        store.commit({
+          requires: [{ key, generation }],
+          mutations: [put(transaction('t'), 'any')],
+          history: [draft('t')],
+        });
+      assert.deepEqual(await requiring(target('a'), 2), { kind: 'conflict', key: target('a'), actual: 1 });
+      assert.deepEqual(await requiring(target('a'), 'absent'), { kind: 'conflict', key: target('a'), actual: 1 });
+      assert.deepEqual(await requiring(target('b'), 1), { kind: 'conflict', key: target('b'), actual: 'absent' });
+      assert.deepEqual([await store.get(transaction('t')), await store.history()], [null, []]);
+      assert.deepEqual(await requiring(target('a'), 1), { kind: 'committed', stateVersion: 1, generations: [1] });
+      assert.deepEqual(await requiring(target('b'), 'absent'), { kind: 'committed', stateVersion: 1, generations: [2] });
+      assert.equal((await store.get(target('a')))?.generation, 1);
+      await assert.rejects(requiring(target('a b'), 1), TypeError);
+    });
+
+    test('a requirement sees a change that was asked for just before it', async () => {
+      await commit(put(target('a'), 'absent'));
+      const [, late] = await Promise.all([
+        commit(put(target('a'), 1)),
+        store.commit({ requires: [{ key: target('a'), generation: 1 }], mutations: [put(transaction('t'), 'any')] }),
+      ]);
+      assert.deepEqual(late, { kind: 'conflict', key: target('a'), actual: 2 });
+    });
+
+    test('of many who saw the same state version one wins, whatever each writes', async () => {
+      await commit(put(transaction('t'), 'absent'));
+      const attempts = ['a', 'b', 'c'].map((id) =>
+        store.commit({ atStateVersion: 0, mutations: [put(target(id), 'absent')] }),
+      );
+      const lost = { kind: 'conflict', key: STATE_VERSION_KEY, actual: 1 };
+      const won = { kind: 'committed', stateVersion: 1, generations: [1] };
+      assert.deepEqual(await Promise.all(attempts), [won, lost, lost]);
+      assert.equal((await store.list('catalogue', 'target')).length, 1);
     });
 
     test('F24: of many who saw the same generation one wins', async () => {

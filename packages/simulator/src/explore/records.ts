@@ -25,7 +25,11 @@ export function smallStore(held: { records: Records }): RecordStore {
       [...held.records]
         .filter(([name]) => name.startsWith(`${kind} `))
         .map(([name, value]) => stored(kind, name.slice(kind.length + 1), value)),
-    commit: async ({ mutations }) => {
+    commit: async ({ mutations, requires = [] }) => {
+      for (const { key, generation } of requires) {
+        const actual = held.records.has(nameOf(key.kind, key.id)) ? GENERATION : 'absent';
+        if (generation !== actual) return { kind: 'conflict', key, actual };
+      }
       const next = new Map(held.records);
       for (const { key, expect, next: value } of mutations) {
         const name = nameOf(key.kind, key.id);

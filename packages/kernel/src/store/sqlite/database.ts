@@ -67,7 +67,7 @@ export function database(file: string, { mayCreate, maxBytes }: { mayCreate: boo
   };
 
   const apply = (before: StoreHead, batch: EncodedBatch): { next: StoreHead; result: CommitResult } => {
-    const conflict = conflictOf(batch, generationOf);
+    const conflict = conflictOf(batch, generationOf, before.versions.catalogue);
     if (conflict !== null) return { next: before, result: { kind: 'conflict', ...conflict } };
     const versions = raised(before.versions, batch);
     for (const { key, text } of batch.mutations) {
