@@ -49,6 +49,7 @@ export type * from './ports/lease-port.ts';
 export type * from './ports/link-port.ts';
 export type * from './ports/migration-port.ts';
 export type * from './ports/observer-port.ts';
+export type * from './ports/policy-port.ts';
 export type * from './ports/removal-port.ts';
 export type * from './ports/restore-port.ts';
 export type * from './ports/route-port.ts';

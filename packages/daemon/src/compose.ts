@@ -8,6 +8,7 @@ import {
   inSlices,
   type MachinePorts,
   makeStopDirectory,
+  type PolicyPort,
   standingStops,
 } from '@idunn/authority';
 import { channelsOf, chooseObserver, createJobs, fencingJoined, openingFirst } from '@idunn/drivers';
@@ -25,6 +26,7 @@ import { composeBackups } from './backups/parts.ts';
 import { composeCertificates } from './certificates/parts.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
+import { Policies } from './fleet/policies.ts';
 import { probeExternal } from './graph/probe.ts';
 import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { createMigrations } from './migrations.ts';
@@ -71,12 +73,14 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       telemetry.hear(event);
     },
   }));
+  const policies = new Policies(ground);
   const engine = await engineOver(
     ground,
     { ...drivers, workload: rehearsed.over(drivers.workload) },
     (activation) => self.hold(activation),
     () => bindings.missing,
     region.home,
+    policies,
   );
   const events = new EventLog(ground.machine.ids.fresh('life'));
   const certificates = composeCertificates(ground, drivers, engine);
@@ -156,6 +160,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       await parts.execs.recover();
       notifiers.start();
       bindings.start();
+      policies.start();
       await certificates.start();
       backups.scheduler.look();
       const listening = await listenForRole(server, ground.operatorSocket, ground.machine.timers);
@@ -175,7 +180,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
       await Promise.all([server.close(), telemetry.stop()]);
       adoptions.stop();
-      await bindings.stop();
+      await Promise.all([bindings.stop(), policies.stop()]);
       await certificates.stop();
       await Promise.all([region.stop(), engine.stop()]);
       await backupsEnded;
@@ -231,6 +236,7 @@ async function engineOver(
   holdObserver: (activation: string) => void,
   unbound: () => Iterable<string>,
   home: HomePort,
+  policies: PolicyPort,
 ): Promise<EngineApi> {
   const { machine, fleet, store } = ground;
   const { clock, timers, ids } = machine;
@@ -265,6 +271,7 @@ async function engineOver(
       machineOf: () => machine.name,
       route: drivers.routes,
       home,
+      policies,
       probe: probeExternal,
       freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),

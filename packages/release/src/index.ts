@@ -3,7 +3,7 @@ export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
 export { createDigestMemo, type DigestMemo } from './adapters/digest-memo.ts';
 export { removeTree as removeOwnTree, writeSmall } from './adapters/files.ts';
-export { type FleetRead, FleetReader, loadFleet, readFleet } from './adapters/fleet-loader.ts';
+export { type FleetRead, FleetReader, loadFleet, readFleet, readPolicy } from './adapters/fleet-loader.ts';
 export { giveWay, SMALL_FILE_BYTES } from './adapters/give-way.ts';
 export { createHost } from './adapters/host.ts';
 export { INSTALLED_ORIGIN } from './adapters/installed-source.ts';
@@ -75,6 +75,8 @@ export {
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
 export { namesPath, wayToState } from './plan/way-to-state.ts';
+export * from './policy/policy.ts';
+export { type ShareKind, shareOf } from './policy/share.ts';
 export type * from './ports/host-port.ts';
 export type * from './ports/input-port.ts';
 export type * from './ports/release-port.ts';

@@ -9,6 +9,7 @@ import type { LeasePort } from './lease-port.ts';
 import type { Helper, LinkPort } from './link-port.ts';
 import type { MigrationPort } from './migration-port.ts';
 import type { ObserverPort } from './observer-port.ts';
+import type { PolicyPort } from './policy-port.ts';
 import type { RemovalPort } from './removal-port.ts';
 import type { ReplicaPort } from './replica-port.ts';
 import type { RestorePort } from './restore-port.ts';
@@ -52,6 +53,8 @@ export interface FleetPorts {
   readonly freeze: FreezePort;
   /** Looks at a provider outside the fleet once: why it is not healthy, or `null`. Without it, none is. */
   readonly probe?: ((probe: ExternalProbe) => Promise<string | null>) | undefined;
+  /** Without it, no target has a policy. */
+  readonly policies?: PolicyPort | undefined;
   /** The region. Without it, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**
@@ -71,10 +74,10 @@ export interface EnginePorts extends Omit<FleetPorts, 'on' | 'machineOf'>, Machi
 export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): FleetPorts {
   if ('on' in ports) return ports;
   // Named one by one, because a spread would lose the methods and getters of a class.
-  const { clock, timers, ids, store, route, freeze, home, probe, links = {} } = ports;
+  const { clock, timers, ids, store, route, freeze, home, probe, policies, links = {} } = ports;
   const observerFor = (target: string): ObserverPort => ports.observerFor(target);
   const machines = { on: () => ports, machineOf: () => machine };
-  return { clock, timers, ids, store, route, freeze, home, probe, links, observerFor, ...machines };
+  return { clock, timers, ids, store, route, freeze, home, probe, policies, links, observerFor, ...machines };
 }
 
 export const machineFor = (ports: FleetPorts, target: string): MachinePorts =>

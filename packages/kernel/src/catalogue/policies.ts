@@ -1,3 +1,36 @@
 import { entries } from './entry.ts';
 
-export const policiesErrors = entries({});
+export const policiesErrors = entries({
+  'rollout-one-writer': {
+    reason: 'The target has one writer, so its candidate cannot take a share of the traffic.',
+    remedy:
+      'Name a policy without [rollout]. If the program embeds Idunn and reads nothing stale from memory, ' +
+      'reads_before_grant = true in its recipe allows a share of reads.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'rollout-cannot-overlap': {
+    reason: 'Stages need two builds that run side by side, and the target stops one before it starts the other.',
+    remedy: 'Name a policy without [rollout], or use the strategy candidate-then-promote.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'rollout-needs-route': {
+    reason: 'Stages share the traffic of a route, and the target has none.',
+    remedy: 'Name a policy without [rollout], or give the binding a [route].',
+    blame: 'user',
+    retry: 'final',
+  },
+  'route-cannot-share': {
+    reason: 'Only the built-in router can send a share of the traffic to a candidate and count the answers.',
+    remedy: 'Name a policy without [rollout], or let the built-in router carry the route.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'rollout-unsupported': {
+    reason: 'Stages are not supported for this kind of target.',
+    remedy: 'Name a policy without [rollout], or change what the message names.',
+    blame: 'user',
+    retry: 'final',
+  },
+});

@@ -1,24 +1,26 @@
-import { lstatSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { type Clock, type Outcome, ok, readPlainFileSync, systemClock } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
 import { type ConfigFault, faultsOf, refusedFaults, unreadable } from '../configuration/fault.ts';
 import { type DirectoryOwner, resolveDirectories } from '../fleet/directories.ts';
 import { assembleFleet, type Fleet } from '../fleet/fleet.ts';
 import { type FleetDocument, parseFleet } from '../fleet/parse.ts';
+import { type PolicyDocument, parsePolicy } from '../policy/policy.ts';
 import { DirectoryChanges } from './directory-changes.ts';
 import { giveWay } from './give-way.ts';
 
-const BINDINGS_LIMIT = 10_000;
+const FILES_LIMIT = 10_000;
 const OTHERS_WRITE = 0o022;
 /** Largest file that is read. */
 const FILE_LIMIT_BYTES = 1_048_576;
 
 /**
- * Reads `fleet.toml` and `bindings/*.toml`. Refused with the faults of all files at once. To go on with the bindings
- * that are valid, use `readFleet`.
+ * Reads `fleet.toml`, `bindings/*.toml` and `policies/*.toml`. Refused with the faults of all files at once. To go on
+ * with the bindings that are valid, use `readFleet`.
  */
 export async function loadFleet(directory: string, account: DirectoryOwner): Promise<Outcome<Fleet>> {
   const { fleet, faults } = await readFleet(directory, account);
@@ -82,6 +84,7 @@ export class FleetReader {
     }
     const faults = [...fleet.faults];
     const { bindings, linked, unread } = await this.#readBindings(trust, directory, faults);
+    faults.push(...(await policyFaults(trust, this.#root, bindings)));
     if (fleet.value === null) return { fleet: null, faults };
     const isSame =
       isAsLast &&
@@ -105,7 +108,7 @@ export class FleetReader {
 
   async #readBindings(trust: PathTrust, directory: string, faults: ConfigFault[]) {
     const [bindings, linked, unread]: [BindingDocument[], BindingDocument[], string[]] = [[], [], []];
-    const files = new Set(await bindingFiles(directory, faults));
+    const files = new Set(await filesIn(directory, faults));
     for (const file of this.#bindings.keys()) if (!files.has(file)) this.#bindings.delete(file);
     for (const file of files) {
       const { value, faults: own, isLinked } = await this.#readBinding(trust, file);
@@ -135,6 +138,41 @@ export class FleetReader {
     const assembled = assembleFleet(this.#root, fleet, directories, bindings, unread);
     return { fleet: assembled.fleet, faults: [...faults, ...assembled.faults] };
   }
+}
+
+/** The policy that a binding names, as its file is now; `null`: it names none. */
+export async function readPolicy(root: string, bound: BindingDocument): Promise<Outcome<PolicyDocument | null>> {
+  const file = policyFileOf(root, bound);
+  if (file === null) return ok(null);
+  if (!existsSync(file)) return refusedFaults([noPolicy(bound, file)]);
+  const { value, faults } = await readPolicyFile(new PathTrust(), file);
+  return value === null ? refusedFaults(faults) : ok(value);
+}
+
+const policyFileOf = (root: string, { binding: { policy } }: BindingDocument): string | null =>
+  policy === undefined ? null : join(root, 'policies', `${policy}.toml`);
+
+const noPolicy = ({ document }: BindingDocument, file: string): ConfigFault =>
+  faultAt(document, ['policy'], 'undefined-reference', `there is no file ${file}`);
+
+const POLICIES: Memo<PolicyDocument> = new Map();
+
+async function readPolicyFile(trust: PathTrust, file: string): Promise<Parsed<PolicyDocument>> {
+  const untrusted = await untrustedFault(trust, file);
+  if (POLICIES.size > FILES_LIMIT) POLICIES.clear();
+  return untrusted === null ? readAnd(file, parsePolicy, POLICIES) : { value: null, faults: [untrusted] };
+}
+
+/** Of every policy file, named or not, and of each binding that names one that is not there. */
+async function policyFaults(trust: PathTrust, root: string, bindings: readonly BindingDocument[]) {
+  const faults: ConfigFault[] = [];
+  const files = new Set(await filesIn(join(root, 'policies'), faults));
+  for (const bound of faults.length === 0 ? bindings : []) {
+    const file = policyFileOf(root, bound);
+    if (file !== null && !files.has(file)) faults.push(noPolicy(bound, file));
+  }
+  for (const file of files) faults.push(...(await readPolicyFile(trust, file)).faults);
+  return faults;
 }
 
 /** `isLinked`: the file can change through another directory. `isPrivate`: only we and root can write it. */
@@ -183,12 +221,12 @@ function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => O
   }
 }
 
-/** A fleet without a bindings directory has no targets yet; one that cannot be read is a fault. */
-async function bindingFiles(directory: string, faults: ConfigFault[]): Promise<readonly string[]> {
+/** A directory that is not there has no files yet; one that cannot be read is a fault. */
+async function filesIn(directory: string, faults: ConfigFault[]): Promise<readonly string[]> {
   try {
     const names = (await readdir(directory)).filter((name) => name.endsWith('.toml') && !name.startsWith('.'));
-    if (names.length <= BINDINGS_LIMIT) return names.toSorted().map((name) => join(directory, name));
-    faults.push(notRead(directory, `it holds more than ${BINDINGS_LIMIT} bindings`));
+    if (names.length <= FILES_LIMIT) return names.toSorted().map((name) => join(directory, name));
+    faults.push(notRead(directory, `it holds more than ${FILES_LIMIT} ${basename(directory)}`));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') faults.push(notRead(directory, (error as Error).message));
   }

@@ -270,6 +270,8 @@ export const bindingShape = {
   target,
   node: id.default('local'),
   replicas: positive(1_000).default(1),
+  /** The name of a file in `policies/`, without its ending. */
+  policy: id.optional(),
   source,
   prebuilt: prebuiltTable.optional(),
   runner: z.record(id, runner).default({}),

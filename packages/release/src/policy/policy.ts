@@ -1,0 +1,71 @@
+import { type Digest, digestBytes, type Outcome, ok } from '@idunn/kernel';
+import { type Document, isFault, parseDocument } from '../configuration/document.ts';
+import { refusedFaults } from '../configuration/fault.ts';
+import { parseSections } from '../configuration/sections.ts';
+import { type PolicyFile, policyShape } from './schema.ts';
+
+/** What a build must show before it serves. It is no part of a plan, so a change restarts nothing. */
+export interface Policy extends Omit<PolicyFile, 'schema' | 'rollout'> {
+  readonly rollout?: RolloutPolicy;
+}
+
+export interface RolloutPolicy {
+  /** `client`, `request` or `cookie:NAME`. */
+  readonly by: string;
+  /** Never empty. The shares are per cent, and rise. */
+  readonly stages: readonly { readonly share: number; readonly windowMs: number }[];
+  /** In each window, on each side. */
+  readonly minRequests: number;
+  /** How long counted requests may take to answer once their window is over. */
+  readonly settleMs: number;
+  /** `null`: each stage waits for an operator. */
+  readonly pass: PassRules | null;
+}
+
+/** Parts are from 0 to 1. `null`: no such rule. */
+export interface PassRules {
+  readonly success: number | null;
+  readonly successDrop: number | null;
+  readonly clientErrorsRise: number | null;
+  readonly p95Ratio: number | null;
+}
+
+export interface NamedPolicy extends Policy {
+  readonly name: string;
+  /** SHA-256 over the file's exact bytes. */
+  readonly digest: Digest;
+}
+
+/** A valid policy, with the file it came from for faults that show up later. */
+export interface PolicyDocument {
+  readonly policy: NamedPolicy;
+  readonly document: Document;
+}
+
+/** Parses `NAME.toml`; refused with every fault at once. */
+export function parsePolicy(source: string | Uint8Array, file: string): Outcome<PolicyDocument> {
+  const document = parseDocument(source, file);
+  if (isFault(document)) return refusedFaults([document]);
+  const { sections, faults } = parseSections(policyShape, document);
+  if (faults.length > 0) return refusedFaults(faults);
+  const { schema: _, rollout, ...rest } = sections as PolicyFile;
+  const name = file.slice(file.lastIndexOf('/') + 1).replace(/\.toml$/, '');
+  const stages = rollout === undefined ? {} : { rollout: rolloutOf(rollout) };
+  return ok({ policy: { name, digest: digestBytes(source), ...rest, ...stages }, document });
+}
+
+function rolloutOf({ by, stages, min_requests, settle_ms, pass }: NonNullable<PolicyFile['rollout']>): RolloutPolicy {
+  const rules = pass && {
+    success: pass.success ?? null,
+    successDrop: pass.success_drop ?? null,
+    clientErrorsRise: pass.client_errors_rise ?? null,
+    p95Ratio: pass.p95_ratio ?? null,
+  };
+  return {
+    by,
+    stages: stages.map(({ share, window_ms }) => ({ share, windowMs: window_ms })),
+    minRequests: min_requests,
+    settleMs: settle_ms,
+    pass: rules ?? null,
+  };
+}

@@ -1,0 +1,37 @@
+import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Plan } from '../model/plan.ts';
+import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+
+/** What a share is a part of. `none`: the candidate gets no traffic before its handover, and waits for an operator. */
+export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
+
+/** What a rollout can give this candidate beside that incumbent; `null`: beside whatever fits it. */
+export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<ShareKind> {
+  const not = (code: Code, why: string) => refused(refusal(code, `${plan.target} cannot have stages: ${why}.`));
+  if (isStaticPlan(plan)) return not('rollout-unsupported', 'a static release changes for all clients in one flip');
+  const { route, state } = plan;
+  if (plan.rollout.strategy === 'stop-then-start') {
+    return not('rollout-cannot-overlap', 'its strategy is stop-then-start, so two builds never run side by side');
+  }
+  if (route === null) return not('rollout-needs-route', 'it has no [route] whose traffic could be shared');
+  if (route.proxy !== undefined) return not('route-cannot-share', `${route.proxy.driver} carries its route`);
+  if (plan.region !== undefined) return not('rollout-unsupported', 'it is a service of a region');
+  if (plan.replicas !== undefined) return not('rollout-unsupported', 'it has several replicas');
+  if (state !== null && !readsBeforeGrant(plan)) {
+    return not('rollout-one-writer', 'it keeps state under a lease, and its candidate answers nothing before the grant');
+  }
+  if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
+  if (state !== null) return ok('reads');
+  return ok(route.protocol === 'tcp' ? 'connections' : 'clients');
+}
+
+const readsBeforeGrant = ({ health, route }: Plan): boolean =>
+  health.kind === 'idunn' && 'readsBeforeGrant' in health && route?.protocol === 'http';
+
+/** Both answer on one route in one protocol, from the same state. */
+function isAlike(plan: Plan, incumbent: AnyPlan): boolean {
+  if (isStaticPlan(incumbent)) return false;
+  const side = ({ route, state }: Plan): string =>
+    JSON.stringify([route?.name, route?.protocol, route?.serviceProtocol, route?.proxy, state?.root, state?.schema]);
+  return side(plan) === side(incumbent);
+}
