@@ -352,6 +352,26 @@ export const plan = z.object({
       ),
     }),
   ),
+  /** The artifacts come from this package. `made` is what its builder fetched and ran. */
+  package: z.exactOptional(
+    z.object({
+      repository: z.string(),
+      digest,
+      build: digest,
+      made: z.object({
+        inputs: z.array(z.object({ id: z.string(), sha256: digest })),
+        steps: z.array(
+          z.object({
+            id: z.string(),
+            stage: z.string(),
+            profile: z.string(),
+            argv: z.array(z.string()),
+            cwd: z.string(),
+          }),
+        ),
+      }),
+    }),
+  ),
   /** How many replicas the binding asks for; left out: one. */
   replicas: z.exactOptional(z.int()),
   /** The service takes part in a region. `filesEveryMs: null`: its files are copied continuously. */

@@ -3,6 +3,7 @@ import type { Schedule } from '../schedule/schedule.ts';
 import type { ManagerContract, ProxyContract } from './drivers.ts';
 import type { GraphContract } from './graph.ts';
 import { migrationRuns, type TransitionContract } from './migration.ts';
+import type { PackageContract } from './package.ts';
 import type { PrebuiltContract } from './prebuilt.ts';
 import type { LaunchProgram, LaunchValue } from './program.ts';
 import type { SecretGrant } from './secret.ts';
@@ -51,6 +52,8 @@ export interface Plan {
   readonly cacheClearedBy?: string;
   /** Absent: the steps make the artifacts. */
   readonly prebuilt?: PrebuiltContract;
+  /** Absent: the source is a commit. */
+  readonly package?: PackageContract;
   /** Absent: the service stays on its machine. */
   readonly region?: RegionContract;
   /** How many replicas the binding asks for. Absent: one. */

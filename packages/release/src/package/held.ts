@@ -1,0 +1,69 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Digest, digestBytes, isDigest, type Outcome, ok } from '@idunn/kernel';
+import { z } from 'zod';
+import { absentAsNull } from '../adapters/files.ts';
+import { jsonOf, ociDescriptor, type PackageLayout, packageAltered, readLayout } from './manifest.ts';
+
+/** Written after the documents that it names, so a package is held once this file is there. */
+export const HELD = 'held.json';
+
+/** A referrer is kept as its one layer, whose `mediaType` here is the referrer's `artifactType`. */
+export const heldRecord = z.object({
+  schema: z.literal('idunn.held-package/v1'),
+  repository: z.string(),
+  referrers: z.array(ociDescriptor),
+});
+
+/** The documents of a package on this machine. Each has its digest; nothing that they say is believed yet. */
+export interface HeldPackage {
+  readonly digest: Digest;
+  /** Where it was last pulled from or pushed to. */
+  readonly repository: string;
+  readonly manifest: Uint8Array;
+  readonly layout: PackageLayout;
+  /** Two DSSE envelopes, as JSON. */
+  readonly statement: Uint8Array;
+  readonly provenance: Uint8Array;
+  readonly files: Uint8Array;
+  readonly recipe: Uint8Array;
+  readonly tenant?: string | undefined;
+  readonly referrers: readonly { readonly artifactType: string; readonly bytes: Uint8Array }[];
+}
+
+/** Beside the releases, because a release needs its package's documents for as long as it may start. */
+export const packagesDirectory = (releases: string): string => join(releases, 'packages');
+
+/** A package's directory in `packagesDirectory`, or a blob's file in that. */
+export function placeOf(directory: string, digest: Digest): string {
+  if (!isDigest(digest)) throw new TypeError('not a digest');
+  return join(directory, digest.slice('sha256:'.length));
+}
+
+/** `releases` is the fleet's release directory. `null`: the package is not here. It asks no registry. */
+export async function heldPackage(releases: string, digest: Digest): Promise<Outcome<HeldPackage | null>> {
+  const place = placeOf(packagesDirectory(releases), digest);
+  const text = await readFile(join(place, HELD)).catch(absentAsNull);
+  if (text === null) return ok(null);
+  let isWhole = true;
+  const blob = async (of: { readonly digest: Digest }): Promise<Uint8Array> => {
+    const bytes = (await readFile(placeOf(place, of.digest)).catch(absentAsNull)) ?? new Uint8Array();
+    isWhole &&= digestBytes(bytes) === of.digest;
+    return bytes;
+  };
+  const [record, manifest] = [heldRecord.safeParse(jsonOf(text)).data, await blob({ digest })];
+  const layout = readLayout(manifest);
+  const altered = packageAltered(`The documents of ${digest} in ${place} are not those that were pulled.`);
+  if (record === undefined || !layout.ok) return altered;
+  const { statement, provenance, files, recipe, tenant } = layout.value;
+  const referrers = [];
+  for (const one of record.referrers) referrers.push({ artifactType: one.mediaType, bytes: await blob(one) });
+  const held = {
+    statement: await blob(statement),
+    provenance: await blob(provenance),
+    files: await blob(files),
+    recipe: await blob(recipe),
+  };
+  const { repository } = record;
+  return isWhole ? ok({ digest, repository, manifest, layout: layout.value, ...held, tenant, referrers }) : altered;
+}

@@ -1,0 +1,111 @@
+import { canonicalJson, DIGEST_PATTERN, type Digest, digestBytes, type Outcome, refusal, refused } from '@idunn/kernel';
+import { z } from 'zod';
+
+export const OCI_MANIFEST = 'application/vnd.oci.image.manifest.v1+json';
+export const PACKAGE_TYPE = 'application/vnd.idunn.build.v1+json';
+export const LAYER_TYPES = {
+  statement: 'application/vnd.idunn.build.statement.v1+json',
+  files: 'application/vnd.idunn.build.files.v1+json',
+  provenance: 'application/vnd.idunn.build.provenance.v1+json',
+  recipe: 'application/vnd.idunn.build.recipe.v1+toml',
+  artifact: 'application/vnd.idunn.build.artifact.v1.tar+zstd',
+} as const;
+export const TENANT_ANNOTATION = 'idunn.tenant';
+
+const MEBIBYTE = 1_048_576;
+export const PACKAGE_LIMITS = {
+  /** Of all layers together, and again of all files when they are unpacked. */
+  bytes: 4_096 * MEBIBYTE,
+  layers: 64,
+  files: 100_000,
+  documentBytes: 4 * MEBIBYTE,
+  /** The file list and the provenance have a line for each file. */
+  listBytes: 64 * MEBIBYTE,
+  referrers: 64,
+} as const;
+
+export const ociDescriptor = z.object({
+  mediaType: z.string().max(255),
+  digest: z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value)),
+  size: z.int().min(0),
+});
+export type OciDescriptor = z.infer<typeof ociDescriptor>;
+
+/** Of an OCI image manifest 1.1, what Idunn reads. */
+export const ociManifest = z.object({
+  schemaVersion: z.literal(2),
+  artifactType: z.string().max(255).optional(),
+  config: ociDescriptor,
+  layers: z.array(ociDescriptor),
+  subject: ociDescriptor.optional(),
+  annotations: z.record(z.string(), z.string()).optional(),
+});
+
+/** The blobs of a package, by what each is for. */
+export interface PackageLayout {
+  readonly statement: OciDescriptor;
+  readonly files: OciDescriptor;
+  readonly provenance: OciDescriptor;
+  readonly recipe: OciDescriptor;
+  /** In the order of the file list. */
+  readonly artifacts: readonly OciDescriptor[];
+  readonly tenant?: string | undefined;
+}
+
+export const descriptorOf = (mediaType: string, bytes: Uint8Array): OciDescriptor => ({
+  mediaType,
+  digest: digestBytes(bytes),
+  size: bytes.length,
+});
+
+export const documentsOf = (of: PackageLayout): OciDescriptor[] => [of.statement, of.files, of.provenance, of.recipe];
+
+/** It holds no time, so the same layers give the same digest. */
+export function packageManifest(layout: PackageLayout, commit: string): Buffer {
+  const [config, ...layers] = [...documentsOf(layout), ...layout.artifacts];
+  const annotations = { 'org.opencontainers.image.revision': commit, [TENANT_ANNOTATION]: layout.tenant };
+  const manifest = { schemaVersion: 2, mediaType: OCI_MANIFEST, artifactType: PACKAGE_TYPE, config, layers };
+  return Buffer.from(canonicalJson({ ...manifest, annotations }));
+}
+
+/** Checks a manifest against the limits, before any of its blobs is fetched. */
+export function readLayout(bytes: Uint8Array): Outcome<PackageLayout> {
+  const name = digestBytes(bytes);
+  const read = ociManifest.safeParse(jsonOf(bytes)).data;
+  if (read?.artifactType !== PACKAGE_TYPE) {
+    const found = read === undefined ? 'no OCI image manifest' : (read.artifactType ?? read.config.mediaType);
+    return refused(refusal('package-foreign', `${name} is no package of Idunn: it is ${found}.`));
+  }
+  const { config: statement, layers } = read;
+  const [files, provenance, recipe, ...artifacts] = layers;
+  const types = Object.values(LAYER_TYPES);
+  const isTyped = [statement, ...layers].every(({ mediaType }, at) => mediaType === (types[at] ?? types.at(-1)));
+  if (files === undefined || provenance === undefined || recipe === undefined || !isTyped) {
+    return refused(refusal('package-foreign', `${name} does not have the layers of a package.`));
+  }
+  const tenant = read.annotations?.[TENANT_ANNOTATION];
+  const excess = excessOf([
+    ['layers', layers.length, PACKAGE_LIMITS.layers],
+    ['bytes', layers.reduce((sum, { size }) => sum + size, 0), PACKAGE_LIMITS.bytes],
+    ['bytes of statement or recipe', Math.max(statement.size, recipe.size), PACKAGE_LIMITS.documentBytes],
+    ['bytes of file list or provenance', Math.max(files.size, provenance.size), PACKAGE_LIMITS.listBytes],
+  ]);
+  return excess ?? { ok: true, value: { statement, files, provenance, recipe, artifacts, tenant } };
+}
+
+/** The refusal for the first amount above its limit. */
+export function excessOf(amounts: readonly (readonly [string, number, number])[]): Outcome<never> | null {
+  const [what, amount, limit] = amounts.find(([, found, most]) => found > most) ?? [];
+  if (what === undefined) return null;
+  return refused(refusal('package-too-large', `The package has ${amount} ${what}, and the limit is ${limit}.`));
+}
+
+export const packageAltered = (reason: string): Outcome<never> => refused(refusal('package-altered', reason));
+
+export function jsonOf(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch {
+    return null;
+  }
+}
