@@ -1,7 +1,8 @@
 import { type Command, Option } from 'commander';
 import { backupPath, momentName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
-import { type Finish, reason, withTransactionOptions } from './program-options.ts';
+import { noPreconditions } from './preconditions.ts';
+import { type Finish, reason, withCommandOptions } from './program-options.ts';
 
 const WHAT = 'a target; use --fleet instead for Idunn’s own records, keys and configuration';
 
@@ -56,7 +57,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       const { backup } = await import('./commands/backup.ts');
       finish(await backup(environment, target, command.optsWithGlobals()));
     });
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('restore')
       .description('stop a target, replace its state by a backup, and start it again; the old state is kept')
@@ -74,6 +75,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       command.error("error: required option '--from <file>' not specified, or in a region '--at <time>'");
     }
     if (isOfFleet(environment, command, target, ['operationId', 'detach', 'timeout', 'at'])) {
+      noPreconditions(command, 'the whole fleet');
       const { restoreFleet } = await import('./commands/fleet-backup.ts');
       return finish(await restoreFleet(environment, command.optsWithGlobals()));
     }

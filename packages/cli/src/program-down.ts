@@ -2,11 +2,11 @@ import { type Command, Option } from 'commander';
 import { backupPath, replicaCount, subjectName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { isSeveral, more, parallel } from './program-batch.ts';
-import { type Finish, plain, reason, withTransactionOptions } from './program-options.ts';
+import { type Finish, plain, reason, withCommandOptions } from './program-options.ts';
 
 /** The commands that scale or end a service, or end a fleet. */
 export function downCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('scale')
       .description('run a target without state as so many replicas behind its route')
@@ -20,7 +20,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
     const { scale } = await import('./commands/scale.ts');
     finish(await scale(environment, target, replicas, command.optsWithGlobals()));
   });
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('down')
       .description('drain and stop a target until the next up; its state is kept')
@@ -36,7 +36,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
     const { down } = await import('./commands/down.ts');
     finish(await down(environment, first, command.optsWithGlobals()));
   });
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('remove')
       .description('stop a target and delete what Idunn keeps of it; its state stays unless you ask')

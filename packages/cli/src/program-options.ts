@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { operationName, reasonText, wholeNumber } from './arguments.ts';
+import { withPreconditions } from './preconditions.ts';
 
 /** Takes what a command came to: its exit code. */
 export type Finish = (code: number) => void;
@@ -19,3 +20,6 @@ export const plain = new Option('--plain', 'print plain lines, even on a termina
 /** Adds the options of every command that asks for a transaction and follows it. */
 export const withTransactionOptions = (command: Command): Command =>
   command.addOption(reason).addOption(operation).addOption(detach).addOption(timeout).addOption(plain);
+
+/** The same, of a command that is one request to the engine and can therefore keep preconditions. */
+export const withCommandOptions = (command: Command): Command => withPreconditions(withTransactionOptions(command));

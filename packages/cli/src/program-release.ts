@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { retainedName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
-import { type Finish, withTransactionOptions } from './program-options.ts';
+import { type Finish, withCommandOptions } from './program-options.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('rollback')
       .description('go back to an earlier release and its settings, without a build')

@@ -17,6 +17,7 @@ import {
 } from './arguments.ts';
 import { artifactOption } from './artifact-option.ts';
 import type { Environment } from './edge/environment.ts';
+import { noPreconditions } from './preconditions.ts';
 import { adoptCommand } from './program-adopt.ts';
 import { backupCommands } from './program-backup.ts';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from './program-batch.ts';
@@ -26,7 +27,7 @@ import { graphCommand } from './program-graph.ts';
 import { jobCommands } from './program-job.ts';
 import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
-import { type Finish, reason, withTransactionOptions } from './program-options.ts';
+import { type Finish, reason, withCommandOptions } from './program-options.ts';
 import { pageCommands } from './program-page.ts';
 import { regionCommands } from './program-region.ts';
 import { releaseCommands } from './program-release.ts';
@@ -97,7 +98,7 @@ export function program(environment: Environment, finish: Finish): Command {
       const { daemon } = await import('./commands/daemon.ts');
       finish(await daemon(environment, command.optsWithGlobals()));
     });
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('up')
       .description('deploy the newest commit that the binding admits, for targets or profiles')
@@ -224,7 +225,7 @@ export function program(environment: Environment, finish: Finish): Command {
       const { verify } = await import('./commands/verify.ts');
       finish(await verify(environment, target, command.optsWithGlobals()));
     });
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('takeover')
       .description('take a target’s state over from another owner or an unrecorded activation')
@@ -238,7 +239,7 @@ export function program(environment: Environment, finish: Finish): Command {
     const { takeover } = await import('./commands/takeover.ts');
     finish(await takeover(environment, target, command.optsWithGlobals()));
   });
-  withTransactionOptions(
+  withCommandOptions(
     idunn
       .command('restart')
       .description('start a new process of the admitted release and hand over to it')
@@ -258,10 +259,11 @@ export function program(environment: Environment, finish: Finish): Command {
     ['cancel', 'cancel a transaction that has not yet fenced the incumbent, or a batch'],
     ['expire', 'time out the current phase now (from warming to route-observed)'],
   ] as const) {
-    withTransactionOptions(
+    withCommandOptions(
       idunn.command(kind).description(what).argument('<transaction>', 'its id, as idunn status shows it'),
     ).action(async (transaction: string, _options, command: Command) => {
       if (kind === 'cancel' && isBatchId(transaction)) {
+        noPreconditions(command, 'a batch');
         const { aboutBatch } = await import('./commands/batch.ts');
         return finish(await aboutBatch(environment, kind, transaction, command.optsWithGlobals()));
       }

@@ -4,6 +4,7 @@ import type { PlannedDependency } from '@idunn/release';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase, SitePhase } from '../model/phase.ts';
 import type { MigrationView } from '../records/migration.ts';
+import type { Preconditions } from '../records/preconditions.ts';
 import type { Requester } from '../records/requester.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches-api.ts';
@@ -12,7 +13,7 @@ import type { FlipView } from './site-api.ts';
 import type { Incident, JobView, TargetView, WaitNote } from './target-api.ts';
 
 export type * from './target-api.ts';
-export type { Requester };
+export type { Preconditions, Requester };
 
 export type Command = Requester & {
   /** The caller's own id for this exact request; a repeat returns the first answer (I12). */
@@ -20,6 +21,8 @@ export type Command = Requester & {
   readonly target: string;
   /** Taken only while the target's record has this generation, 0 without one; otherwise `intake-uncertain`. */
   readonly ifGeneration?: number;
+  /** Accepted only while `desired` and the catalogue are as the requester saw them; otherwise `state-changed`. */
+  readonly expect?: Preconditions;
 } & (
     | Readonly<UpRequest>
     /** A retained release again: the one that `to` names, else the one before the latest. */
@@ -43,6 +46,7 @@ export type Withdrawal = Requester & {
   readonly operationId: string;
   readonly kind: 'cancel' | 'expire';
   readonly transaction: string;
+  readonly expect?: Preconditions;
 };
 
 /** The durable answer to a command. */
@@ -60,6 +64,8 @@ export interface OperationReceipt {
   /** True when the operation id was seen before and nothing new was begun. */
   readonly repeated: boolean;
   readonly stateVersion: number;
+  /** Of a command with preconditions: the target's generation once it was accepted. */
+  readonly generation?: number;
 }
 
 export interface TransactionView {
@@ -169,6 +175,8 @@ export interface EngineApi {
   /** Takes up every unfinished transaction and re-adopts what runs; resolves when each target has been looked at. */
   start(): Promise<void>;
   submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>>;
+  /** Rises with every commit that accepts a command. Read it before whatever a precondition is to stand for. */
+  stateVersion(): Promise<number>;
   target(target: string): Promise<TargetView | null>;
   targets(): Promise<readonly TargetView[]>;
   transaction(id: string): Promise<TransactionView | null>;

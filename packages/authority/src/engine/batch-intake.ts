@@ -14,9 +14,10 @@ import { askedEntry, requesterIn } from '../records/requester.ts';
 import type { BatchAsking, BatchOrder } from './batches-api.ts';
 import { type IntakeContext, repeated, roleOf } from './intake.ts';
 import { put } from './journal.ts';
+import { guardsOf, whyChanged } from './preconditions.ts';
 
-const digestOf = ({ request, actor, tenant }: BatchAsking): BatchRecord['asked'] =>
-  digestJson({ request, by: roleOf(actor), tenant });
+const digestOf = ({ request, actor, tenant, guarded }: BatchAsking): BatchRecord['asked'] =>
+  digestJson({ request, by: roleOf(actor), tenant, ...(guarded && { expect: guarded.expect }) });
 
 export const repeatedBatch = (known: BatchRecord, asking: BatchAsking): Outcome<BatchRecord> =>
   known.asked === digestOf(asking)
@@ -39,7 +40,7 @@ export async function takeInBatch(
     const record = order.schedule === undefined ? undefined : await journal.read('target', entry.target);
     entries.push(record === undefined ? entry : { ...entry, served: servedCommits(record?.value ?? null) });
   }
-  const { operationId: operation } = asking;
+  const { operationId: operation, guarded } = asking;
   const [id, by, at] = [batchIdOf(operation), requesterIn(asking), moment(ports.clock)];
   const asked = digestOf(asking);
   const value: BatchRecord = { schema: 'idunn.batch/v1', id, operation, ...by, asked, at, ...order, entries };
@@ -49,9 +50,11 @@ export async function takeInBatch(
   const result = await journal.commit(
     [put('batch', id, value, 'absent'), ...pruned.map((one) => put('batch', one.id, null))],
     [askedEntry(by, { kind, subject: id, atMs: at.wallMs, body })],
+    guarded && guardsOf(guarded, 'desired', guarded.target),
   );
   if (result.kind === 'committed') return ok(value);
-  return refused(refusal('intake-uncertain', `The record store did not confirm ${id}.`));
+  const changed = guarded && (await whyChanged(journal, guarded.expect, 'desired', guarded.target));
+  return refused(changed ?? refusal('intake-uncertain', `The record store did not confirm ${id}.`));
 }
 
 function whyNoRoom({ entries, schedule }: BatchOrder, open: readonly BatchRecord[]): Refusal | null {

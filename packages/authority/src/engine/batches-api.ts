@@ -1,9 +1,15 @@
 import type { Json, Outcome } from '@idunn/kernel';
 import type { BatchEntry, BatchRecord } from '../records/batch.ts';
+import type { Preconditions } from '../records/preconditions.ts';
 import type { Requester } from '../records/requester.ts';
 
 /** What was asked for, before anything was resolved. A repeat must be exactly this again. */
-export type BatchAsking = Requester & { readonly operationId: string; readonly request: Json };
+export type BatchAsking = Requester & {
+  readonly operationId: string;
+  readonly request: Json;
+  /** Of a batch that names one target, and may deploy its providers or wait for its time. */
+  readonly guarded?: { readonly target: string; readonly expect: Preconditions };
+};
 
 /** What the graph, the sources and the clock made of it. */
 export type BatchOrder = Pick<BatchRecord, 'title' | 'parallel' | 'schedule' | 'reused'> & {

@@ -232,6 +232,8 @@ export function createEngine(
       return taken;
     },
 
+    stateVersion: () => journal.stateVersion(),
+
     async target(target) {
       const known = (isRecorded(target) && !isFurther(target)) || options.targets().includes(target);
       return known ? viewOf(target) : null;

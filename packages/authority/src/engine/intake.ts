@@ -6,12 +6,14 @@ import { targetOf } from '../model/replica-name.ts';
 import type { EngineOptions, FleetPorts } from '../ports/engine-ports.ts';
 import type { MoveRequest } from '../records/move.ts';
 import type { OperationRecord } from '../records/operation.ts';
+import { expectIn, type Preconditions, type WithPreconditions } from '../records/preconditions.ts';
 import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../records/receipts.ts';
 import { askedEntry, requesterIn } from '../records/requester.ts';
 import { flipsOf, onDuty, QUEUE_LIMIT, servedSite, type TargetRecord } from '../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../records/transaction.ts';
 import type { Command, OperationReceipt, Requester } from './api.ts';
 import { type Journal, put, type Versioned } from './journal.ts';
+import { guardsOf, whyChanged } from './preconditions.ts';
 
 /** Races with the engine's own progress that one intake sits out before it gives the command back. */
 export const INTAKE_ATTEMPTS = 32;
@@ -50,6 +52,10 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
   }
   if (known !== null) return repeated(known, { ...command, request: requestOf(command) });
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+    if (command.expect !== undefined) {
+      const answer = await answerIfChanged(journal, command.expect, { ...command, request: requestOf(command) });
+      if (answer !== null) return answer;
+    }
     const held = await journal.read('target', command.target);
     if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
     // Where something is on duty, its transaction decides.
@@ -88,9 +94,7 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
       return refused(refusal(code, `${command.target} ${why}.`));
     }
     const receipts = await journal.read('receipts', command.target);
-    if (receipts !== null && isPastKeeping(receipts.value, command.operationId)) {
-      return refused(refusal('operation-unknown', `${command.operationId} has no receipt any more, or never had one.`));
-    }
+    if (receipts !== null && isPastKeeping(receipts.value, command.operationId)) return noReceipt(command.operationId);
     const lost = command.kind === 'rollback' ? await whyNoWayBack(journal, target, command.to) : null;
     if (lost !== null) return refused(lost);
     const taken = await accept(context, command, target, { target: held, receipts });
@@ -99,6 +103,33 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     if (meanwhile !== null) return repeated(meanwhile, { ...command, request: requestOf(command) });
   }
   return refused(refusal('intake-uncertain', `The command ${command.operationId} met ${INTAKE_ATTEMPTS} conflicts.`));
+}
+
+export const noReceipt = (operationId: string): Outcome<never> =>
+  refused(refusal('operation-unknown', `${operationId} has no receipt any more, or never had one.`));
+
+/** `null` while the preconditions hold. `state-changed` says that the command never ran, so that is made sure first. */
+export async function answerIfChanged(
+  journal: Journal,
+  expect: Preconditions,
+  asked: Asked & { readonly operationId: string },
+): Promise<Outcome<OperationReceipt> | null> {
+  const why = await whyChanged(journal, expect, 'desired', targetOf(asked.target));
+  if (why === null) return null;
+  const known = await journal.read('operation', asked.operationId);
+  if (known !== null) return repeated(known, asked);
+  const receipts = await journal.read('receipts', asked.target);
+  const mayHaveRun = receipts !== null && isPastKeeping(receipts.value, asked.operationId);
+  return mayHaveRun ? noReceipt(asked.operationId) : refused(why);
+}
+
+/** The preconditions for an operation's record, and the generation that a commit which finds them leaves. */
+export function guardedBy(
+  { expect }: WithPreconditions,
+  writesDesired: boolean,
+): Pick<OperationRecord, 'expect' | 'result'> {
+  if (expect === undefined) return {};
+  return { expect, result: { generation: writesDesired ? expect.stateVersion + 1 : expect.generation } };
 }
 
 async function accept(
@@ -120,12 +151,14 @@ async function accept(
     request,
     intakeAt: now,
   });
+  const writesDesired = command.kind === 'up' || command.kind === 'rollback' || endsTarget(command);
   const operation: OperationRecord = {
     schema: 'idunn.operation/v1',
     operation: command.operationId,
     target: command.target,
     ...by,
     request,
+    ...guardedBy(command, writesDesired),
     transaction: tx.id,
     ahead: await aheadOf(journal, target),
     at: now,
@@ -139,7 +172,7 @@ async function accept(
     put('receipts', command.target, next, held.receipts?.generation ?? 'absent'),
   ];
   if (dropped !== null) mutations.push(put('operation', dropped, null));
-  if (command.kind === 'up' || command.kind === 'rollback' || endsTarget(command)) {
+  if (writesDesired) {
     mutations.push(
       put('desired', command.target, {
         schema: 'idunn.desired/v1',
@@ -152,9 +185,9 @@ async function accept(
       }),
     );
   }
-  const body = { transaction: tx.id, operation: command.operationId, request };
+  const body = { transaction: tx.id, operation: command.operationId, request, ...expectIn(command) };
   const entry = askedEntry(by, { kind: 'command.accepted', subject: command.target, atMs: now.wallMs, body });
-  const result = await journal.commit(mutations, [entry]);
+  const result = await journal.commit(mutations, [entry], guardsOf(command, 'desired', command.target));
   switch (result.kind) {
     case 'committed':
       return ok(receiptOf(operation, result.generations[0] ?? result.stateVersion, false));
@@ -220,16 +253,16 @@ async function aheadOf(journal: Journal, target: TargetRecord): Promise<Operatio
 /** Whoever reaches the operator's socket may repeat what was asked for there: their names tell, they do not part. */
 export const roleOf = (actor: string): string => actor.replace(/^(?:login|user):.*/, 'operator');
 
+type Asked = Requester & WithPreconditions & { readonly target: string; readonly request: OperationRecord['request'] };
+
 /** The first answer to a repeat of exactly this request by exactly this requester; anything else is a conflict. */
-export function repeated(
-  { value, generation }: Versioned<OperationRecord>,
-  asked: Requester & { readonly target: string; readonly request: OperationRecord['request'] },
-): Outcome<OperationReceipt> {
-  const told = ({ request, target, actor, tenant }: typeof asked): string =>
-    canonicalJson({ ...request, of: target, by: roleOf(actor), tenant });
+export function repeated({ value, generation }: Versioned<OperationRecord>, asked: Asked): Outcome<OperationReceipt> {
+  const told = ({ request, target, actor, tenant, expect }: Asked): string =>
+    canonicalJson({ ...request, of: target, by: roleOf(actor), tenant, expect: expect ?? null });
   if (told(asked) === told(value)) return ok(receiptOf(value, generation, true));
-  const id = value.operation;
-  return refused(refusal('operation-conflict', `The operation ${id} was another request on ${value.target}.`));
+  // A tenant learns no name of another's target.
+  const where = asked.tenant === value.tenant ? ` on ${value.target}` : '';
+  return refused(refusal('operation-conflict', `The operation ${value.operation} was another request${where}.`));
 }
 
 export const receiptOf = (record: OperationRecord, stateVersion: number, isRepeat: boolean): OperationReceipt => ({
@@ -240,4 +273,5 @@ export const receiptOf = (record: OperationRecord, stateVersion: number, isRepea
   ahead: record.ahead as OperationReceipt['ahead'],
   repeated: isRepeat,
   stateVersion,
+  ...record.result,
 });

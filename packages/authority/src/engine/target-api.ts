@@ -85,6 +85,8 @@ export interface ReplicaView {
 export interface TargetView {
   readonly target: string;
   readonly desired: 'up' | 'down';
+  /** Of the record of what is desired; 0 without one. */
+  readonly generation?: number;
   readonly admitted: {
     readonly incarnation: IncarnationKey;
     readonly release: string;

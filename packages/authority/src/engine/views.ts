@@ -30,6 +30,7 @@ async function neverRun(core: EngineCore, target: string): Promise<TargetView> {
   return {
     target,
     desired: 'down',
+    generation: 0,
     admitted: null,
     ...awayOf(core, target, null),
     incarnations: [],
@@ -133,6 +134,7 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   return {
     target,
     desired: desired?.value.desired ?? 'down',
+    generation: desired?.generation ?? 0,
     admitted:
       admitted === null
         ? null

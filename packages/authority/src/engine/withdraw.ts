@@ -1,15 +1,26 @@
 import { type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { whyNotWithdrawn } from '../decisions/operator/withdrawing.ts';
 import { conclude, resultAbout } from '../decisions/steps/decision.ts';
+import { targetOf } from '../model/replica-name.ts';
 import type { OperationRecord } from '../records/operation.ts';
+import { expectIn } from '../records/preconditions.ts';
 import { isPastKeeping, noReceipts, withReceipt } from '../records/receipts.ts';
 import { askedEntry, requesterIn } from '../records/requester.ts';
 import type { TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { OperationReceipt, TransactionResult, Withdrawal } from './api.ts';
 import { applyPersist } from './apply.ts';
-import { INTAKE_ATTEMPTS, type IntakeContext, receiptOf, repeated } from './intake.ts';
+import {
+  answerIfChanged,
+  guardedBy,
+  INTAKE_ATTEMPTS,
+  type IntakeContext,
+  noReceipt,
+  receiptOf,
+  repeated,
+} from './intake.ts';
 import { put, type Versioned } from './journal.ts';
+import { guardsOf } from './preconditions.ts';
 
 export interface Withdrawn {
   readonly receipt: OperationReceipt;
@@ -31,18 +42,20 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const known = await journal.read('operation', operationId);
     if (known !== null) {
-      const again = repeated(known, { ...by, target: known.value.target, request });
+      const again = repeated(known, { ...command, target: known.value.target, request });
       return again.ok ? ok({ receipt: again.value, target: known.value.target, ended: null }) : again;
     }
     const held = await journal.read('transaction', transaction);
     if (held === null) return refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`));
     const { target } = held.value;
+    if (command.expect !== undefined) {
+      const answer = await answerIfChanged(journal, command.expect, { ...command, target, request });
+      if (answer !== null) return answer.ok ? ok({ receipt: answer.value, target, ended: null }) : answer;
+    }
     const why = whyNotWithdrawn(held.value, kind);
     if (why !== null) return refused(why);
     const [receipts, record] = await Promise.all([journal.read('receipts', target), journal.read('target', target)]);
-    if (receipts !== null && isPastKeeping(receipts.value, operationId)) {
-      return refused(refusal('operation-unknown', `${operationId} has no receipt any more, or never had one.`));
-    }
+    if (receipts !== null && isPastKeeping(receipts.value, operationId)) return noReceipt(operationId);
     const now = moment(ports.clock);
     const operation: OperationRecord = {
       schema: 'idunn.operation/v1',
@@ -50,6 +63,7 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       target,
       ...by,
       request,
+      ...guardedBy(command, false),
       transaction,
       ahead: [],
       at: now,
@@ -67,9 +81,10 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       ...(dropped === null ? [] : [put('operation', dropped, null)]),
       ...(waits === null || record === null ? [] : [put('target', target, waits.target, record.generation)]),
     ];
-    const body = { transaction, operation: operationId, request };
+    const body = { transaction, operation: operationId, request, ...expectIn(command) };
     const accepted = askedEntry(by, { kind: 'command.accepted', subject: target, atMs: now.wallMs, body });
-    const result = await journal.commit(mutations, [accepted, ...(waits?.history ?? [])]);
+    const guards = guardsOf(command, 'desired', targetOf(target));
+    const result = await journal.commit(mutations, [accepted, ...(waits?.history ?? [])], guards);
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'committed') {
       const receipt = receiptOf(operation, result.generations[0] ?? result.stateVersion, false);

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { preconditionsSchema } from './preconditions.ts';
 import { restoreRequestSchema } from './restore.ts';
 import { scaleRequestSchema } from './scale.ts';
 import { upRequestSchema } from './up.ts';
@@ -22,6 +23,9 @@ export const operationSchema = z.strictObject({
     z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),
   ]),
+  expect: z.exactOptional(preconditionsSchema),
+  /** With `expect`: the generation that the accepting commit left. */
+  result: z.exactOptional(z.strictObject({ generation: z.int().nonnegative() })),
   transaction: nameSchema,
   ahead: z
     .array(z.strictObject({ transaction: nameSchema, actor: nameSchema, phase: nameSchema }))

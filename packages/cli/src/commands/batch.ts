@@ -10,6 +10,7 @@ import {
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { expectOf } from '../preconditions.ts';
 import { PARALLEL_LIMIT } from '../program-batch.ts';
 import { renderBatch, renderBatchPlan, renderScheduled } from '../render/batch.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -44,6 +45,11 @@ export async function batchCommand(
   const context = opened.value;
   const names = await targetsOf(context.client, subjects);
   if (!names.ok) return refuse(environment, context.json, names.refusal);
+  if (options.ifState !== undefined && names.value.length > 1) {
+    const reason = '--if-generation and --if-state are for one target, not for several';
+    refuse(environment, context.json, { code: 'words-invalid', reason, remedy: 'Run one command for each target.' });
+    return EXIT.usage;
+  }
   const asked = await withRefs(context, names.value, options);
   const unpushed = asked.flatMap(({ target, ref }) => (ref.ok ? [] : reject(context, target, ref.refusal)));
   const targets = asked.flatMap(({ target, ref }) => (ref.ok ? { target, ref: ref.value } : []));
@@ -70,6 +76,7 @@ export async function runBatch(
     kind,
     title: title.slice(0, 200),
     targets,
+    ...expectOf(options),
     ...(reason !== undefined && { reason }),
     ...(parallel !== undefined && { parallel }),
     ...(options.cache === false && { noCache: true }),

@@ -1,12 +1,13 @@
 import type { CommandRequest, Followed, OutcomeEvent, OutcomeLine, OutcomeNameAnswer } from '@idunn/client';
 import { type Context } from '../context.ts';
+import type { PreconditionOptions } from '../preconditions.ts';
 import { printJson } from '../render/print.ts';
 import { type Reporter, type ReportKind, reporterFor } from '../render/reporter.ts';
 import { duration } from '../render/words.ts';
 import { shellQuoted } from '../shell.ts';
 import { unmeasured } from './outcome-line.ts';
 
-export interface FollowOptions {
+export interface FollowOptions extends PreconditionOptions {
   /** Why the command is given. */
   readonly reason?: string;
   /** Return once the command is durable, without looking on. */

@@ -39,6 +39,7 @@ export async function remove(environment: Environment, target: string, options: 
   if (unconfirmed !== null) return unconfirmed;
   const backup = await wantsBackup(context, before.value, options);
   if (backup === null) return undecided(context, target);
+  if (backup && options.ifState !== undefined) return inTwoSteps(context, target);
   const backedUp = backup ? await backUpLast(context, before.value, options) : EXIT.done;
   if (backedUp !== EXIT.done) return backedUp;
   const removal = backup ? await client.removal(target, { deleteState }) : before;
@@ -70,6 +71,16 @@ function undecided({ environment, json }: Context, target: string): number {
     code: 'words-invalid',
     reason: `nobody said whether to back up the state of ${target}; nothing changed`,
     remedy: 'Add --backup or --no-backup.',
+  });
+  return EXIT.usage;
+}
+
+/** The `down` before the backup would itself spoil the preconditions of the removal. */
+function inTwoSteps({ environment, json }: Context, target: string): number {
+  refuse(environment, json, {
+    code: 'words-invalid',
+    reason: 'a removal with a backup is two commands, and preconditions hold for one; nothing changed',
+    remedy: `Run idunn down ${target} and idunn backup ${target} first, then remove it with --no-backup.`,
   });
   return EXIT.usage;
 }

@@ -10,6 +10,7 @@ import { pause } from '@idunn/kernel';
 import { type Context, refuse, withSuggestion } from '../context.ts';
 import { uncommitted } from '../edge/uncommitted.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
+import { expectOf } from '../preconditions.ts';
 import { printable, printJson } from '../render/print.ts';
 import { someFiles } from '../render/words.ts';
 import { awaitCertificates } from './certificate.ts';
@@ -25,7 +26,7 @@ export async function run(
 ): Promise<number> {
   const { environment, client } = context;
   const left = request.kind === 'up' && request.ref === null ? leftOut(context, [request.target]) : '';
-  const asked = options.reason === undefined ? request : { ...request, reason: options.reason };
+  const asked = { ...request, ...expectOf(options), ...(options.reason !== undefined && { reason: options.reason }) };
   const receipt = await askUntilAnswered(context, request.operationId, () => client.command(asked));
   if (!receipt.ok && receipt.refusal.code === 'providers-needed' && withProviders !== undefined) {
     return withProviders(receipt.refusal);

@@ -38,6 +38,7 @@ const UP_FIELDS: ReadonlySet<string> = new Set([
   'reason',
   'artifacts',
   'noCache',
+  'expect',
 ]);
 
 /** What a restricted key may ask: `up` of its target, and how that goes. Every other route and field is denied. */

@@ -26,7 +26,8 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
 
 /** Whether a command, with the names of the options that it was given, works through `--host`. */
 export const worksRemotely = (command: string, options: readonly string[]): boolean =>
-  REMOTE.has(command) && options.every((option) => ONLY_WITH[command]?.includes(option) ?? true);
+  REMOTE.has(command) &&
+  options.every((option) => /^if(?:Generation|State)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true));
 
 export interface TypedCommand {
   readonly command: string;

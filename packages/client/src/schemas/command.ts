@@ -17,13 +17,19 @@ export const reasonShape = {
   ),
 };
 
+/** What the caller saw in `status`. If either has changed, the request is refused with `state-changed`. */
+export const expectShape = {
+  expect: z.exactOptional(z.strictObject({ generation: z.int().min(0), stateVersion: z.int().min(0) })),
+};
+
 const asked = {
   ...reasonShape,
+  ...expectShape,
   /** The caller's own id for this exact request; a repeat returns the first answer (F24, I12). */
   operationId,
   target: name,
 };
-const withdrawn = { ...reasonShape, operationId, transaction: z.string().min(1).max(255) };
+const withdrawn = { ...reasonShape, ...expectShape, operationId, transaction: z.string().min(1).max(255) };
 
 /** The beginning of a build, a commit, a release or an incarnation; `null`: the previous release. */
 const retained = z
@@ -73,6 +79,7 @@ const batchTargets = z
 export const batchRequest = z
   .strictObject({
     ...reasonShape,
+    ...expectShape,
     operationId,
     kind: z.enum(['up', 'restart', 'down', 'remove']),
     /** What `status` and `history` call it. */
@@ -85,7 +92,8 @@ export const batchRequest = z
   .refine(
     ({ kind, at, targets }) => at === undefined || (kind === 'up' && targets.every((one) => !one.artifacts)),
     'only an up without artifacts can be scheduled',
-  );
+  )
+  .refine(({ expect, targets }) => expect === undefined || targets.length === 1, 'preconditions are for one target');
 
 export const batchPlanRequest = z.strictObject({ targets: batchTargets });
 

@@ -103,6 +103,8 @@ export const targetStatus = z.object({
   /** While `idunn adopt` is neither finished nor taken back. `next` names the command to type. */
   adoption: z.exactOptional(z.object({ unit: z.string(), phase: z.string(), next: z.string() })),
   desired: z.enum(['up', 'down']),
+  /** For `--if-generation`. It changes when what is desired is written; 0: nothing is. */
+  generation: z.exactOptional(z.int()),
   admitted,
   /** Present while `idunn down` keeps it down. `revision`: of the release that served until then. */
   down: z.exactOptional(
@@ -203,6 +205,8 @@ export const status = z.object({
   schema: z.literal('idunn.status/v1'),
   fleet: z.string(),
   machine: z.string(),
+  /** For `--if-state`. It is read before the rest, so nothing that is shown is older. Not in the live status. */
+  stateVersion: z.exactOptional(z.int()),
   /** The fleet's directory on the daemon's machine. */
   directory: z.string(),
   daemon: z.object({ version: z.string(), build: z.exactOptional(z.string()), pid: z.int(), startedAt: instant }),

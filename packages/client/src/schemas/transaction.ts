@@ -76,6 +76,8 @@ export const operationReceipt = z.object({
   ahead: z.array(z.object({ transaction: z.string(), actor: z.string(), phase: z.string() })),
   repeated: z.boolean(),
   stateVersion: z.int(),
+  /** Of a command with preconditions: the target's generation once it was accepted. */
+  generation: z.exactOptional(z.int()),
   /** Of a restart under the settings that were sealed, though the binding has changed: why, and what to do. */
   asSealed: z.exactOptional(z.string()),
 });

@@ -9,10 +9,11 @@ import { targetStatusOf } from './views.ts';
 export type ReadTarget = DeepReadonly<TargetStatus>;
 
 export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>> {
+  const stateVersion = await parts.engine.stateVersion();
   // The files first: the engine answers for what they name now. One that cannot be read hides nothing that runs.
   const bound = await parts.fleet();
   const targets = await readTargets(parts);
-  return { ...(await readFleetStatus(parts, bound, targets)), targets };
+  return { ...(await readFleetStatus(parts, bound, targets)), stateVersion, targets };
 }
 
 /** Reads the status with one target in it, or with none if there is no such target. The rest is the whole fleet's. */
@@ -26,11 +27,12 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
     return known.separation;
   };
   return async (target) => {
+    const stateVersion = await parts.engine.stateVersion();
     const bound = await parts.fleet(target);
     const targets = await readTargets(parts, [target]);
     const fleet = await readFleetStatus(parts, bound, targets);
     const isWeakest = targets.some(isService) && fleet.separation === 'same-user';
-    return { ...fleet, ...(isWeakest ? {} : { separation: await separation() }), targets };
+    return { ...fleet, ...(isWeakest ? {} : { separation: await separation() }), stateVersion, targets };
   };
 }
 

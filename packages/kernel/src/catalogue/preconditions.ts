@@ -1,3 +1,22 @@
 import { entries } from './entry.ts';
 
-export const preconditionsErrors = entries({});
+export const preconditionsErrors = entries({
+  'state-changed': {
+    reason: 'The generation or the state version is no longer the one that the command names. Nothing was done.',
+    remedy: 'Read idunn status --json again, and decide anew whether the command is still right.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'tenant-differs': {
+    reason: 'The target, or the package, belongs to another tenant.',
+    remedy: 'Use a target and a package of the same tenant, or have the operator correct tenant in the binding.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'operator-only': {
+    reason: 'A tenant’s socket does not allow the request.',
+    remedy: 'Ask the operator of the fleet to run it.',
+    blame: 'user',
+    retry: 'final',
+  },
+});
