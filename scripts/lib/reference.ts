@@ -46,7 +46,7 @@ function commandSections(command: Command, above: readonly string[]): readonly s
 
 /** Each page of docs/reference by its path, from the definitions that the product itself reads. */
 export async function referencePages(): Promise<Readonly<Record<string, string>>> {
-  const { recipe, binding, fleet, places, ...published } = await fileSchemas();
+  const { recipe, binding, fleet, policy, places, ...published } = await fileSchemas();
   const idunn = await commandLine();
   const addHost = await imported<(command: Command, environment: object) => void>(
     'cli/src/program-remote.ts',
@@ -63,6 +63,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
     'docs/reference/recipe.md': file('Recipe keys', '[The recipe](../recipe.md)', recipe),
     'docs/reference/binding.md': file('Binding keys', '[The binding](../binding.md)', binding),
     'docs/reference/fleet.md': file('Fleet keys', '[The fleet directory](../fleet.md)', fleet),
+    'docs/reference/policy.md': file('Policy keys', '[Rollouts](../rollouts.md#the-policy-file)', policy),
     'docs/reference/ladder.md': page(
       'Ladder keys',
       `[The ladder](../ladder.md) says what each key means.${NOTATION}`,

@@ -114,7 +114,7 @@ function partsOf(fleet: Fleet): Promise<readonly Part[]> {
   const { root, directories } = fleet;
   // The two may be one directory.
   const isOnlyConfiguration =
-    root === directories.state ? (name: string) => /^(?:fleet\.toml|bindings)$/.test(name) : null;
+    root === directories.state ? (name: string) => /^(?:fleet\.toml|bindings|policies)$/.test(name) : null;
   return Promise.all([
     part('configuration', root, isOnlyConfiguration ?? isConfiguration),
     part('idunn', directories.state, (name) => isOwnState(name) && isOnlyConfiguration?.(name) !== true),
@@ -159,13 +159,14 @@ async function copyPart(site: Site, { from, entries }: Part, to: string): Promis
   return ok(flaws);
 }
 
-/** A binding that is a link is taken as the file that it leads to. Answers a note for each link that stays one. */
+/** A linked binding or policy is taken as the file that it leads to. Answers a note for each link that stays one. */
 async function settleLinks(from: string, to: string, entry: string): Promise<readonly string[]> {
   const notes: string[] = [];
   for (const found of await readdir(join(to, entry), { recursive: true, withFileTypes: true })) {
     if (!found.isSymbolicLink()) continue;
     const name = relative(to, join(found.parentPath, found.name));
-    if (entry === 'bindings' && statSync(join(from, name), { throwIfNoEntry: false })?.isFile() === true) {
+    const isRead = entry === 'bindings' || entry === 'policies';
+    if (isRead && statSync(join(from, name), { throwIfNoEntry: false })?.isFile() === true) {
       await unlink(join(to, name));
       await copyFile(join(from, name), join(to, name));
     } else notes.push(`${name} is taken as a link, without what it leads to`);

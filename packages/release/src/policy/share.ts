@@ -1,6 +1,10 @@
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import type { PolicyDocument } from './policy.ts';
 
 /** What a share is a part of. `none`: the candidate gets no traffic before its handover, and waits for an operator. */
 export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
@@ -23,6 +27,15 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<Share
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
   if (state !== null) return ok('reads');
   return ok(route.protocol === 'tcp' ? 'connections' : 'clients');
+}
+
+/** A policy without stages suits any target. */
+export function checkStages(plan: AnyPlan, bound: BindingDocument, named: PolicyDocument | null): ConfigFault[] {
+  if (named?.policy.rollout === undefined) return [];
+  const share = shareOf(plan, null);
+  if (share.ok) return [];
+  const { code, reason } = share.refusal;
+  return [faultAt(bound.document, ['policy'], code, reason.slice(0, -1), named.document.place(['rollout']))];
 }
 
 const readsBeforeGrant = ({ health, route }: Plan): boolean =>

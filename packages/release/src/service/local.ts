@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type Clock, type Evidence, type Ids, ok, type SigningKey } from '@idunn/kernel';
 import { createDigestMemo, type DigestMemo } from '../adapters/digest-memo.ts';
+import { readPolicy } from '../adapters/fleet-loader.ts';
 import { createHost, type HostOptions } from '../adapters/host.ts';
 import { createHttpsInputs } from '../adapters/https-inputs.ts';
 import { createInstalledSource } from '../adapters/installed-source.ts';
@@ -72,6 +73,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Require
   const { digests = createDigestMemo(clock) } = options;
   return createReleaseService({
     fleet: options.fleet,
+    policy: (bound) => readPolicy(options.fleet().root, bound),
     machine,
     source: options.source,
     runner: options.runner,

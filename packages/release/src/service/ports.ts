@@ -5,6 +5,7 @@ import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { OpenDependency } from '../model/graph.ts';
 import type { AnyPlan } from '../model/site.ts';
+import type { PolicyDocument } from '../policy/policy.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { InputPort } from '../ports/input-port.ts';
 import type { PrebuiltPort } from '../ports/prebuilt-port.ts';
@@ -16,6 +17,8 @@ import type { StepCachePort } from '../ports/step-cache-port.ts';
 export interface ReleaseServicePorts {
   /** The fleet as it is now; asked at each planning. */
   readonly fleet: () => Fleet;
+  /** The policy that a binding names, as its file is now; `null`: it names none. */
+  readonly policy: (bound: BindingDocument) => Promise<Outcome<PolicyDocument | null>>;
   readonly machine: string;
   readonly source: SourcePort;
   readonly runner: RunnerPort;

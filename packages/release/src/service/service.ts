@@ -7,6 +7,7 @@ import { checkHost } from '../plan/check-host.ts';
 import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
 import { compileAnyPlan, planDigest, servicePlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
+import { checkStages } from '../policy/share.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
@@ -53,6 +54,8 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
     // F1: all that can refuse without the source is asked before anything is fetched.
     const barred = whyNotAdmitted(bound.binding, choices.prebuilt ?? []);
     if (barred !== null) return refused(barred);
+    const policy = await ports.policy(bound);
+    if (!policy.ok) return policy;
     const authorized =
       bound.binding.source.selection === 'signed-authorization'
         ? await ports.authorizations.current(bound.binding)
@@ -77,6 +80,8 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
     const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts };
     const compiled = compileAnyPlan({ ...inputs, providers: providers.value });
     if (!compiled.ok) return compiled;
+    const unstaged = checkStages(compiled.value, bound, policy.value);
+    if (unstaged.length > 0) return refusedFaults(unstaged);
     const served = (await ports.served(target))?.plan ?? null;
     const chosen = withChoices(compiled.value, bound.binding, choices, served);
     return chosen.ok ? ok({ plan: chosen.value, fetchMs }) : chosen;

@@ -38,6 +38,7 @@ export async function fileSchemas(): Promise<Readonly<Record<string, Schema>>> {
     recipe: await sections('recipe/schema.ts', 'recipeShape'),
     binding: await sections('binding/schema.ts', 'bindingShape'),
     fleet: await sections('fleet/schema.ts', 'fleetShape'),
+    policy: await sections('policy/schema.ts', 'policyShape'),
     places: read(await imported('ladder/src/places/schema.ts', 'placesSchema')),
     ...published,
   };
