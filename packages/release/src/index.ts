@@ -92,6 +92,7 @@ export { resolveTime } from './schedule/due-time.ts';
 export { dueTime, nextTime, type Schedule } from './schedule/schedule.ts';
 export {
   type BuildObservations,
+  builderIdOf,
   IN_TOTO_PAYLOAD_TYPE,
   provenanceStatement,
   signedProvenance,
@@ -124,6 +125,10 @@ export {
 } from './source/origin.ts';
 export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';
 export { foldedName, unsafePath } from './source/tree-path.ts';
+export { makeReferrers, readSbomFile } from './trust/attestation.ts';
+export type { NamedTrust, PackageEvidence, PackageReferrer, TrustFacts } from './trust/facts.ts';
+export { judgeOwnBuild, judgePackage } from './trust/judge.ts';
+export type { TrustPolicy } from './trust/schema.ts';
 
 // Aliases for the names that were released.
 

@@ -4,7 +4,14 @@ import { type Outcome, ok, refusal, refused } from '../refusal.ts';
 import { keyIdOf, publicKeyFromBase64, publicKeyToBase64, type SigningKey } from './envelope.ts';
 
 /** What a key may sign. A key that signs one kind of statement is worth nothing for another (I5). */
-export const KEY_PURPOSES = ['authority', 'observer', 'service-signer', 'activation', 'release-authorization'] as const;
+export const KEY_PURPOSES = [
+  'authority',
+  'observer',
+  'service-signer',
+  'activation',
+  'release-authorization',
+  'publisher',
+] as const;
 export type KeyPurpose = (typeof KEY_PURPOSES)[number];
 
 /** 32 bytes as strict base64: exactly one spelling. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { durationMs, HOUR_MS, positive } from '../configuration/fields.ts';
+import { trustSchema } from '../trust/schema.ts';
 
 const STAGES_LIMIT = 16;
 const WINDOW_LEAST_MS = 1_000;
@@ -49,6 +50,7 @@ const rollout = z.strictObject({
 /** The whole vocabulary of a policy, by top-level field. */
 export const policyShape = {
   schema: z.literal('idunn.policy/v1'),
+  trust: trustSchema.optional(),
   rollout: rollout.optional(),
 } as const;
 

@@ -25,6 +25,10 @@ const STEP = 'network of step ';
 const CARRIED = 'carried build';
 const REUSED = 'reused result of step ';
 
+/** The name under which a machine signs provenance, and under which a policy trusts it. */
+export const builderIdOf = ({ fleet, machine }: { readonly fleet: string; readonly machine: string }): string =>
+  `urn:idunn:fleet:${fleet}:machine:${machine}`;
+
 const hex = (digest: string): string => digest.slice('sha256:'.length);
 
 function namedImage({ launch }: AnyPlan): { name: string; digest: { sha256: string } }[] {
@@ -111,7 +115,7 @@ export function provenanceStatement(
         ],
       },
       runDetails: {
-        builder: { id: `urn:idunn:fleet:${plan.fleet}:machine:${plan.machine}` },
+        builder: { id: builderIdOf(plan) },
         metadata: { invocationId: planDigest(plan) },
         ...(byproducts.length === 0 ? {} : { byproducts }),
       },

@@ -1,0 +1,32 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { SIGNATURE_PREDICATE } from './attestation.ts';
+import { publisherText, type TrustFacts, tomlEntry } from './facts.ts';
+import type { Publisher } from './schema.ts';
+import type { Signatures } from './signatures.ts';
+
+const SHOWN_LIMIT = 3;
+
+/** Names are compared whole: `…/release@refs/heads/main-2` is not `…/release@refs/heads/main`. */
+export const isAmong = (trusted: readonly Publisher[], who: Publisher): boolean =>
+  trusted.some((one) =>
+    'key' in one
+      ? 'key' in who && one.key === who.key
+      : 'issuer' in who && one.issuer === who.issuer && one.subject === who.subject,
+  );
+
+/** One of `trusted` signed the package. An attestation of another kind, such as a scan, publishes nothing. */
+export function checkPublisher(
+  trusted: readonly Publisher[],
+  { verified, ignored }: Signatures,
+  file: string,
+): Outcome<TrustFacts> {
+  const signers = verified.filter((one) => one.predicateType === SIGNATURE_PREDICATE).map((one) => one.signer);
+  const publisher = signers.find((signer) => isAmong(trusted, signer));
+  if (publisher !== undefined) return ok({ publisher: publisherText(publisher) });
+  const notes = [...new Set(ignored)].slice(0, SHOWN_LIMIT).map((why) => ` A signature does not count: ${why}.`);
+  const reason = `No publisher that ${file} trusts signed the package.${notes.join('')}`;
+  const lines = [...new Set(signers.map((signer) => tomlEntry(signer)))].slice(0, SHOWN_LIMIT);
+  const sign = 'Sign it with idunn release push --sign-with KEY, or with cosign sign.';
+  const add = `Or, if you trust one who did sign, add that entry to trust.publishers: ${lines.join(' or ')}`;
+  return refused(refusal('publisher-untrusted', reason, { remedy: lines.length === 0 ? sign : `${sign} ${add}` }));
+}

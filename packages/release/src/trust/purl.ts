@@ -1,0 +1,54 @@
+/** A package URL (ECMA-427) with its parts decoded, so that two spellings of one package are equal. */
+export interface Purl {
+  /** Type, namespace and name, in lower case. */
+  readonly name: string;
+  readonly version: string | null;
+  readonly qualifiers: ReadonlyMap<string, string>;
+}
+
+/** The `@` of an npm scope follows a slash, and many tools leave it unencoded. */
+const FORM = /^pkg:\/*(?<type>[a-z][a-z0-9.+-]*)\/+(?<path>[^?#]+?)(?:(?<!\/)@(?<version>[^@?#]+))?(?:\?(?<query>[^#]*))?(?:#.*)?$/i;
+
+/** `null` for what is no package URL. The subpath is dropped: a part of a package counts as the package. */
+export function parsePurl(text: string): Purl | null {
+  const { type, path, version, query = '' } = FORM.exec(text.trim())?.groups ?? {};
+  if (type === undefined || path === undefined) return null;
+  const whole = `${type}/${decoded(path)}`.split('/').filter(Boolean).join('/').toLowerCase();
+  const pairs = query.split('&').flatMap((pair) => {
+    const [, key, value] = /^([^=]+)=(.+)$/.exec(pair) ?? [];
+    return key === undefined || value === undefined ? [] : [[key.toLowerCase(), decoded(value)] as const];
+  });
+  return {
+    // PyPI takes runs of these three characters as the same name.
+    name: whole.startsWith('pypi/') ? whole.replace(/[-_.]+/g, '-') : whole,
+    version: version === undefined ? null : decoded(version),
+    qualifiers: new Map(pairs),
+  };
+}
+
+/** Whether a rule is a package URL that can match: a pattern or a range would forbid nothing, and nobody would see. */
+export function isExactPurl(text: string): boolean {
+  const purl = parsePurl(text);
+  return purl !== null && !/[*<>^|\s]|@$/.test(purl.name) && !/^[~=]|[*<>^|,\s]|\.x$/.test(purl.version ?? '');
+}
+
+/**
+ * Whether a rule covers a component of the same name. A rule without a version covers all versions. What the
+ * component leaves unsaid counts against it.
+ */
+export function covers(rule: Purl, component: Purl): boolean {
+  const fits = (wanted: string | null, found: string | null | undefined): boolean =>
+    wanted === null || (found ?? wanted) === wanted;
+  return (
+    fits(rule.version, component.version) &&
+    [...rule.qualifiers].every(([key, value]) => fits(value, component.qualifiers.get(key)))
+  );
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

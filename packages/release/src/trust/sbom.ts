@@ -1,0 +1,46 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { SBOM_PREDICATE } from './attestation.ts';
+import { readComponents } from './cyclonedx.ts';
+import { publisherText, type TrustFacts } from './facts.ts';
+import { isAmong } from './publisher.ts';
+import { covers, parsePurl } from './purl.ts';
+import type { Publisher, TrustPolicy } from './schema.ts';
+import type { Signatures } from './signatures.ts';
+
+const SHOWN_LIMIT = 5;
+
+/** Only an SBOM that one of `trusted` signed counts. If there are several, none may list what is forbidden. */
+export function checkSbom(
+  rules: NonNullable<TrustPolicy['sbom']>,
+  trusted: readonly Publisher[],
+  { verified }: Signatures,
+  file: string,
+): Outcome<TrustFacts> {
+  // Some tools add the version of the specification to the predicate type.
+  const all = verified.filter(({ predicateType }) => `${predicateType}/`.startsWith(`${SBOM_PREDICATE}/`));
+  const counted = all.filter(({ signer }) => isAmong(trusted, signer));
+  if (counted.length === 0 && rules.required) {
+    const other = all[0] === undefined ? '' : ` It has one by ${publisherText(all[0].signer)}.`;
+    return refused(refusal('sbom-missing', `The package has no SBOM by a signer that ${file} trusts.${other}`));
+  }
+  const forbidden = Map.groupBy(
+    rules.forbidden.flatMap((text) => parsePurl(text) ?? []),
+    ({ name }) => name,
+  );
+  const facts: string[] = [];
+  for (const { signer, predicate } of counted) {
+    const read = readComponents(predicate);
+    if (!read.ok) return read;
+    const hits = read.value.filter(({ purl }) => purl && forbidden.get(purl.name)?.some((rule) => covers(rule, purl)));
+    if (hits.length > 0) {
+      const names = [...new Set(hits.map(({ written }) => written))];
+      const more = names.length > SHOWN_LIMIT ? ` and ${names.length - SHOWN_LIMIT} more` : '';
+      const reason = `The SBOM lists ${names.slice(0, SHOWN_LIMIT).join(', ')}${more}, which ${file} forbids.`;
+      return refused(refusal('sbom-forbidden', reason));
+    }
+    const unnamed = read.value.filter(({ purl }) => purl === null).length;
+    const note = unnamed === 0 ? '' : ` (${unnamed} without a purl)`;
+    facts.push(`${read.value.length} components${note}, signed by ${publisherText(signer)}`);
+  }
+  return ok({ sbom: facts[0] ?? 'none' });
+}
