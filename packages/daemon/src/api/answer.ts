@@ -1,3 +1,4 @@
+import type { ServerResponse } from 'node:http';
 import { API_HEADER, API_VERSION, type DeepReadonly, type Problem } from '@idunn/client';
 import { type Code, type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyReply } from 'fastify';
@@ -8,6 +9,19 @@ export function send<T>(reply: FastifyReply, outcome: Outcome<T>): FastifyReply 
   void reply.header(API_HEADER, API_VERSION);
   if (outcome.ok) return reply.code(200).send(outcome.value);
   return reply.code(statusOf(outcome.refusal.code)).send(problemOf(outcome.refusal));
+}
+
+/** Answers with the head of a stream of server-sent events; the caller writes the rest. */
+export function beginEvents(reply: FastifyReply): ServerResponse {
+  reply.hijack();
+  reply.raw.writeHead(200, {
+    'content-type': 'text/event-stream',
+    'cache-control': 'no-store',
+    'x-accel-buffering': 'no',
+    [API_HEADER]: String(API_VERSION),
+  });
+  reply.raw.flushHeaders();
+  return reply.raw;
 }
 
 /** Refuses a request that cannot be understood, before it was looked at any further. */

@@ -1,9 +1,8 @@
 import type { ServerResponse } from 'node:http';
 import type { EngineApi } from '@idunn/authority';
-import { API_HEADER, API_VERSION } from '@idunn/client';
 import { refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
-import { send } from './answer.ts';
+import { beginEvents, send } from './answer.ts';
 import type { EventLog, NumberedEvent } from './event-log.ts';
 import { transactionAnswerOf } from './views.ts';
 
@@ -42,14 +41,7 @@ export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: Eve
     if (missed === null && transaction !== undefined && snapshot === null) {
       return send(reply, refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`)));
     }
-    reply.hijack();
-    const stream = reply.raw;
-    stream.writeHead(200, {
-      'content-type': 'text/event-stream',
-      'cache-control': 'no-store',
-      [API_HEADER]: String(API_VERSION),
-    });
-    stream.flushHeaders();
+    const stream = beginEvents(reply);
     if (snapshot !== null && earlier !== null) stream.write(`event: output\ndata: ${JSON.stringify(earlier)}\n\n`);
     if (snapshot !== null) stream.write(`event: snapshot\ndata: ${JSON.stringify(transactionAnswerOf(snapshot))}\n\n`);
     const tell = (numbered: NumberedEvent): void => {

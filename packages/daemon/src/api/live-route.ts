@@ -1,6 +1,6 @@
 import { pipeline } from 'node:stream/promises';
-import { API_HEADER, API_VERSION } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
+import { beginEvents } from './answer.ts';
 import { type EventLog, splitId } from './event-log.ts';
 import { type LiveStep, LiveWatch } from './live-watch.ts';
 import type { ApiParts } from './parts.ts';
@@ -19,15 +19,7 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
   server.get('/v1/live', async (request, reply) => {
     const [life, version] = splitId(String(request.headers['last-event-id']));
     const gone = new AbortController();
-    reply.hijack();
-    const stream = reply.raw.on('close', () => gone.abort());
-    stream.writeHead(200, {
-      'content-type': 'text/event-stream',
-      'cache-control': 'no-store',
-      'x-accel-buffering': 'no',
-      [API_HEADER]: String(API_VERSION),
-    });
-    stream.flushHeaders();
+    const stream = beginEvents(reply).on('close', () => gone.abort());
     const signal = AbortSignal.any([gone.signal, closing.signal]);
     const steps = watch.follow(life === events.life ? version : null, signal);
     await pipeline(asEvents(steps, events.life), stream, { signal }).catch((err: unknown) => {

@@ -26,11 +26,15 @@ test('the status of one target is the whole status without the others, which are
   assert.deepEqual((await statusOf('nobody')).targets, []);
 });
 
-test('its separation is the whole fleet’s, read again only after an event', async () => {
+test('its separation is the whole fleet’s, read again only after an admission', async () => {
   const { engine, views, readings, statusOf } = fleetOf({ ghostlight: { uid: 7, separation: 'user-per-workload' } });
   for (const _ of [1, 2]) assert.equal((await statusOf('ghostlight')).separation, 'user-per-workload');
   assert.equal(readings.ofAll, 1);
   views.push({ ...admittedView, target: 'shop' });
-  engine.emit({ event: 'queued', at: '2026-11-30T00:00:00.000Z', target: 'shop', transaction: 'tx-2', ahead: 0 });
+  const about = { at: '2026-11-30T00:00:00.000Z', target: 'shop', transaction: 'tx-2' };
+  engine.emit({ ...about, event: 'progress', step: 'build', text: 'compiling' });
+  await statusOf('ghostlight');
+  assert.equal(readings.ofAll, 1);
+  engine.emit({ ...about, event: 'phase', phase: 'draining', tookMs: null, note: null });
   assert.equal((await statusOf('ghostlight')).separation, 'same-user');
 });

@@ -20,7 +20,9 @@ export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>>
 export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepReadonly<Status>> {
   let events = 0;
   let known: { readonly events: number; readonly separation: Status['separation'] } | null = null;
-  parts.engine.subscribe(() => void events++);
+  parts.engine.subscribe((told) => {
+    if (told.event === 'outcome' || (told.event === 'phase' && told.phase === 'draining')) events += 1;
+  });
   /** It takes a reading of every target, and changes only with an admission. */
   const separation = async (): Promise<Status['separation']> => {
     if (known?.events !== events) known = { events, separation: weakestOf(await readTargets(parts)) };
