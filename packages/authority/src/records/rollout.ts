@@ -1,0 +1,88 @@
+import { z } from 'zod';
+import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './words.ts';
+
+/** Rollouts that are kept for each target. */
+export const ROLLOUT_LIMIT = 16;
+/** Decisions that a rollout's record keeps; the history keeps them all. */
+export const DECISION_LIMIT = 32;
+
+const count = z.int().nonnegative();
+const part = z.number().nullable();
+const buildSchema = z.strictObject({ incarnation: incarnationSchema, build: digestSchema, revision: nameSchema });
+
+/** What one side did in a window. `success` and `p95Ms` are `null` without an answer. */
+const countsSchema = z.strictObject({
+  requests: count,
+  good: count,
+  clientErrors: count,
+  serverErrors: count,
+  failed: count,
+  open: count,
+  clients: count,
+  success: part,
+  p95Ms: part,
+});
+export type SideCounts = z.infer<typeof countsSchema>;
+
+const decisionSchema = z.strictObject({
+  /** Counted from 1. */
+  stage: count,
+  verdict: z.enum(['pass', 'broken', 'too-few', 'void', 'advanced', 'paused', 'resumed']),
+  because: z.string().max(4_096),
+  window: count,
+  /** Absent where no count was at hand. */
+  counts: z.exactOptional(z.strictObject({ candidate: countsSchema, incumbent: countsSchema })),
+  /** The operator and the operation; absent where Idunn decided. */
+  by: z.exactOptional(nameSchema),
+  operation: z.exactOptional(nameSchema),
+  at: momentSchema,
+});
+export type RolloutDecision = z.infer<typeof decisionSchema>;
+
+/** The stages of one deployment, under the id of its transaction. How it ended follows from that transaction. */
+export const rolloutSchema = z.strictObject({
+  schema: z.literal('idunn.rollout/v1'),
+  transaction: nameSchema,
+  target: nameSchema,
+  base: buildSchema,
+  /** `activation`: the process that is judged. */
+  candidate: z.strictObject({ ...buildSchema.shape, activation: nameSchema }),
+  policy: z.strictObject({ name: nameSchema, digest: digestSchema }),
+  /** As the policy had them when the rollout began. */
+  rules: z.strictObject({
+    by: nameSchema,
+    stages: z
+      .array(z.strictObject({ share: z.number(), windowMs: count }))
+      .min(1)
+      .max(64)
+      .readonly(),
+    minRequests: count,
+    settleMs: count,
+    pass: z.strictObject({ success: part, successDrop: part, clientErrorsRise: part, p95Ratio: part }).nullable(),
+  }),
+  shareOf: z.enum(['clients', 'connections', 'reads', 'none']),
+  state: z.enum(['observing', 'draining', 'paused', 'promoting']),
+  /** Counted from 1. */
+  stage: count,
+  /** The candidate's part of the traffic, in per cent. */
+  share: z.number(),
+  /** Rises whenever the counts begin anew. */
+  window: count,
+  /** Windows of this stage that ended without a verdict. */
+  undecided: count,
+  /** Present while it is paused. `stalled`: Idunn paused it, and an incident is open. */
+  pause: z.exactOptional(z.strictObject({ because: z.string().max(4_096), stalled: z.boolean() })),
+  /** An operator's `advance` that has yet to pass its checks. `to` is a stage, or one more for the handover. */
+  advance: z.exactOptional(z.strictObject({ to: count, by: nameSchema, operation: nameSchema })),
+  decisions: z.array(decisionSchema).max(DECISION_LIMIT).readonly(),
+  begunAt: momentSchema,
+});
+export type RolloutRecord = z.infer<typeof rolloutSchema>;
+
+/** `abort` is recorded as a `cancel`. */
+export const steerRequestSchema = z.strictObject({
+  kind: z.enum(['pause', 'resume', 'advance']),
+  all: z.exactOptional(z.literal(true)),
+  revision: z.exactOptional(count),
+});
+export type SteerRequest = z.infer<typeof steerRequestSchema>;
