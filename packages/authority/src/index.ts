@@ -17,6 +17,7 @@ export { createEngine } from './engine/create-engine.ts';
 export { inSlices } from './engine/in-slices.ts';
 export { blankTarget } from './engine/intake.ts';
 export type * from './engine/moves-api.ts';
+export type * from './engine/rollouts-api.ts';
 export type * from './engine/site-api.ts';
 export {
   type Memory,
