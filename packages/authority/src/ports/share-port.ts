@@ -15,10 +15,12 @@ export interface ShareOrder {
   readonly by: string;
   /** The candidate gets only `GET` and `HEAD`, and both sides count only those. */
   readonly readsOnly: boolean;
-  /** Under another name the counts begin from zero. */
+  /** Under another name the counts begin from zero. Another share under the same name makes the window void. */
   readonly window: string;
   /** `false`: the window counts no new request, and its open ones may still answer. */
   readonly counting: boolean;
+  /** So long after `counting` became `false`, the proxy counts as failed what is still open. */
+  readonly settleMs: number;
   /** Without a renewal, all traffic goes back after this time. */
   readonly termMs: number;
 }
@@ -41,8 +43,11 @@ export interface SideTally {
 
 export interface Tally {
   readonly window: string;
+  /** 0 once the share has lapsed. */
   readonly percent: number;
   readonly counting: boolean;
+  /** The route carries connections: `good` counts those that were made, and there are no answers. */
+  readonly streams?: true;
   /** The proxy's own name for this count. It changes whenever the counts begin anew, also after a restart. */
   readonly run: string;
   /** Why the counts are no evidence: the share lapsed, or the route or a member changed meanwhile. */
@@ -53,7 +58,10 @@ export interface Tally {
 
 /** What a proxy offers if it can send a part of a route's traffic to a process that is not a member. */
 export interface SharePort {
-  /** Sets or renews the route's share; `null` ends it. It is not durable, and safe to repeat. */
+  /**
+   * Sets or renews the route's share; `null` ends it. It is not durable, and safe to repeat. The share also ends when
+   * the candidate is published or drained, and with the route. An order for a member changes nothing.
+   */
   share(route: string, order: ShareOrder | null): Promise<Outcome<'shared'>>;
   /** `absent`: the route has no share. */
   tally(route: string): Promise<Evidence<Tally>>;

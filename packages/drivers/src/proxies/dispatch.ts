@@ -1,5 +1,5 @@
 import type { RouteEvent, RoutePort } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProxyContract } from '@idunn/release';
 import type { ProxyDriver, ProxyName, RegionFront } from './port.ts';
 
@@ -111,6 +111,12 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     drain: (route, incarnation, withinMs) =>
       portOf(route).drain?.(route, incarnation, withinMs) ?? portOf(route).open(route, incarnation),
     shun: async (route, activations) => portOf(route).shun?.(route, activations) ?? ok('shunned'),
+    async share(route, order) {
+      const shared = portOf(route).share?.(route, order);
+      if (shared !== undefined || order === null) return shared ?? ok('shared');
+      return refused(refusal('route-cannot-share', `${carrierOf(route)} carries route ${route}.`));
+    },
+    tally: async (route) => portOf(route).tally?.(route) ?? absent,
     switchReport: (route) => portOf(route).switchReport(route),
     remove,
     subscribe: (listener) => void listeners.add(listener),

@@ -45,6 +45,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
     route.members = members;
     route.generation += 1;
     world.ledger.note({ kind: 'routed', activations: members.map(({ activation }) => activation) });
+    world.traffic.published(name);
     letGo(name);
   };
   /** A proxy that lags serves what it accepted last, once it is as far as it was to be with the first. */
@@ -146,7 +147,23 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
     remove: (name) =>
       life.effect('remove-route', () => {
         world.routes.delete(name);
+        world.traffic.end(name, 'removed');
         return ok('removed' as const);
+      }),
+    share: (name, order) =>
+      life.effect(
+        'share-route',
+        (): Outcome<'shared'> => {
+          if (order !== null && !world.routes.has(name)) return denied();
+          world.traffic.set(name, order);
+          return ok('shared');
+        },
+        { lies: { claimed: () => ok('shared'), denied }, far: true },
+      ),
+    tally: (name) =>
+      life.read(() => {
+        const tally = world.traffic.tally(name);
+        return tally === null ? absent : seen(tally);
       }),
     switchReport: (name) =>
       life.read(() => {

@@ -23,6 +23,7 @@ export function fakeWorkload(world: World, life: Life, fleetAt: (target: string)
       pid: world.nextPid,
       bootId: world.time.bootId,
       behaviour: world.mute ?? behaviourOf(world.refs.get(commit) ?? ''),
+      ref: world.refs.get(commit) ?? '',
       sealed: digestOf(`executable ${commit}`),
       stateSchema: request.state?.schema ?? null,
       capabilities: world.projections.get(request.activation.incarnation)?.expected.capabilities ?? [],

@@ -24,6 +24,8 @@ export class Process {
   /** Where its launcher stands; `none` for a program that is started as itself. */
   gate: 'none' | 'waiting' | 'passed';
   readonly behaviour: Behaviour;
+  /** The ref that its build came from. */
+  readonly ref: string;
   readonly stateful: boolean;
   readonly stateSchema: string | null;
   readonly capabilities: Presence['capabilities'];
@@ -72,6 +74,7 @@ export class Process {
     pid: number;
     bootId: string;
     behaviour: Behaviour;
+    ref?: string;
     sealed: `sha256:${string}`;
     stateSchema: string | null;
     capabilities?: Presence['capabilities'];
@@ -85,6 +88,7 @@ export class Process {
     this.besideRows = made.besideRows;
     this.parent = made.parent;
     this.behaviour = behaviour;
+    this.ref = made.ref ?? '';
     this.stateful = stateSchema !== null;
     this.stateSchema = stateSchema;
     this.capabilities = made.capabilities ?? [];

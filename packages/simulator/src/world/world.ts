@@ -7,6 +7,7 @@ import type { Behaviour } from './behaviour.ts';
 import { type Deed, Ledger } from './ledger.ts';
 import { Pace } from './pace.ts';
 import type { Process, SimulatedRun } from './process.ts';
+import { SharedTraffic } from './traffic.ts';
 
 /** The state of one target where its writes go. */
 export interface StateRoot {
@@ -61,6 +62,7 @@ export class World {
   readonly dice: Dice;
   readonly pace: Pace;
   readonly ledger: Ledger;
+  readonly traffic: SharedTraffic = new SharedTraffic(this);
   readonly plans = new Map<string, Plan>();
   /** Commit to the ref that it came from. */
   readonly refs = new Map<string, string>();
@@ -159,6 +161,7 @@ export class World {
       this.ledger.note({ kind: 'cut', activation: process.id, requests: process.unanswered });
     }
     this.ledger.note({ kind: 'ended', activation: process.id, asked });
+    this.traffic.ended(process);
     this.time.after(this.toldOfAfterMs(process), () => {
       if (this.endingMs === 0) this.listeners.died(process.activation.target, process.id);
       this.listeners.closed(process);
@@ -187,6 +190,7 @@ export class World {
   /** The machine starts anew: no process is left, and nobody hears of any death. */
   reboot(): void {
     this.ledger.note({ kind: 'reboot' });
+    this.traffic.forget();
     for (const process of this.processes.values()) {
       process.child = false;
       process.cutJob();

@@ -82,6 +82,7 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
     release: async () => ok('released'),
     switchReport: async () => absent,
     open: (route, incarnation) => port.open(route, incarnation),
+    ...(port.share && port.tally && { share: port.share.bind(port), tally: port.tally.bind(port) }),
     remove: async (route) =>
       sharing.isStopping() || !isFurther(name)
         ? port.remove(route)

@@ -1,0 +1,144 @@
+import type { RolloutPolicy } from '@idunn/release';
+import type { SideTally, Tally } from '../../ports/share-port.ts';
+
+export interface WindowVerdict {
+  /**
+   * `open`: the window, or a counted request, has not ended. `too-few`: it has, and holds too little to tell.
+   * `unjudged`: only an operator can move the stage.
+   */
+  readonly verdict: 'pass' | 'broken' | 'too-few' | 'open' | 'void' | 'unjudged';
+  readonly because: string;
+}
+
+export interface SideSummary {
+  /** Those that fill `min_requests`. */
+  readonly requests: number;
+  /** From 0 to 1; `null` without an answer that tells. */
+  readonly success: number | null;
+  readonly p95Ms: number | null;
+}
+
+/** Fewer bad answers break no rule. */
+const LEAST_BAD = 3;
+const LEAST_CLIENTS = 20;
+/** The incumbent's answers before a rule can be broken against them. */
+const LEAST_COMPARED = 20;
+/** Standard errors that chance explains. A window is judged again and again, so two would be too few. */
+const CHANCE = 3;
+/** A time lies at most so far below the bound of its bucket. */
+const BUCKET_RATIO = 1.1;
+const JITTER_MS = 1;
+const ABOVE_P95 = 0.05;
+const ROUNDING = 1e-9;
+
+/** One rule: `bad` of `of` answers of the candidate, where the part `allowed` may be. */
+interface Measure {
+  readonly bad: number;
+  readonly of: number;
+  readonly allowed: number;
+  /** Of a rule that compares: the bad part of the incumbent's answers, and their number. */
+  readonly base?: { readonly part: number; readonly of: number };
+  readonly says: string;
+}
+
+/**
+ * What a window shows. Bad news counts at once; good news needs a window that is over, full and without an open request
+ * (I14). `drained`: nothing is open, or the time for open requests has ended.
+ */
+export function judge(
+  rules: RolloutPolicy,
+  tally: Tally,
+  window: { readonly over: boolean; readonly drained: boolean },
+): WindowVerdict {
+  const { pass, minRequests } = rules;
+  if (tally.voidBecause !== null) return { verdict: 'void', because: tally.voidBecause };
+  if (tally.streams === true) return { verdict: 'unjudged', because: 'connections have no answers to judge' };
+  if (pass === null) return { verdict: 'unjudged', because: 'the policy has no [rollout.pass]' };
+  const isDrained = window.over && window.drained && !tally.counting;
+  const candidate = isDrained ? withOpenFailed(tally.candidate) : tally.candidate;
+  const measures = measuresOf(pass, candidate, tally.incumbent);
+  const missing = Math.max(candidate.open, minRequests - answered(candidate));
+  const broken = measures.find((measure) => isBroken({ ...measure, of: measure.of + missing }));
+  if (broken !== undefined) return { verdict: 'broken', because: broken.says };
+  if (!window.over) return { verdict: 'open', because: 'the window is not over' };
+  const lack = lackOf(rules, 'candidate', tally) ?? lackOf(rules, 'incumbent', tally);
+  if (lack !== null) return { verdict: 'too-few', because: lack };
+  const open = tally.candidate.open + tally.incumbent.open;
+  if (!isDrained || open > 0) return { verdict: 'open', because: `the window drains: ${open} open` };
+  const doubt = measures.find(exceeds);
+  if (doubt !== undefined) return { verdict: 'too-few', because: `${doubt.says}; that may still be chance` };
+  const requests = `${answered(candidate)} requests of the candidate and ${answered(tally.incumbent)} of the incumbent`;
+  return { verdict: 'pass', because: `every rule holds over ${requests}` };
+}
+
+export function summaryOf(side: SideTally): SideSummary {
+  const success = judged(side) === 0 ? null : side.good / judged(side);
+  return { requests: answered(side), success, p95Ms: p95Of(side) };
+}
+
+function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, other: SideTally): readonly Measure[] {
+  const { success, successDrop, clientErrorsRise, p95Ratio } = pass;
+  const measures: Measure[] = [];
+  const errors = { bad: bad(own), of: judged(own) };
+  const failures = `${errors.bad} of the candidate's ${errors.of} requests failed or got a 5xx`;
+  if (success !== null) measures.push({ ...errors, allowed: 1 - success, says: `${failures} (success = ${success})` });
+  if (successDrop !== null) {
+    const base = baseOf(bad(other), judged(other));
+    const says = `${failures}, and ${bad(other)} of the incumbent's ${base.of} (success_drop = ${successDrop})`;
+    measures.push({ ...errors, allowed: base.part + successDrop, base, says });
+  }
+  if (clientErrorsRise !== null) {
+    const base = baseOf(refused(other), answered(other));
+    const says =
+      `${refused(own)} of the candidate's ${answered(own)} requests got a 4xx or lost their client, ` +
+      `and ${refused(other)} of the incumbent's ${base.of} (client_errors_rise = ${clientErrorsRise})`;
+    measures.push({ bad: refused(own), of: answered(own), allowed: base.part + clientErrorsRise, base, says });
+  }
+  const baseMs = p95Of(other);
+  if (p95Ratio !== null && baseMs !== null) {
+    // Only what is surely slower counts: a bucket that lies wholly above the limit.
+    const limitMs = Math.max(baseMs * p95Ratio, baseMs + JITTER_MS);
+    const slow = sum(own.firstByte.filter(([upToMs]) => upToMs / BUCKET_RATIO >= limitMs));
+    const base = { part: ABOVE_P95, of: sum(other.firstByte) };
+    const says = `the candidate's p95 is ${p95Of(own)} ms, the incumbent's ${baseMs} ms (p95_ratio = ${p95Ratio})`;
+    measures.push({ bad: slow, of: sum(own.firstByte), allowed: ABOVE_P95, base, says });
+  }
+  return measures;
+}
+
+const exceeds = ({ bad, of, allowed }: Measure): boolean => bad >= LEAST_BAD && bad / of > allowed + ROUNDING;
+
+/** Two samples of one service differ too, so a comparison must fail by more than chance (a test of two proportions). */
+function isBroken(measure: Measure): boolean {
+  const { bad, of, allowed, base } = measure;
+  if (!exceeds(measure) || base === undefined) return exceeds(measure);
+  if (base.of < LEAST_COMPARED) return false;
+  const pooled = (bad + base.part * base.of) / (of + base.of);
+  return bad / of - allowed > CHANCE * Math.sqrt(pooled * (1 - pooled) * (1 / of + 1 / base.of));
+}
+
+function lackOf({ by, minRequests }: RolloutPolicy, name: 'candidate' | 'incumbent', tally: Tally): string | null {
+  const side = tally[name];
+  const requests = answered(side) + side.open;
+  if (requests < minRequests) {
+    const back = side.handedBack === 0 ? '' : `, and handed ${side.handedBack} back`;
+    return `the ${name} had ${requests} of the ${minRequests} requests that a window needs${back}`;
+  }
+  if (by === 'request' || side.clients >= LEAST_CLIENTS) return null;
+  const others = by === 'client' ? 'by = "cookie:NAME" or by = "request"' : 'by = "request"';
+  const few = `the ${name} had ${side.clients} of the ${LEAST_CLIENTS} clients that a window needs`;
+  return `${few}; if many look like one, as behind another proxy, set ${others}`;
+}
+
+function p95Of({ firstByte }: SideTally): number | null {
+  let left = Math.ceil((sum(firstByte) * 95) / 100);
+  return firstByte.find(([, count]) => (left -= count) <= 0)?.[0] ?? null;
+}
+
+const withOpenFailed = (side: SideTally): SideTally => ({ ...side, failed: side.failed + side.open, open: 0 });
+const baseOf = (count: number, of: number) => ({ part: of === 0 ? 0 : count / of, of });
+const sum = (buckets: SideTally['firstByte']): number => buckets.reduce((all, [, count]) => all + count, 0);
+const bad = (side: SideTally): number => side.serverErrors + side.failed;
+const refused = (side: SideTally): number => side.clientErrors + side.clientLeft;
+const judged = (side: SideTally): number => side.good + bad(side);
+const answered = (side: SideTally): number => judged(side) + refused(side);

@@ -1,0 +1,213 @@
+import type { ShareOrder, SideTally, Tally } from '@idunn/authority';
+import type { Process } from './process.ts';
+import type { World } from './world.ts';
+
+/** How a build answers. What is left out is as a good one does. */
+export interface Answering {
+  /** The part that gets a 5xx, and the part that gets a 4xx. */
+  readonly errorRate?: number;
+  readonly clientErrorRate?: number;
+  /** The part that is never answered. */
+  readonly hangRate?: number;
+  readonly takesMs?: number;
+}
+
+type Ending = 'good' | 'clientErrors' | 'serverErrors' | 'failed';
+
+/** One request at one side, as it really went. */
+export interface SharedRequest {
+  readonly route: string;
+  readonly side: 'candidate' | 'incumbent';
+  readonly client: number;
+  /** `null`: nobody was there to take it. */
+  readonly activation: string | null;
+  /** The `run` of the tally that counts it. */
+  readonly run: string | null;
+  readonly begunAtMs: number;
+  /** The length of the world's ledger then. */
+  readonly ledgerAt: number;
+  end: { readonly as: Ending; readonly atMs: number } | null;
+  /** The proxy counted it as failed, because it was open when its window had settled. */
+  isLate: boolean;
+}
+
+/** What the proxy was told, or did by itself. `order` is `null` where the share ended. */
+export interface ShareChange {
+  readonly route: string;
+  readonly why: 'ordered' | 'lapsed' | 'promoted' | 'removed' | 'forgotten';
+  readonly order: ShareOrder | null;
+  readonly run: string;
+  readonly atMs: number;
+  readonly ledgerAt: number;
+}
+
+interface Share {
+  order: ShareOrder;
+  readonly run: string;
+  readonly counted: SharedRequest[];
+  voidBecause: string | null;
+  hasLapsed: boolean;
+  withdrawTerm(): void;
+  withdrawSettling: (() => void) | null;
+}
+
+const TAKES_MS = 3;
+/** After so many requests of one window they come slowly, so that a long pause costs few events. */
+const BRISK_REQUESTS = 2_000;
+const SLOW_EVERY_MS = 1_000;
+
+/** The shares of the simulated proxy, the clients that come while one stands, and the ledger of both. */
+export class SharedTraffic {
+  readonly #world: World;
+  readonly #shares = new Map<string, Share>();
+  #runs = 0;
+  /** By ref. */
+  readonly answering = new Map<string, Answering>();
+  /** Between two requests; `null`: only `send` makes any. */
+  everyMs: number | null = 5;
+  clients = 1_000;
+  readonly requests: SharedRequest[] = [];
+  readonly changes: ShareChange[] = [];
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  set(route: string, order: ShareOrder | null): void {
+    if (order === null) return this.end(route, 'ordered');
+    if (this.#isMember(route, order)) return;
+    const { time } = this.#world;
+    const before = this.#shares.get(route);
+    before?.withdrawTerm();
+    const share = before?.order.window === order.window ? before : this.#open(route, order);
+    const terms = ({ percent, by, candidate }: ShareOrder): string => `${percent} ${by} ${candidate.activation}`;
+    if (terms(share.order) !== terms(order)) share.voidBecause ??= 'the share changed';
+    share.order = order;
+    share.hasLapsed = false;
+    share.withdrawTerm = time.aside(order.termMs, () => {
+      share.hasLapsed = true;
+      share.voidBecause ??= 'the share was not renewed in time';
+      this.#note(route, 'lapsed', null, share);
+    });
+    if (order.counting) share.withdrawSettling?.();
+    share.withdrawSettling = order.counting
+      ? null
+      : (share.withdrawSettling ??
+        time.aside(order.settleMs, () => {
+          for (const request of share.counted) request.isLate ||= request.end === null;
+        }));
+    this.#note(route, 'ordered', order, share);
+  }
+
+  end(route: string, why: ShareChange['why']): void {
+    const share = this.#shares.get(route);
+    if (share === undefined) return;
+    share.withdrawTerm();
+    this.#shares.delete(route);
+    this.#note(route, why, null, share);
+  }
+
+  /** The proxy starts anew: it keeps its routes, and no share. */
+  forget(): void {
+    for (const route of this.#shares.keys()) this.end(route, 'forgotten');
+  }
+
+  published(route: string): void {
+    const share = this.#shares.get(route);
+    if (share === undefined) return;
+    if (this.#isMember(route, share.order)) this.end(route, 'promoted');
+    else share.voidBecause ??= 'the route changed';
+  }
+
+  /** A process has ended. */
+  ended({ id }: Process): void {
+    for (const [route, share] of this.#shares) {
+      const isMember = this.#world.route(route)?.members.some(({ activation }) => activation === id) === true;
+      if (isMember) share.voidBecause ??= 'the incumbent took no requests';
+    }
+  }
+
+  tally(route: string): Tally | null {
+    const share = this.#shares.get(route);
+    if (share === undefined) return null;
+    const { order, run, voidBecause, hasLapsed, counted } = share;
+    const of = (side: SharedRequest['side']) => sideOf(counted.filter((request) => request.side === side));
+    const state = { window: order.window, percent: hasLapsed ? 0 : order.percent, counting: order.counting };
+    return { ...state, run, voidBecause, candidate: of('candidate'), incumbent: of('incumbent') };
+  }
+
+  /** One read of a client; answers the activation that took it. */
+  send(route: string, client: number): string | null {
+    const world = this.#world;
+    const share = this.#shares.get(route);
+    const order = share?.hasLapsed === false && share.order.percent > 0 ? share.order : null;
+    const living = (id: string | undefined) => [world.processes.get(id ?? '')].find((one) => one?.alive === true);
+    const takers = {
+      candidate: living(order?.candidate.activation),
+      incumbent: living(world.route(route)?.members[0]?.activation),
+    };
+    const isChosen = order !== null && (client * 6_181) % 10_000 < order.percent * 100;
+    const [first, second] = isChosen ? (['candidate', 'incumbent'] as const) : (['incumbent', 'candidate'] as const);
+    for (const side of takers[first] === undefined && takers[second] !== undefined ? [first, second] : [first]) {
+      const counts = order?.counting === true ? share : undefined;
+      const at = { begunAtMs: world.time.nowMs, ledgerAt: world.ledger.entries.length };
+      const who = { route, side, client, activation: takers[side]?.id ?? null, run: counts?.run ?? null };
+      const request: SharedRequest = { ...who, ...at, end: null, isLate: false };
+      this.requests.push(request);
+      counts?.counted.push(request);
+      this.#answer(request, takers[side]);
+    }
+    return (takers[first] ?? takers[second])?.id ?? null;
+  }
+
+  #answer(request: SharedRequest, process: Process | undefined): void {
+    const { time, dice } = this.#world;
+    if (process === undefined) return void (request.end = { as: 'failed', atMs: time.nowMs });
+    const answering = this.answering.get(process.ref) ?? {};
+    const { errorRate = 0, clientErrorRate = 0, hangRate = 0, takesMs = TAKES_MS } = answering;
+    process.open += 1;
+    if (dice.hits(hangRate)) return;
+    const as = dice.hits(errorRate) ? 'serverErrors' : dice.hits(clientErrorRate) ? 'clientErrors' : 'good';
+    time.aside(takesMs, () => {
+      process.open -= 1;
+      request.end = { as: process.alive ? as : 'failed', atMs: time.nowMs };
+    });
+  }
+
+  #open(route: string, order: ShareOrder): Share {
+    const { time, dice } = this.#world;
+    const run = `run-${(this.#runs += 1)}`;
+    const timers = { withdrawTerm: () => undefined, withdrawSettling: null };
+    const share: Share = { order, run, counted: [], voidBecause: null, hasLapsed: false, ...timers };
+    this.#shares.set(route, share);
+    const come = (count: number): void => {
+      if (this.#shares.get(route) !== share || this.everyMs === null) return;
+      const isHeld = time.monotonicMs < (this.#world.route(route)?.holdUntilMs ?? 0);
+      if (!isHeld) this.send(route, dice.between(1, this.clients));
+      time.aside(count < BRISK_REQUESTS ? this.everyMs : SLOW_EVERY_MS, () => come(count + 1));
+    };
+    time.aside(0, () => come(1));
+    return share;
+  }
+
+  #isMember(route: string, { candidate }: ShareOrder): boolean {
+    return this.#world.route(route)?.members.some(({ activation }) => activation === candidate.activation) === true;
+  }
+
+  #note(route: string, why: ShareChange['why'], order: ShareOrder | null, { run }: Share): void {
+    const { time, ledger } = this.#world;
+    this.changes.push({ route, why, order, run, atMs: time.nowMs, ledgerAt: ledger.entries.length });
+  }
+}
+
+function sideOf(requests: readonly SharedRequest[]): SideTally {
+  const counts = { good: 0, clientErrors: 0, serverErrors: 0, failed: 0, clientLeft: 0, handedBack: 0, open: 0 };
+  const times = new Map<number, number>();
+  for (const { end, isLate, begunAtMs } of requests) {
+    counts[isLate ? 'failed' : (end?.as ?? 'open')] += 1;
+    if (isLate || end === null || end.as === 'failed') continue;
+    times.set(end.atMs - begunAtMs, (times.get(end.atMs - begunAtMs) ?? 0) + 1);
+  }
+  const clients = new Set(requests.map(({ client }) => client)).size;
+  return { begun: requests.length, ...counts, clients, firstByte: [...times].toSorted(([a], [b]) => a - b) };
+}
