@@ -50,11 +50,18 @@ groups:
           summary: "A transaction of {{ $labels.target }} ended as {{ $labels.outcome }}"
           description: "Run idunn history {{ $labels.target }}."
       - alert: IdunnDeploymentStuck
-        expr: idunn_current_phase_seconds > 1800 unless ignoring (phase, by) idunn_target_stopped{by="freeze"}
+        expr: idunn_current_phase_seconds > 1800 unless ignoring (phase, by) idunn_target_stopped{by="freeze"} unless ignoring (phase, state) idunn_rollout_stage
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.target }} has been in {{ $labels.phase }} for over 30 minutes"
           description: "Run idunn status {{ $labels.target }}, which says what it waits on."
+      - alert: IdunnRolloutPaused
+        expr: idunn_rollout_stage{state="paused"}
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The rollout of {{ $labels.target }} has been paused for an hour"
+          description: "Run idunn rollout status {{ $labels.target }}."
       - alert: IdunnRequestsFailing
         expr: rate(idunn_route_failed_total[5m]) / rate(idunn_route_requests[5m]) > 0.01
         for: 5m

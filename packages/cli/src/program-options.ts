@@ -5,7 +5,7 @@ import { withPreconditions } from './preconditions.ts';
 /** Takes what a command came to: its exit code. */
 export type Finish = (code: number) => void;
 
-const operation = new Option(
+export const operation = new Option(
   '--operation-id <id>',
   'idempotency key: a request repeated with this id runs only once',
 ).argParser(operationName);

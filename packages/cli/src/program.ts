@@ -32,6 +32,7 @@ import { pageCommands } from './program-page.ts';
 import { regionCommands } from './program-region.ts';
 import { releaseCommands } from './program-release.ts';
 import { accessCommands } from './program-remote.ts';
+import { rolloutCommands } from './program-rollout.ts';
 import { secretCommands } from './program-secret.ts';
 import { setupCommand } from './program-setup.ts';
 import { upgradeCommands } from './program-upgrade.ts';
@@ -154,6 +155,7 @@ export function program(environment: Environment, finish: Finish): Command {
       finish(await plan(environment, first, command.optsWithGlobals()));
     });
   releaseCommands(idunn, environment, finish);
+  rolloutCommands(idunn, environment, finish);
   idunn
     .command('status')
     .description('show the state of the fleet or of one target')

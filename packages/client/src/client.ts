@@ -37,6 +37,7 @@ import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { RegionAnswer, RegionRequest, RegionResults } from './schemas/region.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
+import type { RolloutAnswer, RolloutReceipt, RolloutRequest, SteerVerb } from './schemas/rollout.ts';
 import type { Verify } from './schemas/sealed.ts';
 import type {
   RemoveSecretRequest,
@@ -104,6 +105,9 @@ export interface Client {
   /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
   releases(target: string): Promise<Answer<Releases>>;
   command(request: CommandRequest): Promise<Answer<OperationReceiptAnswer>>;
+  /** The target's newest rollout, ended or not. */
+  rollout(target: string): Promise<Answer<RolloutAnswer>>;
+  steerRollout(target: string, verb: SteerVerb, request: RolloutRequest): Promise<Answer<RolloutReceipt>>;
   submitBatch(request: BatchRequest): Promise<Answer<BatchAnswer>>;
   planBatch(request: BatchPlanRequest): Promise<Answer<BatchPlan>>;
   /** With `wait`, the answer is held back for a while if the batch still has the version `after`. */
@@ -202,6 +206,8 @@ export function createClient(socket: DaemonAddress): Client {
     anyRollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),
     releases: (target) => get(`/v1/targets/${encodeURIComponent(target)}/releases`),
     command: (request) => post('/v1/commands', request),
+    rollout: (target) => get(`/v1/targets/${encodeURIComponent(target)}/rollout`),
+    steerRollout: (target, verb, request) => post(`/v1/targets/${encodeURIComponent(target)}/rollout/${verb}`, request),
     submitBatch: (request) => post('/v1/batches', request),
     planBatch: (request) => post('/v1/batches/plan', request),
     batch(id, wait) {

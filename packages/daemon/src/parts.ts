@@ -16,6 +16,7 @@ import type { Drivers } from './drivers.ts';
 import { ExecBook } from './exec/book.ts';
 import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
+import { plannedPolicy } from './fleet/planned-policy.ts';
 import { forwardedCheck } from './forwarded-check.ts';
 import { createGraph } from './graph/graph.ts';
 import { graphViews } from './graph/view.ts';
@@ -131,6 +132,7 @@ export function apiParts(
       const planned = await drivers.release.planAny({ target, choices, ...(ref === null ? {} : { ref }) }, signal);
       return planned.ok ? ok(planned.value.plan) : planned;
     },
+    policyOf: (plan) => plannedPolicy(ground, plan),
     async outdatedPlan(target) {
       const [admitted, reading] = await Promise.all([admittedDossier(store, target), admitBindings(ground, target)]);
       const bound = reading.ok ? reading.value.fleet.bindings.get(target)?.digest : undefined;

@@ -5,6 +5,7 @@ import { printJson } from '../render/print.ts';
 import { type Reporter, type ReportKind, reporterFor } from '../render/reporter.ts';
 import { duration } from '../render/words.ts';
 import { shellQuoted } from '../shell.ts';
+import { followRollout } from './follow-rollout.ts';
 import { unmeasured } from './outcome-line.ts';
 
 export interface FollowOptions extends PreconditionOptions {
@@ -55,6 +56,7 @@ export async function followTransaction(
       ? () => undefined
       : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
   const reporter = reporterFor(reportKindOf(context, options), environment, target, transaction, taken.request.kind);
+  const endRollout = followRollout(context, reporter);
   const giveUp = (): void => leaveFor(context.server?.whyDown() ? 'server-gone' : 'daemon-gone');
   let endGiveUp: (() => void) | null = null;
   try {
@@ -68,6 +70,7 @@ export async function followTransaction(
       if (ended(reporter, followed)) return ended(reporter, followed)?.outcome ?? 'waiting';
     }
   } finally {
+    endRollout();
     reporter.end();
     forget();
     endTimeout();

@@ -28,6 +28,7 @@ const OF_THE_TARGET: Readonly<Record<string, readonly string[]>> = {
   'POST pushes': ['commit'],
   'POST artifacts': ['bytes'],
   'GET certificates': [],
+  'GET rollout': [],
 };
 
 const UP_FIELDS: ReadonlySet<string> = new Set([

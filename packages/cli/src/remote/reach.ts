@@ -9,6 +9,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['scale', 'open', 'session list', 'session end', 'graph'],
+    ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['certificate list', 'certificate renew'],
     ['region init', 'region join', 'region code', 'region ended', 'region leave', 'region dismiss'],
     ['drain', 'move', 'rebalance', 'update begin'],

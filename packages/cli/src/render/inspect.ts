@@ -3,6 +3,7 @@ import { authorizationLines } from './authorization.ts';
 import { renderDossier, section } from './dossier.ts';
 import { migrationText } from './migration.ts';
 import { renderRefusal } from './refusal.ts';
+import { renderRollout } from './rollout.ts';
 import { renderTarget, truthTable } from './status.ts';
 import type { Style } from './style.ts';
 import { duration } from './words.ts';
@@ -13,6 +14,7 @@ export function renderInspect(answer: Inspect, nowMs: number, style: Style): str
   return [
     `${style.dim(kind)} ${style.bold(id)}`,
     ...standing(answer as Inspect & Inspected, nowMs, style),
+    ...(answer.staged === undefined ? [] : ['', ...renderRollout({ ...answer.staged, refusal: null }, style)]),
     ...(dossier === null ? unsealed(answer as Inspect & Inspected) : renderDossier(dossier, style)),
   ];
 }

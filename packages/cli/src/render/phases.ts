@@ -1,6 +1,7 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { printable } from './print.ts';
 import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
+import { stageLines, stageText } from './rollout.ts';
 import { type Style, signsOf } from './style.ts';
 import { pad } from './table.ts';
 import { duration, plural, timeOf } from './words.ts';
@@ -21,6 +22,11 @@ export function renderCurrent(progress: TransactionProgress, nowMs: number, fram
   const { spinner } = signsOf(style);
   const sign = style.bold(spinner[frame % spinner.length] ?? '');
   const current = progress.phases.at(-1);
+  const { rollout } = progress;
+  if (rollout !== undefined && current !== undefined) {
+    const head = `  ${sign} ${currentText({ ...current, note: null }, nowMs, style)}  ${stageText(rollout)}`;
+    return [head, ...stageLines(rollout).map((line) => `      ${line}`), ...renderWait(progress, style)];
+  }
   const lines = [
     current === undefined ? `  ${sign} ${queuedText(progress)}` : `  ${sign} ${currentText(current, nowMs, style)}`,
   ];

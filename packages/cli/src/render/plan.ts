@@ -1,5 +1,6 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { graphRows } from './graph.ts';
+import { policyRows } from './rollout.ts';
 import { credentialOf, secretOf } from './secrets.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
@@ -30,6 +31,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
     ]),
     ...prebuiltRows(plan, short),
     ...(plan.schema === 'idunn.plan/v1' ? serviceRows(plan) : siteRows(plan)),
+    ...policyRows(plan.policy),
   ];
   return [
     `plan for ${style.bold(plan.target)}; nothing was touched`,

@@ -5,6 +5,7 @@ import type {
   OutcomeEvent,
   OutcomeNameAnswer,
   RefusalAnswer,
+  StagedStatus,
   TransactionAnswer,
   WaitNoteAnswer,
 } from '@idunn/client';
@@ -28,6 +29,8 @@ export interface TransactionProgress {
   readonly wait: WaitNoteAnswer | null;
   /** The step at work inside the current phase, and its last word. */
   readonly step: { readonly step: string; readonly text: string } | null;
+  /** While it goes through the stages of a policy. */
+  readonly rollout?: StagedStatus | undefined;
   /** Set while the daemon does not answer. */
   readonly lost: RefusalAnswer | null;
   readonly outcome: OutcomeEvent | null;
@@ -44,11 +47,15 @@ export const noProgress = (target: string, transaction: string): TransactionProg
   outcome: null,
 });
 
-/** The next progress. Told twice or told late changes nothing: a phase is known by its name. */
-export function fold(progress: TransactionProgress, followed: Followed): TransactionProgress {
+export type Reported = Followed | { readonly kind: 'rollout'; readonly rollout: StagedStatus };
+
+/** The next progress. Reported twice or told late changes nothing: a phase is known by its name. */
+export function fold(progress: TransactionProgress, followed: Reported): TransactionProgress {
   switch (followed.kind) {
+    case 'rollout':
+      return { ...progress, rollout: followed.rollout };
     case 'lost':
-      return { ...progress, lost: followed.refusal };
+      return { ...progress, lost: followed.refusal, rollout: undefined };
     case 'snapshot':
       return fromSnapshot({ ...progress, lost: null }, followed.transaction);
     case 'event':
@@ -82,7 +89,7 @@ function fromEvent(progress: TransactionProgress, event: EventAnswer): Transacti
       const line = { phase: event.phase, atMs: Date.parse(event.at), tookMs: event.tookMs, note: event.note };
       const known = progress.phases.findIndex(({ phase }) => phase === event.phase);
       const phases = known === -1 ? [...progress.phases, line] : progress.phases.with(known, line);
-      return { ...progress, phases: closed(phases, null), wait: null, step: null };
+      return { ...progress, phases: closed(phases, null), wait: null, step: null, rollout: undefined };
     }
     case 'wait':
       return { ...progress, wait: event.wait };

@@ -1,15 +1,16 @@
-import type { CommandRequest, EventAnswer, Followed } from '@idunn/client';
+import type { CommandRequest, EventAnswer, RolloutLine, StagedStatus } from '@idunn/client';
 import type { Environment } from '../edge/environment.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { printable, printJson, printLines } from './print.ts';
-import { fold, noProgress, overPhases, type TransactionProgress } from './progress.ts';
+import { fold, noProgress, overPhases, type Reported, type TransactionProgress } from './progress.ts';
+import { stageLines, stageText } from './rollout.ts';
 import { type Style, styleOf } from './style.ts';
 import { fit } from './table.ts';
 
 /** Shows one transaction while it runs. */
 export interface Reporter {
-  told(followed: Followed): void;
+  told(followed: Reported): void;
   /** The newest that is known. */
   readonly progress: TransactionProgress;
   /** Leaves the screen as it is and stops drawing. */
@@ -36,8 +37,24 @@ export function reporterFor(
   }
 }
 
+/** A log hears of a rollout this often while only its counts change; some CI systems end a job that is silent. */
+const ROLLOUT_AGAIN_MS = 30_000;
+
+/** Answers whether a rollout is worth another entry in a log. */
+function rolloutPace(environment: Environment): (rollout: StagedStatus) => boolean {
+  let said = { revision: -1, atMs: 0 };
+  return ({ revision }) => {
+    const atMs = environment.nowMs();
+    if (revision === said.revision && atMs - said.atMs < ROLLOUT_AGAIN_MS) return false;
+    said = { revision, atMs };
+    return true;
+  };
+}
+
 /** One JSON object a line. A snapshot stands for events that were missed, so it is told as those events. */
-function jsonReporter({ out }: Environment, start: TransactionProgress): Reporter {
+function jsonReporter(environment: Environment, start: TransactionProgress): Reporter {
+  const { out } = environment;
+  const isDue = rolloutPace(environment);
   let progress = start;
   return {
     get progress() {
@@ -47,6 +64,10 @@ function jsonReporter({ out }: Environment, start: TransactionProgress): Reporte
       const before = progress;
       progress = fold(progress, followed);
       if (followed.kind === 'event') printJson({ out }, followed.event);
+      if (followed.kind === 'rollout' && isDue(followed.rollout)) {
+        const at = new Date(environment.nowMs()).toISOString();
+        printJson({ out }, { event: 'rollout', at, ...followed.rollout } satisfies RolloutLine);
+      }
       if (followed.kind !== 'snapshot') return;
       for (const event of missedEvents(before, progress)) printJson({ out }, event);
     },
@@ -72,6 +93,7 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
   const style = styleOf(environment, environment.out);
   const say = (lines: readonly string[]): void => printLines(environment.out, lines);
   let progress = start;
+  const isDue = rolloutPace(environment);
   let cancelWait = (): void => undefined;
   const noteWait = (before: TransactionProgress): void => {
     if (progress.wait?.what === before.wait?.what) return;
@@ -90,9 +112,12 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
       progress = fold(progress, followed);
       say(newlyOver(before, progress).map(({ line, end }) => renderPhase(line, end, style)));
       noteWait(before);
+      if (followed.kind === 'rollout' && isDue(followed.rollout)) {
+        say([`      ${stageText(followed.rollout)}`, ...stageLines(followed.rollout).map((line) => `        ${line}`)]);
+      }
       if (progress.lost !== null && before.lost === null) say(renderWait({ wait: null, lost: progress.lost }, style));
       // The first word of each step; what it prints is kept, and comes with a failure.
-      if (progress.step !== null && progress.step.step !== before.step?.step) {
+      if (progress.step !== null && (progress.step.step !== before.step?.step || isOfRollout(followed))) {
         say([`      ${progress.step.step}: ${printable(progress.step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null)
@@ -147,11 +172,8 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
       }
       const { step } = progress;
       // What the cache says is over at once, and would never be seen.
-      if (
-        step !== null &&
-        step.step !== before.step?.step &&
-        (step.step === 'cache' || step.text.startsWith('reused '))
-      ) {
+      const isCached = step?.step !== before.step?.step && (step?.step === 'cache' || step?.text.startsWith('reused '));
+      if (step !== null && (isCached || isOfRollout(followed))) {
         printLines(out, [`      ${step.step}: ${printable(step.text)}`]);
       }
       if (progress.outcome !== null && before.outcome === null) {
@@ -170,6 +192,10 @@ const worthShowing = (progress: TransactionProgress, nowMs: number): Transaction
   progress.wait !== null && nowMs - Date.parse(progress.wait.since) < WORTH_SAYING_MS
     ? { ...progress, wait: null }
     : progress;
+
+/** Each decision of a rollout stays on the screen. */
+const isOfRollout = (told: Reported): boolean =>
+  told.kind === 'event' && told.event.event === 'progress' && told.event.step === 'rollout';
 
 const header = ({ target, transaction }: TransactionProgress, style: Style): string =>
   `${style.bold(target)}  ${style.dim(transaction)}`;

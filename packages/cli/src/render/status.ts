@@ -9,6 +9,7 @@ import { waitText } from './phases.ts';
 import { printable } from './print.ts';
 import { renderRegion } from './region.ts';
 import { replicaLines } from './replicas.ts';
+import { stageLines, stageText } from './rollout.ts';
 import { siteHead, siteLines } from './site.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
 import { table, widthOf } from './table.ts';
@@ -104,6 +105,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
     ...downLines(target, nowMs),
     ...askedLines(target, nowMs),
     ...transactionLines(target, style),
+    ...stagedLines(target, style),
     ...target.queued.map(({ transaction, actor, since }) => `queued  ${transaction} by ${actor}, ${ago(since, nowMs)}`),
     ...target.freezes.map((freeze) => `${style.note('frozen')}  ${stopText(freeze, nowMs)}`),
     ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
@@ -164,6 +166,11 @@ function transactionLines({ transaction }: TargetStatus, style: Style): string[]
   const lines = migration === undefined ? [line] : [line, `migration ${migrationText(migration)}`];
   if (waitingOn === null) return lines;
   return [...lines, `${style.note('waiting')} ${waitText(waitingOn)}`];
+}
+
+function stagedLines({ staged }: TargetStatus, style: Style): string[] {
+  if (staged === undefined) return [];
+  return [`${style.note('rollout')} ${stageText(staged)}`, ...stageLines(staged).map((line) => `        ${line}`)];
 }
 
 function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] {

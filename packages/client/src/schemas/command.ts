@@ -3,7 +3,7 @@ import { z } from 'zod';
 /** Names that reach file names and record ids: what a target, profile or operation may be called. */
 export const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'a name is up to 63 of a-z, 0-9 and -');
 
-const operationId = z
+export const operationId = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/, 'an operation id is up to 128 of A-Za-z0-9._:-');
 

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { AuthorizationAnswer } from './authorization.ts';
 import { fault, instant, refusal } from './common.ts';
 import { staticPlan } from './plan.ts';
+import { staged } from './rollout.ts';
 import { dossier, type SealedReleaseAnswer } from './sealed.ts';
 import type { IncarnationStatus, TargetStatus } from './status.ts';
 import type { TransactionAnswer } from './transaction.ts';
@@ -74,6 +75,8 @@ export const inspect = z.object({
   dossier: dossier.nullable(),
   /** Only of a static release that is retained. */
   sitePlan: z.exactOptional(staticPlan),
+  /** Only of the transaction of a target's newest rollout. */
+  staged: z.exactOptional(staged),
 });
 
 /** One thing that `idunn doctor` looked at. `unknown` is what could not be read, never a pass (I10). */

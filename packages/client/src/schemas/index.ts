@@ -22,6 +22,7 @@ export * from './push.ts';
 export * from './region.ts';
 export * from './releases.ts';
 export * from './removal.ts';
+export * from './rollout.ts';
 export * from './sealed.ts';
 export * from './secrets.ts';
 export * from './session.ts';

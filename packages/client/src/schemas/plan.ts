@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { digest, refusal, rollout } from './common.ts';
+import { plannedPolicy } from './rollout.ts';
 import { manager, proxy } from './drivers.ts';
 import { graphContract } from './graph.ts';
 
@@ -378,6 +379,8 @@ export const plan = z.object({
   region: z.exactOptional(
     z.object({ warmCopies: z.int(), group: z.string().nullable(), filesEveryMs: z.number().nullable() }),
   ),
+  /** The policy that the binding names. Only the preview of a deployment has it. */
+  policy: z.exactOptional(plannedPolicy),
   /** What the deployment would do to the state as it is now. Only the preview of a plan with `transition` has it. */
   stateChange: z.exactOptional(
     z.object({

@@ -4,6 +4,7 @@ import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './co
 import { dependencyStatus } from './graph.ts';
 import { jobStatus } from './job.ts';
 import { regionAnswer } from './region.ts';
+import { staged } from './rollout.ts';
 import { staticStatus } from './site.ts';
 import { migrationAnswer } from './transaction.ts';
 
@@ -180,6 +181,8 @@ export const targetStatus = z.object({
   static: staticStatus.nullable(),
   /** Of what is admitted. */
   rollout: rollout.nullable(),
+  /** While a deployment goes through the stages of its policy. */
+  staged: z.exactOptional(staged),
   /** Who asked for what is desired, and when; `ref` is `null` where the binding's own was meant. */
   asked: z.exactOptional(
     z

@@ -36,7 +36,9 @@ export async function inspect(parts: ApiParts, word: string): Promise<Outcome<De
   if (view !== null) return answer({ kind: 'target', value: targetStatusOf(view) }, view.admitted?.incarnation ?? null);
   const transaction = await parts.engine.transaction(id);
   if (transaction === null) return unknownSubject(id);
-  return answer({ kind: 'transaction', value: transactionAnswerOf(transaction) }, transaction.incarnation);
+  const staged = await parts.engine.rollouts.view(transaction.target);
+  const more = staged?.transaction === id ? { staged } : {};
+  return answer({ kind: 'transaction', value: transactionAnswerOf(transaction) }, transaction.incarnation, more);
 }
 
 const dossier = (parts: ApiParts, incarnation: string | null) =>

@@ -19,6 +19,7 @@ import type {
   Keys,
   LadderAnswer,
   PlanAnswer,
+  PlannedPolicy,
   Releases,
   SecretChanges,
   SecretKeyRotated,
@@ -119,6 +120,8 @@ export interface ApiParts {
   compared(plan: AnyPlan): Promise<DeepReadonly<AnyPlanAnswer>>;
   /** What a deployment of the plan would do to the state now; `null` for a plan without `transition`. */
   stateChange(plan: AnyPlan): Promise<DeepReadonly<NonNullable<PlanAnswer['stateChange']>> | null>;
+  /** The policy that a deployment of the plan would meet now. */
+  policyOf?(plan: AnyPlan): Promise<DeepReadonly<PlannedPolicy> | null>;
   /** The plan of a static release that is retained. */
   sitePlan(target: string, release: string): Promise<StaticPlan | null>;
   releases(target: string, signal: AbortSignal): Promise<DeepReadonly<Releases>>;

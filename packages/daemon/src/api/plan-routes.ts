@@ -33,7 +33,9 @@ export function planRoutes(
       const planned = await parts.plan(target, ref, signal, { prebuilt });
       if (!planned.ok) return planned;
       const stateChange = await parts.stateChange(planned.value);
-      return ok({ ...(await parts.compared(planned.value)), ...(stateChange !== null && { stateChange }) });
+      const policy = await parts.policyOf?.(planned.value);
+      const more = { ...(stateChange !== null && { stateChange }), ...(policy && { policy }) };
+      return ok({ ...(await parts.compared(planned.value)), ...more });
     });
   });
   server.post('/v1/plan/rollback', async (request, reply) => {

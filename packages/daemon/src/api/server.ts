@@ -32,6 +32,7 @@ import { historyQuery, incidentsQuery, statusQuery, verifyQuery } from './querie
 import { atHome, regionRoutes, whereElse } from './region-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
+import { rolloutRoutes } from './rollout-routes.ts';
 import { secretsRoutes } from './secrets-route.ts';
 import { readStatus, statusOfOne } from './status.ts';
 import { stopsRoute } from './stops-route.ts';
@@ -223,6 +224,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   certificateRoutes(server, parts, knows);
   adoptionRoute(server, parts, knows);
   planRoutes(server, parts, knows);
+  rolloutRoutes(server, parts, knows);
   pushRoutes(server, parts.pushes, knows);
   artifactsRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);

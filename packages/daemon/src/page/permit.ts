@@ -46,6 +46,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/targets/:target/certificates': 'view',
   'GET /v1/targets/:target/backups': 'view',
   'GET /v1/targets/:target/jobs': 'view',
+  'GET /v1/targets/:target/rollout': 'view',
   // A log holds what a service knows of its own users.
   'GET /v1/targets/:target/logs': ofPath,
   'GET /v1/targets/:target/logs/follow': ofPath,
@@ -54,6 +55,11 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/plan': (asked) => (bringsArtifacts(asked.body) ? null : ofBody(asked)),
   'POST /v1/plan/rollback': ofBody,
   'POST /v1/commands': ofCommand,
+  'POST /v1/targets/:target/rollout/pause': ofPath,
+  'POST /v1/targets/:target/rollout/resume': ofPath,
+  // It overrules the operator's policy.
+  'POST /v1/targets/:target/rollout/advance': 'operate',
+  'POST /v1/targets/:target/rollout/abort': ofPath,
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
   // It is the fleet's own record: a steward who could clear or replace it would overrule the operator.

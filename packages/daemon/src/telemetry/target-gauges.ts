@@ -1,3 +1,4 @@
+import type { SideCounts } from '@idunn/authority';
 import { Gauge, type Registry } from 'prom-client';
 import type { ReadTarget } from '../api/status.ts';
 
@@ -10,6 +11,14 @@ interface TargetGauge {
 }
 
 const secondsSince = (instant: string, nowMs: number): number => Math.max(0, nowMs - Date.parse(instant)) / 1_000;
+
+function bySide(staged: ReadTarget['staged'], of: (counts: SideCounts) => readonly Sample[]): readonly Sample[] {
+  const window = staged?.window ?? null;
+  if (window === null) return [];
+  return (['candidate', 'incumbent'] as const).flatMap((side) =>
+    of(window[side]).map(([labels, value]): Sample => [{ side, ...labels }, value]),
+  );
+}
 
 const GAUGES: Readonly<Record<string, TargetGauge>> = {
   idunn_target_health: {
@@ -33,6 +42,31 @@ const GAUGES: Readonly<Record<string, TargetGauge>> = {
             [{ state: 'wanted' }, replicas.wanted],
             [{ state: 'serving' }, replicas.each.filter(({ state }) => state === 'serving').length],
           ],
+  },
+  idunn_rollout_stage: {
+    help: 'The stage of the rollout at work, counted from 1.',
+    labels: ['state'],
+    of: ({ staged }) => (staged === undefined ? [] : [[{ state: staged.state }, staged.stage]]),
+  },
+  idunn_rollout_share_ratio: {
+    help: 'The part of the traffic that the candidate of a rollout gets.',
+    of: ({ staged }) => (staged === undefined ? [] : [[{}, staged.share / 100]]),
+  },
+  idunn_rollout_window_requests: {
+    help: 'Requests of each side in the current window of a rollout, by what became of them.',
+    labels: ['side', 'result'],
+    of: ({ staged }) =>
+      bySide(staged, ({ good, clientErrors, serverErrors, failed, open }) =>
+        Object.entries({ good, '4xx': clientErrors, '5xx': serverErrors, failed, open }).map(([result, count]) => [
+          { result },
+          count,
+        ]),
+      ),
+  },
+  idunn_rollout_window_p95_seconds: {
+    help: 'The 95th percentile of the time to the first byte, for each side in the current window of a rollout.',
+    labels: ['side'],
+    of: ({ staged }) => bySide(staged, ({ p95Ms }) => (p95Ms === null ? [] : [[{}, p95Ms / 1_000]])),
   },
   idunn_current_phase_seconds: {
     help: 'For how long the transaction at work has been in its phase.',

@@ -91,6 +91,11 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
     command: post('/v1/commands', 'Begin a transaction, or end one', s.commandRequest, s.operationReceipt),
     getTransaction: get('/v1/transactions/:id', 'One transaction', s.transactionAnswer),
     listReleases: get('/v1/targets/:target/releases', 'What a rollback can go to', s.releases),
+    getRollout: get('/v1/targets/:target/rollout', 'The newest rollout, ended or not', s.rolloutAnswer),
+    pauseRollout: post('/v1/targets/:target/rollout/pause', 'Keep the share', s.steerRequest, s.steerReceipt),
+    resumeRollout: post('/v1/targets/:target/rollout/resume', 'End a pause', s.steerRequest, s.steerReceipt),
+    advanceRollout: post('/v1/targets/:target/rollout/advance', 'Skip a stage', s.advanceRequest, s.steerReceipt),
+    abortRollout: post('/v1/targets/:target/rollout/abort', 'End the candidate', s.steerRequest, s.steerReceipt),
     previewRemoval: get('/v1/targets/:target/removal', 'What a removal would leave', s.removal, {
       query: removalQuery,
     }),

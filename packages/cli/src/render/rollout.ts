@@ -1,0 +1,125 @@
+import type { PlannedPolicy, StagedStatus } from '@idunn/client';
+import { printable } from './print.ts';
+import { renderRefusal } from './refusal.ts';
+import type { Style } from './style.ts';
+import { table } from './table.ts';
+import { duration, short, timeOf } from './words.ts';
+
+type Rules = StagedStatus['rules'];
+type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;
+
+/** Whole seconds, without what is zero: `10 min`, `6 min 10 s`. */
+const span = (ms: number): string =>
+  ms < 60_000 ? `${Math.floor(ms / 1_000)} s` : duration(ms).replace(/ 00 s$/, '');
+
+/** Rounded down, so that one bad answer never reads as 100 %. */
+const percent = (part: number): string => `${Math.floor(part * 10_000 + 1e-6) / 100} %`;
+
+function unitOf(shareOf: StagedStatus['shareOf'], { by }: Rules): string {
+  if (shareOf === 'none') return 'the traffic';
+  return shareOf === 'clients' && by === 'request' ? 'requests' : shareOf;
+}
+
+const isInStages = ({ state }: StagedStatus): boolean => ['observing', 'draining', 'paused'].includes(state);
+
+/** `stage 2 of 3: 25 % of clients, 6 min 10 s of 10 min`. */
+export function stageText(rollout: StagedStatus): string {
+  const { state, stage, share, rules, shareOf, window } = rollout;
+  const where = `stage ${stage} of ${rules.stages.length}`;
+  if (!isInStages(rollout)) return `${state} ${state.startsWith('promot') ? 'after' : 'in'} ${where}`;
+  const time = window === null ? '' : `, ${span(window.elapsedMs)} of ${span(window.lengthMs)}`;
+  return `${where}: ${share} % of ${unitOf(shareOf, rules)}${state === 'observing' ? time : `, ${state}`}`;
+}
+
+function sideLines({ base, candidate }: StagedStatus, sides: Sides): string[] {
+  return table(
+    (['candidate', 'incumbent'] as const).map((side) => {
+      const { requests, success, clientErrors, open, p95Ms } = sides[side];
+      return [
+        `${side} ${short((side === 'candidate' ? candidate : base).build)}`,
+        `${requests.toLocaleString('en-US')} requests`,
+        success === null ? '-' : `${percent(success)} good`,
+        `${clientErrors} 4xx`,
+        `${open} open`,
+        p95Ms === null ? '' : `p95 ${duration(p95Ms)}`,
+      ];
+    }),
+  ).map((line) => line.trimEnd());
+}
+
+function nextText({ target, state, stage, rules, shareOf }: StagedStatus): string {
+  const share = shareOf === 'none' ? undefined : rules.stages[stage]?.share;
+  const next = `next: ${share === undefined ? 'the handover' : `${share} %`}`;
+  const verbs = `idunn rollout ${state === 'paused' ? 'resume' : 'pause'}|advance|abort ${target}`;
+  if (state === 'paused') return `${next}, after the pause. ${verbs}`;
+  const isJudged = rules.pass !== null && (shareOf === 'clients' || shareOf === 'reads');
+  return `${next} ${isJudged ? 'when this window is full and drained' : 'when an operator advances'}. ${verbs}`;
+}
+
+/** What stands below `stageText`: the counts of both sides, why the last window decided nothing, and what is next. */
+export function stageLines(rollout: StagedStatus): string[] {
+  if (!isInStages(rollout)) return [];
+  const { window, decisions, stage } = rollout;
+  const last = decisions.at(-1);
+  const isUndecided = last?.stage === stage && (last.verdict === 'too-few' || last.verdict === 'void');
+  return [
+    ...(window === null ? [] : sideLines(rollout, window)),
+    ...(isUndecided ? [`the last window decided nothing: ${printable(last.because)}`] : []),
+    nextText(rollout),
+  ];
+}
+
+function ruleRows(rules: Rules, shareOf: StagedStatus['shareOf']): [string, string][] {
+  const { by, stages, minRequests, pass } = rules;
+  const rule = (value: number | null | undefined, text: (value: number) => string): string[] =>
+    typeof value === 'number' ? [text(value)] : [];
+  const passes = [
+    `${minRequests} requests on each side`,
+    ...rule(pass?.success, (part) => `at least ${percent(part)} good`),
+    ...rule(pass?.successDrop, (part) => `good at most ${percent(part)} below the incumbent`),
+    ...rule(pass?.clientErrorsRise, (part) => `4xx at most ${percent(part)} above the incumbent`),
+    ...rule(pass?.p95Ratio, (ratio) => `p95 at most ${ratio} times the incumbent’s`),
+  ];
+  if (shareOf === 'none') {
+    return [['stages', 'no share, because its route or state differs from what serves; it waits for an operator']];
+  }
+  const shares = stages.map(({ share, windowMs }) => `${share} % for ${span(windowMs)}`).join(', ');
+  return [
+    ['stages', `${shares}; of ${unitOf(shareOf, rules)}, by ${by}`],
+    ['to pass', pass === null || shareOf === 'connections' ? 'idunn rollout advance' : passes.join(', ')],
+  ];
+}
+
+/** The rows of `idunn plan`. */
+export function policyRows(policy: PlannedPolicy | undefined): [string, string][] {
+  if (policy === undefined) return [];
+  const { name, digest, trust, rollout } = policy;
+  const head: [string, string] = ['policy', `${name} ${short(digest)}${trust ? ', with [trust]' : ''}`];
+  if (rollout === null) return [head];
+  if (rollout.shareOf !== null) return [head, ...ruleRows(rollout, rollout.shareOf)];
+  return [head, ['stages', `${rollout.stages.length}, skipped this time: nothing serves that could be compared with`]];
+}
+
+/** `idunn rollout status`. */
+export function renderRollout(rollout: StagedStatus, style: Style): string[] {
+  const { target, transaction, revision, policy, rules, shareOf, base, candidate, waitingOn, refusal } = rollout;
+  const rows: [string, string][] = [
+    ['builds', `${short(base.build)} (${short(base.revision)}) to ${short(candidate.build)} (${short(candidate.revision)})`],
+    ['policy', `${policy.name} ${short(policy.digest)}`],
+    ...ruleRows(rules, shareOf),
+    ...(waitingOn === null ? [] : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
+  ];
+  const decisions = rollout.decisions.flatMap(({ at, stage, verdict, by, because, counts }) => [
+    `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}${by === undefined ? '' : ` by ${by}`}: ` +
+      printable(because),
+    ...(counts === undefined ? [] : sideLines(rollout, counts).map((line) => `      ${style.dim(line)}`)),
+  ]);
+  return [
+    `${style.bold(target)}  ${stageText(rollout)}  ${style.dim(`${transaction}, revision ${revision}`)}`,
+    ...stageLines(rollout).map((line) => `  ${line}`),
+    '',
+    ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
+    ...(decisions.length === 0 ? [] : ['', ...decisions]),
+    ...(refusal === null ? [] : ['', ...renderRefusal(refusal, style)]),
+  ];
+}

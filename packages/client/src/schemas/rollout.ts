@@ -1,0 +1,107 @@
+import { z } from 'zod';
+import { operationId, reasonShape } from './command.ts';
+import { digest, incarnationKey, instant, refusal, waitNote } from './common.ts';
+
+const part = z.number().nullable();
+
+/** The `[rollout]` of a policy. Shares are per cent; a rule that is `null` is not set. */
+const rules = z.object({
+  by: z.string(),
+  stages: z.array(z.object({ share: z.number(), windowMs: z.number() })),
+  minRequests: z.int(),
+  settleMs: z.number(),
+  pass: z.object({ success: part, successDrop: part, clientErrorsRise: part, p95Ratio: part }).nullable(),
+});
+
+const shareOf = z.enum(['clients', 'connections', 'reads', 'none']);
+
+/** What one side did in a window. `success` and `p95Ms` are `null` without an answer. */
+const counts = z.object({
+  requests: z.int(),
+  good: z.int(),
+  clientErrors: z.int(),
+  serverErrors: z.int(),
+  failed: z.int(),
+  open: z.int(),
+  clients: z.int(),
+  success: part,
+  p95Ms: part,
+});
+
+const sides = { candidate: counts, incumbent: counts };
+const build = z.object({ incarnation: incarnationKey, build: digest, revision: z.string() });
+
+/** The stages of one deployment. Stages are counted from 1. */
+export const staged = z.object({
+  target: z.string(),
+  transaction: z.string(),
+  /** Changes with every change of the record. */
+  revision: z.int(),
+  state: z.enum(['observing', 'draining', 'paused', 'promoting', 'promoted', 'aborting', 'aborted']),
+  base: build,
+  candidate: build.extend({ activation: z.string() }),
+  policy: z.object({ name: z.string(), digest }),
+  rules,
+  shareOf,
+  stage: z.int(),
+  /** Per cent of the traffic that the router was last seen to give the candidate. */
+  share: z.number(),
+  /** `null` while nothing is counted. */
+  window: z.object({ elapsedMs: z.number(), lengthMs: z.number(), ...sides }).nullable(),
+  waitingOn: waitNote.nullable(),
+  decisions: z.array(
+    z.object({
+      stage: z.int(),
+      verdict: z.enum(['pass', 'broken', 'too-few', 'void', 'advanced', 'paused', 'resumed']),
+      because: z.string(),
+      window: z.int(),
+      counts: z.exactOptional(z.object(sides)),
+      /** Left out where Idunn decided. */
+      by: z.exactOptional(z.string()),
+      operation: z.exactOptional(z.string()),
+      at: instant,
+    }),
+  ),
+  /** Why it is `aborting` or `aborted`. */
+  refusal: refusal.nullable(),
+  since: instant,
+});
+
+export const rolloutAnswer = z.object({ schema: z.literal('idunn.rollout-view/v1'), ...staged.shape });
+
+/** A line of `idunn up --json` while its rollout runs. */
+export const rolloutLine = z.object({ event: z.literal('rollout'), at: instant, ...staged.shape });
+
+/** The policy in the preview of a plan. `shareOf` is `null` where nothing serves that could be compared with. */
+export const plannedPolicy = z.object({
+  name: z.string(),
+  digest,
+  trust: z.boolean(),
+  rollout: rules.extend({ shareOf: shareOf.nullable() }).nullable(),
+});
+
+export const steerVerb = z.enum(['pause', 'resume', 'advance', 'abort']);
+
+/** With `revision` it is taken only while the rollout still has that one. */
+export const steerRequest = z.strictObject({ ...reasonShape, operationId, revision: z.exactOptional(z.int().min(0)) });
+
+/** `all`: past every stage, to the handover. */
+export const advanceRequest = steerRequest.extend({ all: z.exactOptional(z.boolean()) });
+
+export const steerReceipt = z.object({
+  schema: z.literal('idunn.rollout-receipt/v1'),
+  operationId: z.string(),
+  target: z.string(),
+  verb: steerVerb,
+  transaction: z.string(),
+  repeated: z.boolean(),
+  stateVersion: z.int(),
+});
+
+export type StagedStatus = z.infer<typeof staged>;
+export type RolloutAnswer = z.infer<typeof rolloutAnswer>;
+export type RolloutLine = z.infer<typeof rolloutLine>;
+export type PlannedPolicy = z.infer<typeof plannedPolicy>;
+export type SteerVerb = z.infer<typeof steerVerb>;
+export type RolloutRequest = z.infer<typeof advanceRequest>;
+export type RolloutReceipt = z.infer<typeof steerReceipt>;

@@ -1,0 +1,20 @@
+import type { DeepReadonly, PlannedPolicy } from '@idunn/client';
+import { type AnyPlan, readPolicy, shareOf } from '@idunn/release';
+import type { Ground } from '../ground.ts';
+import { admittedDossier } from '../verify/dossier.ts';
+
+/** For the preview of a plan, whose planning has just refused a faulty policy. */
+export async function plannedPolicy(
+  { fleet, store }: Ground,
+  plan: AnyPlan,
+): Promise<DeepReadonly<PlannedPolicy> | null> {
+  const bound = fleet.last.fleet.bindings.get(plan.target);
+  const read = bound === undefined ? null : await readPolicy(fleet.directory, bound);
+  if (read?.ok !== true || read.value === null) return null;
+  const { name, digest, trust, rollout } = read.value.policy;
+  const named = { name, digest, trust: trust !== undefined };
+  if (rollout === undefined) return { ...named, rollout: null };
+  const incumbent = await admittedDossier(store, plan.target);
+  const share = incumbent === null ? null : shareOf(plan, incumbent.plan);
+  return { ...named, rollout: { ...rollout, shareOf: share?.ok === true ? share.value : null } };
+}
