@@ -1,6 +1,7 @@
 export { uidOf } from '@idunn/release';
 export { type BatchDecision, decideBatch } from './decisions/batches/batch.ts';
 export { isSamePlan } from './decisions/candidate/preparing.ts';
+export { shortBuild, whyNotPermitted, whySourceRevoked } from './decisions/checks/permit.ts';
 export { admissionsOf } from './decisions/checks/retention.ts';
 export { chooseRelease, whyStateMovedOn } from './decisions/checks/way-back.ts';
 export { decide } from './decisions/decide.ts';
@@ -19,6 +20,7 @@ export { inSlices } from './engine/in-slices.ts';
 export { blankTarget } from './engine/intake.ts';
 export type * from './engine/moves-api.ts';
 export type * from './engine/rollouts-api.ts';
+export type * from './engine/releases-api.ts';
 export type * from './engine/site-api.ts';
 export {
   type Memory,
@@ -54,6 +56,7 @@ export type * from './ports/observer-port.ts';
 export type * from './ports/policy-port.ts';
 export type * from './ports/removal-port.ts';
 export type * from './ports/restore-port.ts';
+export type * from './ports/revocation-port.ts';
 export type * from './ports/route-port.ts';
 export type * from './ports/share-port.ts';
 export type * from './ports/site-port.ts';
@@ -61,6 +64,7 @@ export type * from './ports/workload-port.ts';
 export type { BatchEntry, BatchRecord } from './records/batch.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';
 export { RECEIPT_LIMIT } from './records/receipts.ts';
+export { type BarredBuilds, type ReleaseRecord, releaseSchema } from './records/release.ts';
 export { askedEntry, requesterIn } from './records/requester.ts';
 export type { SiteFlip } from './records/site.ts';
 export { type Admission, flipsOf, lastServed, QUEUE_LIMIT, servedSite, type TargetRecord } from './records/target.ts';

@@ -4,6 +4,7 @@ import { materialize, planDeployment, seal } from './candidate/preparing.ts';
 import { prepareHandover } from './candidate/warming.ts';
 import { decideHandover } from './handover/handover.ts';
 import { type HandoverContext, handoverContext } from './handover/progress.ts';
+import { barredBeforeFence } from './life/gate.ts';
 import { decideMigration } from './migration/migrating.ts';
 import { decideStopping } from './operator/down.ts';
 import { isThawed } from './operator/freeze.ts';
@@ -33,7 +34,7 @@ export function decide(tx: TransactionRecord, e: DeployEvidence): Decision {
   const interruption = afterReboot(tx, e) ?? decideSite(tx, e) ?? decideWithdrawn(tx, e) ?? arrivalEnds(tx, e);
   if (interruption !== null) return interruption;
   if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
-  return awayFromHome(tx, e) ?? underClaim(tx, e, decideAtHome(tx, e));
+  return awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? underClaim(tx, e, decideAtHome(tx, e));
 }
 
 function decideAtHome(tx: TransactionRecord, e: DeployEvidence): Decision {

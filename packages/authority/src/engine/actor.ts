@@ -1,7 +1,9 @@
 import { type Mutation, moment, ok, StoreFault } from '@idunn/kernel';
+import { isRevoked } from '../decisions/checks/permit.ts';
 import { whyNotClaimed } from '../decisions/region/home.ts';
 import type { Concern } from '../decisions/restart/restart-steps.ts';
 import type { Act, Persist, Wait } from '../decisions/steps/decision.ts';
+import type { DeployEvidence } from '../decisions/steps/evidence.ts';
 import { hiddenBy, type IncidentCode } from '../model/incident-code.ts';
 import { capabilitiesFor } from '../ports/capabilities.ts';
 import { machineFor } from '../ports/engine-ports.ts';
@@ -67,7 +69,8 @@ export class TargetActor {
     const { admitted = null, stranded = null, takenBy = null, restart = null } = this.record?.value ?? {};
     if (stranded !== null || takenBy !== null || restart !== null || this.restarts.isGone) return null;
     if (this.record !== null && (this.record.value.cut || isStoppedByRestore(this.record.value))) return null;
-    const { ports, library } = this.#core;
+    const { ports, library, releases } = this.#core;
+    if (admitted !== null && isRevoked({ barred: releases?.book.barred }, admitted.build)) return null;
     const plan = admitted === null ? null : library.planAtHand(admitted.plan);
     if (whyNotClaimed(this.target, ports.home?.standing(this.target), plan) !== null) return null;
     if (admitted === null || startedInBoot(admitted.handle, ports.clock.bootId)) return admitted;
@@ -178,6 +181,8 @@ export class TargetActor {
         if (!this.#stale && isAtDoor(this.head)) await this.restarts.turn();
         for (const run of this.#inOrder()) await this.#turn(run);
         if (!this.#stale) await this.restarts.turn();
+        const takingOff = this.#stale ? null : this.#core.releases?.takeOffs.turn(this);
+        if (takingOff) await takingOff;
         this.#core.turned?.(this.target);
         this.#faults.clear();
         this.#report();
@@ -253,12 +258,12 @@ export class TargetActor {
     if (run.tx.state.phase === 'stopping' && this.restarts.effects.busy) return;
     if (this.record === null) return;
     const evidence = await gather(this.#core, run, this.record.value, this.#firstWrites.shown);
-    if (this.#core.stopped || this.#stale) return this.#again();
+    if (this.#core.stopped || this.#stale || evidence.barred !== this.#core.releases?.book.barred) return this.#again();
     const decision = this.#core.decide(run.tx, evidence);
     this.#teller.reached(run, decision, evidence.now);
     switch (decision.kind) {
       case 'persist':
-        return this.#persist(run, decision);
+        return this.#persist(run, decision, evidence);
       case 'act':
         return this.#act(run, decision);
       case 'wait':
@@ -270,11 +275,13 @@ export class TargetActor {
     this.#awake = true;
   }
 
-  async #persist(run: TransactionRun, decision: Persist): Promise<void> {
+  async #persist(run: TransactionRun, decision: Persist, evidence: DeployEvidence): Promise<void> {
     const record = this.record;
     if (record === null) return;
     const now = moment(this.#core.ports.clock);
     const applied = applyPersist(run.tx, record.value, decision, now);
+    const book = this.#core.releases?.book;
+    const { requires = [], first = [], creations = [] } = book?.termsOf(run.tx, applied.tx, evidence) ?? {};
     const mutations: Mutation[] = [
       put('transaction', run.tx.id, applied.tx, run.generation),
       put('target', this.target, decision.forgets === true ? null : applied.target, record.generation),
@@ -283,13 +290,16 @@ export class TargetActor {
         key: keyOf(kind, id),
         next: value as Mutation['next'],
       })),
+      ...creations,
     ];
-    const result = await this.#core.journal.commit(mutations, applied.history);
+    const result = await this.#core.journal.commit(mutations, applied.history, { requires });
     if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
     if (result.kind === 'conflict') {
       this.#stale = true;
+      await book?.conflicted(result.key);
       return this.#again();
     }
+    book?.created(first, result.generations);
     const before = run.tx;
     if (wantsMore(before, applied.tx)) run.dropReadings();
     // Whoever owned the target moved what others had read of it.

@@ -9,6 +9,7 @@ import type { Requester } from '../records/requester.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches-api.ts';
 import type { MovesApi, RegionTrouble } from './moves-api.ts';
+import type { ReleasesApi } from './releases-api.ts';
 import type { FlipView } from './site-api.ts';
 import type { Incident, JobView, TargetView, WaitNote } from './target-api.ts';
 
@@ -202,6 +203,7 @@ export interface EngineApi {
   /** Why a dependency of a plan is not met now; `null` if it is. An external one is probed. */
   whyNotReady?(dependency: PlannedDependency): Promise<string | null>;
   readonly moves: MovesApi;
+  readonly releases: ReleasesApi;
   /** `submitBy`: from now on their commands take this way, so that they meet the checks of any other command. */
   readonly batches: BatchesApi & { submitBy(submit: EngineApi['submit']): void };
   subscribe(listener: (event: EngineEvent) => void): () => void;

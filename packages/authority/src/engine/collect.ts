@@ -1,5 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import type { SealedRelease } from '@idunn/release';
+import { isRevoked } from '../decisions/checks/permit.ts';
 import { flipsOf } from '../records/target.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 import type { EngineCore } from './core.ts';
@@ -29,6 +30,8 @@ export async function recordCollected(
   release: Digest,
   sealed: SealedRelease | null,
 ): Promise<boolean> {
+  // The files of a revoked build are evidence.
+  if (sealed !== null && isRevoked({ barred: core.releases?.book.barred }, sealed.build)) return false;
   const body = { release, build: sealed?.build ?? null, commit: sealed?.revision ?? null };
   const about = { kind: 'release.collected', subject: sealed?.target ?? WHOLE_FLEET, actor: 'idunn', tenant: 'local' };
   const result = await core.journal.commit([], [{ ...about, atMs: core.ports.clock.wallMs(), body }]);

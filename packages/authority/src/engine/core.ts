@@ -10,6 +10,7 @@ import type { EngineEvent } from './api.ts';
 import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
+import type { Releases } from './life/releases.ts';
 
 /** What every actor shares. */
 export interface EngineCore {
@@ -23,6 +24,8 @@ export interface EngineCore {
   readonly decideContinuity: typeof decideContinuity;
   /** Reads other targets for a transaction; `null` if it asks nothing of them. */
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
+  /** Without it, every build is admitted and has no record. */
+  readonly releases?: Pick<Releases, 'book' | 'takeOffs'>;
   fresh(): DeployEvidence['fresh'];
   emit(event: EngineEvent): void;
   fault(fault: unknown, target: string): void;

@@ -28,6 +28,7 @@ import { takeIn } from './intake.ts';
 import { JobBook } from './job-book.ts';
 import { Journal } from './journal.ts';
 import { Library } from './library.ts';
+import { Releases } from './life/releases.ts';
 import { LinkWatch } from './link-watch.ts';
 import { MoveBook } from './move-book.ts';
 import { troubleReporter } from './region-troubles.ts';
@@ -89,6 +90,9 @@ export function createEngine(
     decide,
     decideContinuity,
     graph: { evidence: (tx, plan) => graph.evidence(tx, plan) },
+    get releases() {
+      return releases;
+    },
     removing: (target, actor) => stops.removing(target, actor),
     fresh: () => ({
       activation: ports.ids.fresh('act'),
@@ -105,6 +109,7 @@ export function createEngine(
     turned: (target) => {
       jobs.lookAt(actors.get(target));
       moves.turned(actors.get(target));
+      releases.turned(target);
       graph.turned(targetOf(target));
       // The observer's word may have come before the records were read.
       shunning.look(targetOf(target));
@@ -134,6 +139,12 @@ export function createEngine(
   };
 
   const replicas = new ReplicaBook(core, { actors, actorOf, submit: (command) => api.submit(command) });
+  const releases: Releases = new Releases({
+    core,
+    actors,
+    submit: (command) => api.submit(command),
+    hurry: () => Promise.resolve(),
+  });
   const jobs = new JobBook(core);
   const batches = new BatchBook(core, (command) => api.submit(command), decideBatch);
   const graph = new GraphBook(core, actors, replicas);
@@ -194,7 +205,7 @@ export function createEngine(
 
   const api: EngineApi = {
     async start(): Promise<void> {
-      await Promise.all([core.incidents.load(), jobs.load()]);
+      await Promise.all([core.incidents.load(), jobs.load(), releases.book.load()]);
       await batches.load();
       const [targets, kept] = await Promise.all([journal.all('target'), journal.all('continuity')]);
       const continuity = new Map(kept.map((held) => [held.value.target, held]));
@@ -204,6 +215,7 @@ export function createEngine(
         continuity: continuity.get(target.value.target) ?? null,
       }));
       await takeUp(core, found);
+      releases.start();
       stops.start();
       routes.start();
       for (const { actor } of found) sites.lookAt(actor);
@@ -280,6 +292,8 @@ export function createEngine(
 
     moves,
 
+    releases,
+
     batches,
 
     subscribe(listener) {
@@ -291,6 +305,7 @@ export function createEngine(
       stopped = true;
       for (const actor of actors.values()) actor.abortAll();
       moves.stop();
+      releases.stop();
       routes.stop();
       sites.stop();
       unrecorded.stop();

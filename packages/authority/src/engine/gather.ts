@@ -43,6 +43,7 @@ export async function gather(
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
     home: core.ports.home?.standing(target.target),
+    barred: core.releases?.book.barred,
     fresh: core.fresh(),
     target,
     plans,

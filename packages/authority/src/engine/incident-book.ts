@@ -32,6 +32,7 @@ export type IncidentSource =
   | 'stops'
   | 'binding'
   | 'region'
+  | 'releases'
   | 'route'
   | 'site'
   | 'unrecorded'

@@ -1,4 +1,4 @@
-import { type HistoryDraft, moment, type Outcome, ok, StoreFault } from '@idunn/kernel';
+import { type HistoryDraft, moment, type Outcome, ok, type RequiredRecord, StoreFault } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import { type AskedRun, askRun } from '../decisions/jobs/ask-run.ts';
 import { decideJobs, type JobHost } from '../decisions/jobs/jobs.ts';
@@ -69,7 +69,7 @@ export class JobRunner {
   }
 
   async #turn(): Promise<void> {
-    const { ports, library, incidents } = this.#core;
+    const { ports, library, incidents, releases } = this.#core;
     const { target } = this.#actor;
     while (!this.#core.stopped) {
       const states = await this.#states();
@@ -84,8 +84,11 @@ export class JobRunner {
         incidents.report(target, this.#causes(states), 'jobs');
         return this.#wakeIn(decision.wakeInMs);
       }
-      await this.#persist(decision.states, decision.history);
       const { starts } = decision;
+      // The plan was awaited, and the build may have been revoked meanwhile.
+      if (starts !== null && admitted !== this.#actor.standing) continue;
+      const required = starts === null || admitted === null ? undefined : releases?.book.required(admitted.build);
+      await this.#persist(decision.states, decision.history, required === undefined ? [] : [required]);
       if (starts !== null && admitted !== null && plan !== null) this.#processes.start(starts, admitted, plan);
     }
   }
@@ -102,12 +105,12 @@ export class JobRunner {
     return this.#record?.value.jobs ?? [];
   }
 
-  async #persist(jobs: readonly JobState[], history: readonly HistoryDraft[]): Promise<void> {
+  async #persist(jobs: readonly JobState[], history: readonly HistoryDraft[], requires: RequiredRecord[] = []) {
     const { target } = this.#actor;
     const expected = this.#record === null || this.#record === 'stale' ? 'absent' : this.#record.generation;
     const value: JobsRecord | null = jobs.length === 0 ? null : { schema: 'idunn.jobs/v1', target, jobs };
     this.#record = 'stale';
-    const result = await this.#core.journal.commit([put('jobs', target, value, expected)], history);
+    const result = await this.#core.journal.commit([put('jobs', target, value, expected)], history, { requires });
     if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `jobs of ${target}: ${result.kind}`);
     this.#record = value === null ? null : { value, generation: result.generations[0] ?? 0 };
   }

@@ -33,6 +33,9 @@ export class MoveBook implements MovesApi {
     if (record === undefined) return (await journal.read('receipts', target)) === null ? absent : seen(REMOVED);
     const queue = await Promise.all(record.queue.map((id) => journal.read('transaction', id)));
     const commands = queue.flatMap((held) => (held === null || isMove(held.value.request) ? [] : [held.value]));
+    // The `down` of a revoked build stands beside the queue.
+    const beside = record.restart === null ? null : await journal.read('transaction', record.restart);
+    const atWork = beside?.value.request.kind === 'down' ? beside.value : commands[0];
     const last = lastServed(record);
     const plan = last === null || record.down?.left === true ? null : await library.plan(last.plan);
     // A release without `region` takes its service out of the region.
@@ -41,7 +44,7 @@ export class MoveBook implements MovesApi {
     const isHeld = (await ports.freeze.readHold(target)).kind !== 'absent';
     return seen({
       state: onDuty(record) === null ? 'stopped' : 'admitted',
-      wanted: isOut ? 'removed' : (stoppedBy(record, commands[0]) ?? (isHeld ? 'held' : 'running')),
+      wanted: isOut ? 'removed' : (stoppedBy(record, atWork) ?? (isHeld ? 'held' : 'running')),
       admitted: last === null ? null : { plan: last.plan, release: last.release },
       busy: commands.length > 0,
     });
@@ -52,7 +55,9 @@ export class MoveBook implements MovesApi {
       const sealed = await seal();
       if (!sealed.ok) return sealed;
       try {
-        return await prepareArrival(this.#core.reader, target, sealed.value);
+        const prepared = await prepareArrival(this.#core.reader, target, sealed.value);
+        if (prepared.ok) await this.#core.releases?.book.add([prepared.value]);
+        return prepared;
       } finally {
         this.#actorOf(target).invalidate();
       }

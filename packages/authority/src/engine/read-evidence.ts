@@ -4,6 +4,7 @@ import type { Plan } from '@idunn/release';
 import { isOlderThanClaim } from '../decisions/checks/claim.ts';
 import { incumbentsOf } from '../decisions/checks/lease-at-hand.ts';
 import { standsAlone } from '../decisions/checks/strategy.ts';
+import { isTakeOff } from '../decisions/life/take-off.ts';
 import { isRestart } from '../decisions/operator/freeze.ts';
 import { isRegional } from '../decisions/region/home.ts';
 import type { ContinuityEvidence } from '../decisions/restart/restart-steps.ts';
@@ -50,7 +51,7 @@ export function readingsOf(
   if (phase === 'scaling') return { reads: ['freeze'], each: true };
   if (phase === 'sealing' || phase === 'flipping') return { reads: [], each: true };
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
-  if (phase === 'stopping') return { reads: ['rows', 'others'], each: true };
+  if (phase === 'stopping') return { reads: ['rows', isTakeOff(tx) ? 'route' : 'others'], each: true };
   // A reader of the rows would be in the way of a migration that needs its database alone.
   if (tx.migration?.step === 'backed-up' && tx.migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);

@@ -32,6 +32,7 @@ export const INCIDENT_CODES = [
   'proxy-lagging',
   'proxy-unreachable',
   'region-trouble',
+  'release-revoked',
   'removal-incomplete',
   'restart-overdue',
   'restarted-too-often',

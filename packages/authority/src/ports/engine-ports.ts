@@ -13,6 +13,7 @@ import type { PolicyPort } from './policy-port.ts';
 import type { RemovalPort } from './removal-port.ts';
 import type { ReplicaPort } from './replica-port.ts';
 import type { RestorePort } from './restore-port.ts';
+import type { RevocationPort } from './revocation-port.ts';
 import type { RoutePort } from './route-port.ts';
 import type { SitePort } from './site-port.ts';
 import type { WorkloadPort } from './workload-port.ts';
@@ -64,6 +65,8 @@ export interface FleetPorts {
    */
   observerFor(target: string): ObserverPort;
   readonly replicas?: ReplicaPort;
+  /** Without it, records from before a revocation know nothing of it. */
+  readonly revocations?: RevocationPort | undefined;
   /** The links to the fleet's helpers, whose loss is an incident; what is left out is not looked at. */
   readonly links?: Readonly<Partial<Record<Helper, LinkPort>>>;
 }
@@ -74,10 +77,10 @@ export interface EnginePorts extends Omit<FleetPorts, 'on' | 'machineOf'>, Machi
 export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): FleetPorts {
   if ('on' in ports) return ports;
   // Named one by one, because a spread would lose the methods and getters of a class.
-  const { clock, timers, ids, store, route, freeze, home, probe, policies, links = {} } = ports;
+  const { clock, timers, ids, store, route, freeze, home, probe, policies, revocations, links = {} } = ports;
   const observerFor = (target: string): ObserverPort => ports.observerFor(target);
   const machines = { on: () => ports, machineOf: () => machine };
-  return { clock, timers, ids, store, route, freeze, home, probe, policies, links, observerFor, ...machines };
+  return { clock, timers, ids, store, route, freeze, home, probe, policies, revocations, links, observerFor, ...machines };
 }
 
 export const machineFor = (ports: FleetPorts, target: string): MachinePorts =>

@@ -8,6 +8,7 @@ import { jobsSchema } from './jobs.ts';
 import { activationSchema, operationSchema, setAsideSchema, takeoverSchema } from './operation.ts';
 import { readyProofSchema } from './proof.ts';
 import { receiptsSchema } from './receipts.ts';
+import { releaseSchema } from './release.ts';
 import { stopSeenSchema } from './stop-seen.ts';
 import { desiredSchema, targetSchema } from './target.ts';
 import { transactionSchema } from './transaction.ts';
@@ -17,6 +18,7 @@ const kinds = {
   desired: { space: 'catalogue', schemas: { 'idunn.desired/v1': desiredSchema } },
   operation: { space: 'catalogue', schemas: { 'idunn.operation/v1': operationSchema } },
   receipts: { space: 'catalogue', schemas: { 'idunn.receipts/v1': receiptsSchema } },
+  release: { space: 'catalogue', schemas: { 'idunn.release/v1': releaseSchema } },
   takeover: { space: 'catalogue', schemas: { 'idunn.takeover/v1': takeoverSchema } },
   target: { space: 'journal', schemas: { 'idunn.target/v1': targetSchema } },
   transaction: { space: 'journal', schemas: { 'idunn.transaction/v1': transactionSchema } },

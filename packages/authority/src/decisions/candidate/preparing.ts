@@ -9,6 +9,7 @@ import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
 import { whyNotBeside } from '../checks/graph.ts';
+import { isRevoked, whySourceRevoked } from '../checks/permit.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { foreignRow } from '../migration/cut.ts';
@@ -46,6 +47,7 @@ export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Dige
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
+  yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   const { digest, extra } = planRecord(tx, plan);
   const change = yield* planMigration(tx, e, plan, digest);
@@ -81,7 +83,7 @@ export function* checkedPlan(
     yield fail(refusal('join-unsupported', `The workload driver cannot run the jobs of ${tx.target}.`));
   }
   yield* failOn(whyNotBesideReplicas(tx, e, plan));
-  const isAdmitted = admitted !== null && isSamePlan(plan, planOf(e, admitted.plan));
+  const isAdmitted = admitted !== null && !isRevoked(e, admitted.build) && isSamePlan(plan, planOf(e, admitted.plan));
   // A restart on data of another schema may be waiting for this very deployment to migrate it.
   if (isAdmitted && otherSecrets !== true && foreignRow(e, plan) === undefined)
     yield* endIfUnchanged(tx, e, admitted, untilMs);

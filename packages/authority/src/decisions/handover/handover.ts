@@ -1,3 +1,4 @@
+import { checkPermit } from '../life/gate.ts';
 import { recordProven } from '../migration/migrating.ts';
 import { giveWayIfStuck } from '../recovery/supersede.ts';
 import { isPast } from '../steps/deadline.ts';
@@ -17,6 +18,7 @@ import { recover, runSuccessor } from './successor.ts';
  * row says how far it has come (I6). A step that the target does not need, for lack of state or a route, does nothing.
  */
 function* handOver(h: HandoverContext): Fallible<Decision> {
+  yield* checkPermit(h);
   yield* checkLeaseRow(h);
   yield* checkDeadline(h);
   yield* runSuccessor(h);

@@ -1,6 +1,7 @@
 import { refusal } from '@idunn/kernel';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import { lastServed } from '../../records/target.ts';
+import { passPermit } from '../checks/permit.ts';
 import { stopCompanions } from '../handover/companions.ts';
 import { stopPredecessors } from '../handover/fence.ts';
 import type { HandoverContext } from '../handover/progress.ts';
@@ -50,6 +51,7 @@ function spanMs({ plan }: HandoverContext, migration: Migration): number {
 function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> {
   const { tx, e, untilMs } = h;
   if (tx.withdrawal !== null && migration.step !== 'ran') yield fail(expiredBy(tx.withdrawal.actor, named(migration)));
+  if (migration.step !== 'ran') yield* passPermit({ tx, e, subject: h.handover.successor.subject }, 'restart');
   if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', `Time ran out in ${named(migration)}.`));
   if (migration.step === 'rehearsed') return yield* fenceAndBackUp(h, migration);
   yield* holdRoute(h);

@@ -6,6 +6,7 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-at-hand.ts';
 import { admissionsToStore } from '../checks/retention.ts';
 import { swapOf } from '../handover/fence.ts';
+import { isTakeOff } from '../life/take-off.ts';
 import { startArrival } from '../region/arrive.ts';
 import { stopToLeave } from '../region/leave.ts';
 import { endReplicasAbove } from '../replicas/scaling.ts';
@@ -19,6 +20,8 @@ import { stopEverything } from './stop-everything.ts';
 export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps<Decision> {
   if (!state.gone) {
     if (tx.request.kind !== 'leave') {
+      // A revoked build must not serve while the other replicas drain.
+      if (isTakeOff(tx)) yield* stopEverything(tx, e);
       yield* endReplicasAbove(tx, e, 1);
       yield* stopEverything(tx, e);
       return persist({ ...state, gone: true });

@@ -3,6 +3,7 @@ import { deployableOf } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { issue } from '../candidate/candidate.ts';
+import { passPermit } from '../checks/permit.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, wait } from '../steps/decision.ts';
@@ -14,6 +15,7 @@ import { passFreeze } from './freeze.ts';
 export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallible<Decision> {
   const replica = onDuty(e.target);
   if (replica === null) return yield fail(refusal('nothing-to-restart', `Nothing of ${tx.target} is admitted.`));
+  yield* passPermit({ tx, e, subject: replica }, 'restart');
   yield* failOn(whyUnfit(e.target, planOf(e, replica.plan), null));
   yield* awaitOtherRestart(tx, e);
   const freeze = yield* passFreeze(tx, e, 'planned');

@@ -2,6 +2,7 @@ import { refusal } from '@idunn/kernel';
 import { deployableOf } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { checkedPlan } from '../candidate/preparing.ts';
+import { passPermit } from '../checks/permit.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { chooseRelease, whyStateMovedOn } from '../checks/way-back.ts';
 import { whyUnfit } from '../migration/cut.ts';
@@ -18,6 +19,7 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
   const chosen = chooseRelease(e.target, to);
   if (!chosen.ok) return yield fail(chosen.refusal);
   const subject = deployableOf(chosen.value);
+  yield* passPermit({ tx, e, subject }, 'deploy');
   const asked = { ref: null, retained: { plan: subject.plan, release: subject.release } };
   const untilMs = deadlineMs(tx, 'planned', null);
   const unread = e.rows.kind === 'unknown' ? `The lease rows cannot be read: ${e.rows.because}.` : null;

@@ -5,6 +5,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { neededBy } from '../checks/graph.ts';
 import { incumbentsOf } from '../checks/lease-at-hand.ts';
 import { endIsProvable } from '../checks/strategy.ts';
+import { isTakeOff } from '../life/take-off.ts';
 import { awaitRequests, endProcess } from '../recovery/clearing.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, wait } from '../steps/decision.ts';
@@ -46,7 +47,7 @@ export function* stopEverything(
   const replicas = incumbentsOf(e);
   const routed = replicas.find(({ plan }) => planOf(e, plan).route !== null);
   const empty: EffectOf<'empty-route'> | null =
-    routed === undefined ? null : { kind: 'empty-route', plan: routed.plan };
+    routed === undefined || (isTakeOff(tx) && servesAnotherBuild(e)) ? null : { kind: 'empty-route', plan: routed.plan };
   const what = 'the proxy to empty the route';
   if (empty !== null) yield* bestEffort(e, empty, what);
   for (const replica of replicas) {
@@ -56,8 +57,16 @@ export function* stopEverything(
     const graceMs = plan.deadlines[pace === 'in-the-cut' && plan.state !== null ? 'relinquishMs' : 'stopMs'];
     yield* endProcess(e, launchOf(replica), plan, { wholeTree: endIsProvable(e, replica), graceMs });
   }
-  yield* stopUnrecorded(e);
+  // The candidate of a deployment that waits for the target goes on.
+  if (!isTakeOff(tx)) yield* stopUnrecorded(e);
   if (empty !== null) yield* retryForever(e, empty, { what, untilMs: null });
+}
+
+/** After a restore of the records, the route may lead to a later build that they do not know. */
+function servesAnotherBuild(e: DeployEvidence): boolean {
+  const members = e.route.kind === 'seen' ? e.route.value.members : [];
+  const own = new Set<string>(incumbentsOf(e).map(({ incarnation }) => incarnation));
+  return e.holder.issued === false && members.length > 0 && members.every(({ incarnation }) => !own.has(incarnation));
 }
 
 /** Records that were restored from a backup may not name everything that runs (I10). */

@@ -5,6 +5,7 @@ import type { Replica } from '../../records/replica.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { routeNames } from '../checks/member.ts';
+import { isRevoked } from '../checks/permit.ts';
 import { agreedPosition, readRows } from '../checks/rows.ts';
 import { interpreterChanged } from '../checks/sealed.ts';
 import { fitsCut } from '../migration/cut.ts';
@@ -40,6 +41,8 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   const e = { ...all, record: recordOfAdmission(all.record, all.target, all.now) };
   const replica = onDuty(e.target);
   if (replica === null || e.target.takenBy !== null || e.target.restart !== null) return rest();
+  // The engine takes it off the target.
+  if (isRevoked(e, replica.build)) return rest();
   // The cut has an incident of its own, which names the ways on.
   if (!fitsCut(e.target.cut, e.plan)) return rest();
   if (isRelaunching(e.head, replica) || isTaking(e)) return rest();

@@ -4,6 +4,7 @@ import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, onDuty, servedSite } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { isSamePlan, planRecord, unasked } from '../candidate/preparing.ts';
+import { isRevoked, passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
@@ -22,7 +23,9 @@ export function* beginSiteUp(
   const served = servedSite(e.target);
   if (served !== null) yield* failOn(whyMoved(sitePlan(e, served.plan), plan));
   yield* readLink(e, plan, deadlineMs(tx, 'planned', null));
-  if (served !== null && isSamePlan(plan, sitePlan(e, served.plan))) yield* endIfServed(tx, e, served);
+  const isServed = served !== null && !isRevoked(e, served.build) && isSamePlan(plan, sitePlan(e, served.plan));
+  if (isServed) yield* endIfServed(tx, e, served);
+  yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   const { digest, extra } = planRecord(tx, plan);
   return enter({ phase: 'sealing', plan: digest, site: null }, { ...unasked(plan), foreignMs: fetchMs, extra });
@@ -30,7 +33,7 @@ export function* beginSiteUp(
 
 /** Ends the transaction only if link, directory, site file and route are all seen to be as the flip left them. */
 function* endIfServed(tx: TransactionRecord, e: DeployEvidence, flip: SiteFlip): Steps {
-  if (flip.unfinished !== undefined || linked(e) !== flip.directory) return;
+  if (e.target.takenBy !== null || flip.unfinished !== undefined || linked(e) !== flip.directory) return;
   const checked = yield* bestEffort(e, checkOf(tx, flip), CHECK);
   if (checked === null || checked.carry !== flip.carried) return;
   const routed = yield* bestEffort(e, { kind: 'serve-site', plan: flip.plan }, 'the route to serve the link');
@@ -43,6 +46,7 @@ export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to:
   const chosen = chooseFlip(e.target, to);
   if (!chosen.ok) return yield fail(chosen.refusal);
   const site = siteOf(chosen.value.directory, chosen.value);
+  yield* passPermit({ tx, e, subject: site }, 'deploy');
   const [newest = chosen.value] = flipsOf(e.target);
   const plan = sitePlan(e, newest.plan);
   const untilMs = deadlineMs(tx, 'planned', null);

@@ -1,6 +1,7 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { flipsOf } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { passPermit } from '../checks/permit.ts';
 import { expiredBy } from '../operator/withdrawing.ts';
 import { isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, type Wait, wait } from '../steps/decision.ts';
@@ -28,6 +29,8 @@ type Flipping = StateOf<'flipping'>;
 /** `flipping`: the intent is durable. A failure aborts only while the link is seen to be as it was. */
 export function* flip(tx: TransactionRecord, e: DeployEvidence, state: Flipping): Fallible<Decision> {
   if (state.step === 'observed') return yield* complete(e, state);
+  // After the rename the flip is recorded, and a revoked build is then taken off.
+  if (isUntouched(e, state)) yield* passPermit({ tx, e, subject: state.site }, 'restart');
   const untilMs = tx.clock.startedAt.monotonicMs + FLIP_PATIENCE_MS;
   const next = decideBy(renameAndObserve(tx, e, state, untilMs));
   if (next.kind === 'persist' || next.kind === 'act') return next;

@@ -1,11 +1,12 @@
 import { refusal } from '@idunn/kernel';
 import type { StaticPlan } from '@idunn/release';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, enter, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
-import { attempt, type Fallible, fail } from '../steps/steps.ts';
+import { attempt, type Fallible, fail, failOn } from '../steps/steps.ts';
 import { describeLink } from './flips.ts';
 import { CHECK, checkOf, siteOf, sitePlan } from './site-steps.ts';
 
@@ -19,6 +20,7 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   const long = (what: string) => ({ what, untilMs, failFast: true });
   const { site } = state;
   if (site === null) {
+    yield* failOn(whySourceRevoked(e, plan));
     const asked = { plan: state.plan };
     const { fetchMs } = yield* attempt(e, { kind: 'materialize', ...asked }, long('the exact tree and its inputs'));
     const { release, stepsMs } = yield* attempt(e, { kind: 'seal', ...asked }, long('the recipe’s steps and the seal'));
@@ -26,8 +28,11 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
     const changes = { foreignMs: fetchMs + stepsMs, target: { retained: [release.release] } };
     return persist({ ...state, site: siteOf(tx.id, { ...release, ...asked }) }, changes);
   }
+  yield* passPermit({ tx, e, subject: site }, 'deploy');
   if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, long('the release directory'));
   yield* attempt(e, checkOf(tx, site), long(CHECK));
+  const { takenBy } = e.target;
+  if (takenBy !== null) yield wait(`${takenBy}, which takes the target down`, 'it ends by itself', { untilMs });
   const freeze = yield* passFreeze(tx, e, 'sealing');
   const previous = yield* readLink(e, plan, untilMs);
   const note = `to ${site.directory}${previous === null ? '' : `, from ${previous}`}`;

@@ -13,6 +13,7 @@ import type { FurtherReplica } from '../../ports/replica-port.ts';
 import type { RouteState } from '../../ports/route-port.ts';
 import type { RunningLaunch } from '../../ports/workload-port.ts';
 import type { TakeoverRecord } from '../../records/operation.ts';
+import type { BarredBuilds } from '../../records/release.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import {
   type Effect,
@@ -60,6 +61,8 @@ export interface CommonEvidence {
   readonly capabilities?: DriverCapabilities;
   /** Read anew for each decision; absent where the engine has no region. */
   readonly home?: HomeStanding | undefined;
+  /** Absent while no build is retired or revoked. Ask through `passPermit`. */
+  readonly barred?: BarredBuilds | undefined;
   readonly target: TargetRecord;
   readonly answers: Readonly<Record<string, EffectAnswer>>;
   /** Keys of the effects that still run. */

@@ -143,7 +143,7 @@ export class ReplicaBook implements ReplicaPort {
     const first = (): TargetActor | undefined => this.#around.actors.get(target);
     return {
       isShared: () => scaleOf(first()?.record?.value).highest > 1,
-      isStopping: () => first()?.head?.state.phase === 'stopping',
+      isStopping: () => [...(first()?.runs.values() ?? [])].some(({ tx }) => tx.state.phase === 'stopping'),
       ownerOf: async (incarnation) => {
         const owner = (await library.incarnation(incarnation))?.target ?? target;
         // The member of a replica that the records do not know is the first one's to replace.

@@ -1,0 +1,54 @@
+import { type Digest, type Refusal, refusal } from '@idunn/kernel';
+import type { AnyPlan } from '@idunn/release';
+import type { ReleaseRecord } from '../../records/release.ts';
+import type { Deployable } from '../../records/replica.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import type { CommonEvidence, DeployEvidence } from '../steps/evidence.ts';
+import { type Fallible, failOn } from '../steps/steps.ts';
+
+/** `deploy` brings a build to a target or gives it a larger share. `restart` keeps what was allowed going. */
+export type Purpose = 'deploy' | 'restart';
+
+export interface PermitContext {
+  readonly tx: TransactionRecord;
+  readonly e: DeployEvidence;
+  readonly subject: Pick<Deployable, 'build' | 'plan' | 'release'>;
+}
+
+type Barred = Pick<CommonEvidence, 'barred'>;
+
+/**
+ * Every decision that leads to a launch, to traffic or to the lease passes this step (I13). The engine makes each
+ * commit of the transaction require the build's record as this decision saw it.
+ */
+export function* passPermit({ e, subject }: PermitContext, purpose: Purpose): Fallible {
+  yield* failOn(whyNotPermitted(e, subject.build, purpose));
+}
+
+export const isRevoked = ({ barred }: Barred, build: Digest): boolean => barred?.[build]?.state === 'revoked';
+
+export function whyNotPermitted({ barred }: Barred, build: Digest, purpose: Purpose): Refusal | null {
+  const record = barred?.[build];
+  if (record === undefined || (record.state === 'retired' && purpose === 'restart')) return null;
+  const code = record.state === 'revoked' ? 'release-revoked' : 'release-retired';
+  const remedy = `Deploy another build, or allow this one again: ${admitCommand(build)}`;
+  return refusal(code, toldOf(record), { remedy });
+}
+
+/** Building the same source again must not bring a revoked build back under another digest. */
+export function whySourceRevoked({ barred }: Barred, { source }: AnyPlan): Refusal | null {
+  const isSame = (one: ReleaseRecord): boolean =>
+    one.state === 'revoked' && one.source.tree === source.tree && one.source.recipe === source.recipeDigest;
+  const record = barred === undefined ? undefined : Object.values(barred).find(isSame);
+  if (record === undefined) return null;
+  const reason = `Commit ${source.commit.slice(0, 12)} has the tree and recipe of a revoked build. ${toldOf(record)}`;
+  const remedy = `Commit the mend and deploy that, or take the revocation back: ${admitCommand(record.build)}`;
+  return refusal('source-revoked', reason, { remedy });
+}
+
+export const shortBuild = (build: Digest): string => build.slice('sha256:'.length, 'sha256:'.length + 12);
+
+const admitCommand = (build: Digest): string => `idunn release admit ${shortBuild(build)} --reason TEXT`;
+
+export const toldOf = ({ build, state, actor, reason }: ReleaseRecord): string =>
+  `${actor} ${state} build ${shortBuild(build)}${reason === undefined ? '' : `: ${reason.replace(/\.$/, '')}`}.`;

@@ -1,0 +1,68 @@
+import { type Digest, type Moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { AnyPlan } from '@idunn/release';
+import type { ReleaseCommand, ReleaseUse } from '../../engine/releases-api.ts';
+import type { ReleaseRecord } from '../../records/release.ts';
+import { type Requester, requesterIn } from '../../records/requester.ts';
+import { shortBuild, toldOf } from '../checks/permit.ts';
+
+/** The record that a build gets when it is sealed. */
+export const firstRecord = (build: Digest, plan: AnyPlan, by: Requester, at: Moment): ReleaseRecord => ({
+  schema: 'idunn.release/v1',
+  build,
+  state: 'admitted',
+  source: { commit: plan.source.commit, tree: plan.source.tree, recipe: plan.source.recipeDigest },
+  ...(plan.package === undefined ? {} : { package: plan.package.digest }),
+  sealedFor: plan.target,
+  actor: by.actor,
+  tenant: by.tenant,
+  at,
+});
+
+export function withState(record: ReleaseRecord, state: ReleaseRecord['state'], by: Requester, at: Moment) {
+  const { reason: _, replacing: __, ...kept } = record;
+  return { ...kept, state, ...requesterIn(by), at } satisfies ReleaseRecord;
+}
+
+/** The record after a command; the same object if nothing changes. `operation` is a fresh id. */
+export function changeLife(
+  record: ReleaseRecord,
+  command: ReleaseCommand,
+  { uses, now, operation }: { readonly uses: readonly ReleaseUse[]; readonly now: Moment; readonly operation: string },
+): Outcome<ReleaseRecord> {
+  const to = (state: ReleaseRecord['state']): ReleaseRecord =>
+    record.state === state && record.replacing === undefined ? record : withState(record, state, command, now);
+  if (command.verb === 'admit') return ok(to('admitted'));
+  const build = shortBuild(record.build);
+  if (command.verb === 'retire') {
+    const remedy = `To let it run again, admit it first: idunn release admit ${build} --reason TEXT`;
+    return record.state === 'revoked' ? refused(refusal('release-revoked', toldOf(record), { remedy })) : ok(to('retired'));
+  }
+  const serving = uses.filter(({ role }) => role === 'serves');
+  if (record.state === 'revoked' || serving.length === 0 || command.inUse === 'stop') return ok(to('revoked'));
+  if (command.inUse === undefined) return refused(inUse(serving));
+  if (record.replacing !== undefined && record.replacing.failure === undefined) return ok(record);
+  const stuck = serving.filter(({ replacement }) => replacement === null);
+  if (stuck.length === 0) return ok({ ...withState(record, 'retired', command, now), replacing: { operation } });
+  return refused(refusal('release-not-replaced', `No other build of ${named(stuck)} is retained and admitted.`));
+}
+
+/** Targets that a message names; the rest is counted. */
+const NAMED_LIMIT = 8;
+
+function named(uses: readonly ReleaseUse[]): string {
+  const names = uses.slice(0, NAMED_LIMIT).map(({ target }) => target);
+  return `${names.join(', ')}${uses.length > NAMED_LIMIT ? ` and ${uses.length - NAMED_LIMIT} more` : ''}`;
+}
+
+function inUse(serving: readonly ReleaseUse[]) {
+  const stuck = serving.filter(({ replacement }) => replacement === null);
+  const [only] = serving.length === 1 ? serving : [];
+  const next = only?.replacement ? `build ${shortBuild(only.replacement)}` : 'the latest other build of each';
+  const replace =
+    stuck.length === 0
+      ? `--replace first promotes ${next}, without an outage.`
+      : `--replace cannot help: no other build of ${named(stuck)} is retained and admitted.`;
+  const remedy = `${replace} --stop revokes now; the route answers 503 until another build is admitted.`;
+  const reason = `${named(serving)} ${only === undefined ? 'serve' : 'serves'} this build. Nothing was changed.`;
+  return refusal('release-in-use', reason, { remedy });
+}

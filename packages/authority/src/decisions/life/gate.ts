@@ -1,0 +1,67 @@
+import { refusal } from '@idunn/kernel';
+import { isPhase, phaseRow } from '../../model/phase-table.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { type PermitContext, passPermit, whyNotPermitted, whySourceRevoked } from '../checks/permit.ts';
+import { type HandoverContext, mayAbort, mayBeTorn } from '../handover/progress.ts';
+import { abandon } from '../recovery/abandon.ts';
+import { endProcess } from '../recovery/clearing.ts';
+import { giveUp } from '../recovery/failing.ts';
+import { supersede } from '../recovery/supersede.ts';
+import { conclude, type Decision, resultAbout } from '../steps/decision.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { decideBy, type Fallible, failOn, type Steps } from '../steps/steps.ts';
+
+/** The build that a transaction brings, from its seal to its admission. On the way back that is the incumbent's. */
+export function subjectOf({ state, request }: Pick<TransactionRecord, 'state' | 'request'>): Subject | null {
+  if ('passage' in state) return state.passage?.successor.subject ?? null;
+  if (state.phase === 'sealing' || state.phase === 'flipping') return state.site;
+  if (state.phase === 'planned') return 'subject' in request ? request.subject : null;
+  return 'subject' in state ? state.subject : null;
+}
+type Subject = PermitContext['subject'];
+
+/** Before its fence a transaction goes on only while its build is permitted; `null` if it does. */
+export function barredBeforeFence(tx: TransactionRecord, e: DeployEvidence): Decision | null {
+  const { state } = tx;
+  if (state.phase === 'scaling') return endScaling(tx, e);
+  if (!isPhase(state.phase) || !phaseRow(state.phase).cancellable) return null;
+  const next = decideBy(permitted(tx, e));
+  if (next === undefined) return null;
+  return next.kind === 'failure' ? giveUp(tx, e, next.why) : next;
+}
+
+function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
+  const { state, request } = tx;
+  const subject = subjectOf(tx);
+  // A further replica or an arrival only continues what runs.
+  const purpose = request.kind === 'up' || request.kind === 'rollback' ? 'deploy' : 'restart';
+  if (subject !== null) return yield* passPermit({ tx, e, subject }, purpose);
+  if (state.phase === 'materialized' || state.phase === 'sealed') {
+    yield* failOn(whySourceRevoked(e, planOf(e, state.plan)));
+  }
+}
+
+/** No replica follows a first one that is taken off. */
+function endScaling({ state, target }: TransactionRecord, e: DeployEvidence): Decision | null {
+  const { admitted, down } = e.target;
+  const why =
+    admitted === null
+      ? refusal('nothing-to-scale', `${target} was taken down: ${down?.reason ?? 'nothing of it is admitted.'}`)
+      : whyNotPermitted(e, admitted.build, 'restart');
+  return why === null ? null : conclude(state, 'aborted', resultAbout(admitted, why));
+}
+
+/** A handover to a revoked build ends, in either direction. Half a move of the lease is finished first (I6). */
+export function* checkPermit(h: HandoverContext): Steps {
+  if (mayBeTorn(h)) return;
+  const { tx, e, state, kind, handover } = h;
+  const next = decideBy(passPermit({ tx, e, subject: handover.successor.subject }, 'restart'));
+  if (next === undefined) return;
+  if (next.kind !== 'failure') return yield next;
+  if (kind === 'restart' || !h.persistent) return yield yield* abandon(h, next.why, !mayAbort(h));
+  // No way back is left. The transaction frees the target, and the build is then taken off it.
+  if (state.phase !== 'returning') return yield yield* supersede(h, next.why, 'operator-required');
+  yield* endProcess(e, state.candidate.launch, planOf(e, state.candidate.subject.plan));
+  const reason = `${state.why.reason} There is no way back: ${next.why.reason}`;
+  yield yield* supersede(h, state.why.code === next.why.code ? next.why : { ...next.why, reason }, 'aborted');
+}

@@ -1,0 +1,42 @@
+import type { Digest } from '@idunn/kernel';
+import type { BarredBuilds } from '../../records/release.ts';
+import type { Deployable } from '../../records/replica.ts';
+import { flipsOf, servedSite, type TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { admissionsOf } from '../checks/retention.ts';
+import { subjectOf } from './gate.ts';
+
+/** What a target does with a build, the strongest first. `serves` includes a handover to it. */
+export const BUILD_ROLES = ['serves', 'ending', 'candidate', 'retained'] as const;
+export type BuildRole = (typeof BUILD_ROLES)[number];
+
+type Built = Pick<Deployable, 'build' | 'plan' | 'release'>;
+
+/** What holds the target's route or lease by its record. */
+export const servedBy = (target: TargetRecord): readonly Built[] =>
+  [target.admitted, target.stranded, servedSite(target)].filter((one) => one !== null);
+
+/** What the target can be rolled back to, the latest first. */
+export const retainedBy = (target: TargetRecord): readonly Built[] =>
+  flipsOf(target).length > 0 ? flipsOf(target) : admissionsOf(target);
+
+/** Every build that a target's record and its transactions at work name. One build may have several roles. */
+export function usesOf(
+  target: TargetRecord,
+  atWork: readonly TransactionRecord[],
+): readonly (readonly [Built, BuildRole])[] {
+  const as = (role: BuildRole, all: readonly Built[]) => all.map((one) => [one, role] as const);
+  const ofWork = atWork.flatMap((tx) => {
+    const { state } = tx;
+    const subject = subjectOf(tx);
+    const isPastFence = 'passage' in state || state.phase === 'flipping';
+    const role = isPastFence ? 'serves' : state.phase === 'aborting' ? 'ending' : 'candidate';
+    const leaving = 'candidate' in state ? [state.candidate.subject] : 'leaving' in state ? state.leaving : [];
+    return [...as(role, subject === null ? [] : [subject]), ...as('ending', leaving)];
+  });
+  return [...as('serves', servedBy(target)), ...ofWork, ...as('retained', retainedBy(target))];
+}
+
+/** The latest retained build that is admitted and is not `build`. */
+export const replacementFor = (target: TargetRecord, build: Digest, barred: BarredBuilds | undefined): Built | null =>
+  retainedBy(target).find((one) => one.build !== build && barred?.[one.build] === undefined) ?? null;

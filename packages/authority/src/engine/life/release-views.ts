@@ -1,0 +1,79 @@
+import type { Digest } from '@idunn/kernel';
+import { subjectOf } from '../../decisions/life/gate.ts';
+import { BUILD_ROLES, replacementFor, usesOf } from '../../decisions/life/uses.ts';
+import { targetOf } from '../../model/replica-name.ts';
+import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
+import { requesterIn } from '../../records/requester.ts';
+import type { TargetActor } from '../actor.ts';
+import type { EngineCore } from '../core.ts';
+import type { Versioned } from '../journal.ts';
+import type { ReleaseUse, ReleaseView } from '../releases-api.ts';
+import { isoAt } from '../show.ts';
+
+/** The use of a build by one replica of a target. */
+export interface Holding extends Pick<ReleaseUse, 'role' | 'plan'> {
+  readonly actor: TargetActor;
+}
+
+export type Actors = ReadonlyMap<string, TargetActor>;
+
+/** Who uses which build, from what the actors have in memory. Nothing is awaited, so it is true of one instant. */
+export function holdingsOf(actors: Actors, only?: Digest): ReadonlyMap<Digest, readonly Holding[]> {
+  const all = new Map<Digest, Holding[]>();
+  for (const actor of actors.values()) {
+    const atWork = [...actor.runs.values()].map(({ tx }) => tx);
+    for (const [{ build, plan }, role] of actor.record === null ? [] : usesOf(actor.record.value, atWork)) {
+      if (only !== undefined && build !== only) continue;
+      if (!all.has(build)) all.set(build, []);
+      all.get(build)?.push({ actor, role, plan });
+    }
+  }
+  return all;
+}
+
+export function releaseView(
+  { actors, core, barred }: { actors: Actors; core: EngineCore; barred: BarredBuilds | undefined },
+  { value: record, generation }: Versioned<ReleaseRecord>,
+  holdings: readonly Holding[],
+): ReleaseView {
+  const { build, state, source, sealedFor, replacing } = record;
+  const isReplacing = replacing !== undefined && replacing.failure === undefined;
+  const ranked = holdings.toSorted((a, b) => BUILD_ROLES.indexOf(a.role) - BUILD_ROLES.indexOf(b.role));
+  const strongest = [...Map.groupBy(ranked, ({ actor }) => targetOf(actor.target))]
+    .flatMap(([target, [first]]) => (first === undefined ? [] : [{ ...first, target }]))
+    .sort((a, b) => (a.target < b.target ? -1 : 1));
+  const uses = strongest.map(({ target, role, plan }) => {
+    const replacement = role === 'serves' ? successorOf(actors.get(target), build, barred) : null;
+    return { target, role, plan, replacement };
+  });
+  const unseen = (state === 'revoked' || isReplacing ? strongest : []).flatMap((one) => {
+    const waitsOn = one.role === 'retained' ? strangerOn(core, one.target) : waitOf(one.actor);
+    return waitsOn === null ? [] : [{ target: one.target, waitsOn }];
+  });
+  const about = { build, state, generation, source, ...(record.package && { package: record.package }), sealedFor };
+  const failure = replacing?.failure ?? null;
+  return { ...about, ...requesterIn(record), since: isoAt(record.at), replacing: isReplacing, failure, uses, unseen };
+}
+
+/** A deployment that is under way replaces the build by itself. */
+function successorOf(first: TargetActor | undefined, build: Digest, barred: BarredBuilds | undefined): Digest | null {
+  if (first?.record == null) return null;
+  const { head } = first;
+  const coming = head === null || head.result !== null || head.state.phase === 'aborting' ? null : subjectOf(head);
+  if (coming !== null && coming.build !== build && barred?.[coming.build] === undefined) return coming.build;
+  return replacementFor(first.record.value, build, barred)?.build ?? null;
+}
+
+function waitOf({ runs, record }: TargetActor): string {
+  const { takenBy, restart, queue, draining } = record?.value ?? {};
+  const run = runs.get(takenBy ?? restart ?? queue?.[0] ?? draining?.[0] ?? '');
+  if (run === undefined) return 'its next step';
+  return run.waiting === null ? `${run.tx.id}, in ${run.tx.state.phase}` : run.waiting.wait.what;
+}
+
+/** Records that came back from a backup do not say which build an unknown process runs (I10). */
+function strangerOn({ incidents }: EngineCore, target: string): string | null {
+  const causes = incidents.causes(target);
+  const isThere = causes.has('unrecorded-process') || causes.has('lease-row-unexpected');
+  return isThere ? `a process that no record knows, and that may run this build; idunn down ${target} ends it` : null;
+}

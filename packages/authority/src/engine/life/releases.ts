@@ -1,0 +1,181 @@
+import { type Digest, moment, type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
+import { shortBuild } from '../../decisions/checks/permit.ts';
+import { changeLife } from '../../decisions/life/change.ts';
+import { targetOf } from '../../model/replica-name.ts';
+import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
+import { WHOLE_FLEET } from '../../stops/record.ts';
+import { INTAKE_ATTEMPTS } from '../intake.ts';
+import type { Versioned } from '../journal.ts';
+import { guardsOf, whyChanged } from '../preconditions.ts';
+import type { ReleaseCommand, ReleasesApi, ReleaseView } from '../releases-api.ts';
+import { addInstalled } from './add-installed.ts';
+import { ReleaseBook } from './release-book.ts';
+import { holdingsOf, releaseView } from './release-views.ts';
+import { type LifeContext, replace } from './replace.ts';
+import { TakeOffs } from './take-offs.ts';
+
+/** Wait after a step of a replacement met a fault. */
+const PAUSE_MS = 500;
+
+/** The commands about the life of builds, and what finishes them. While no build is barred, a turn costs nothing. */
+export class Releases implements ReleasesApi {
+  readonly book: ReleaseBook;
+  readonly takeOffs: TakeOffs;
+  readonly #at: LifeContext;
+  readonly #started = Promise.withResolvers<void>();
+  /** Changes run one after the other. */
+  #work: Promise<unknown> = this.#started.promise;
+  /** For each build that is not seen gone: the targets whose next turn may end that, and who waits for it. */
+  readonly #watched = new Map<Digest, { readonly targets: Set<string>; readonly next: PromiseWithResolvers<void> }>();
+
+  constructor(around: Omit<LifeContext, 'book'>) {
+    this.book = new ReleaseBook(around.core, (build) => this.#changed(build));
+    this.#at = { ...around, book: this.book };
+    this.takeOffs = new TakeOffs(around.core, this.book);
+  }
+
+  get barred(): BarredBuilds | undefined {
+    return this.book.barred;
+  }
+
+  /** The actors have their records. */
+  start(): void {
+    const { core } = this.#at;
+    this.#inTurn(() => addInstalled(this.#at)).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
+    this.#started.resolve();
+    for (const { build, replacing } of Object.values(this.barred ?? {})) if (replacing) this.#look(build);
+  }
+
+  stop(): void {
+    for (const { next } of this.#watched.values()) next.resolve();
+  }
+
+  turned(target: string): void {
+    for (const [build, { targets }] of this.#watched) if (targets.has(targetOf(target))) this.#look(build);
+  }
+
+  takeOff(...[target, wish]: Parameters<ReleasesApi['takeOff']>): void {
+    this.takeOffs.wish(target, wish);
+    for (const actor of this.#at.actors.values()) if (targetOf(actor.target) === target) actor.wake();
+  }
+
+  async list(): Promise<readonly ReleaseView[]> {
+    await this.#work;
+    const holdings = holdingsOf(this.#at.actors);
+    return [...new Set([...holdings.keys(), ...(Object.keys(this.barred ?? {}) as Digest[])])]
+      .flatMap((build) => this.book.get(build) ?? [])
+      .sort((a, b) => b.generation - a.generation)
+      .map((held) => releaseView({ ...this.#at, barred: this.barred }, held, holdings.get(held.value.build) ?? []));
+  }
+
+  async show(named: string, withinMs = 0): Promise<Outcome<ReleaseView>> {
+    await this.#work;
+    const found = this.#find(named);
+    if (!found.ok || withinMs === 0) return found.ok ? ok(this.#view(found.value)) : found;
+    const { core } = this.#at;
+    const over = Promise.withResolvers<'over'>();
+    const cancel = core.ports.timers.after(withinMs, () => over.resolve('over'));
+    for (let isOver = false; ; ) {
+      const view = this.#view(this.book.get(found.value.value.build) ?? found.value);
+      if (isOver || core.stopped || (view.unseen.length === 0 && !view.replacing)) {
+        cancel();
+        return ok(view);
+      }
+      isOver = (await Promise.race([this.#watch(view), over.promise])) === 'over';
+    }
+  }
+
+  change(command: ReleaseCommand): ReturnType<ReleasesApi['change']> {
+    return this.#inTurn(async () => {
+      for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+        const answer = await this.#tryChange(command);
+        if (answer !== null) return answer;
+      }
+      return refused(refusal('intake-uncertain', `The command met ${INTAKE_ATTEMPTS} conflicts.`));
+    });
+  }
+
+  async #tryChange(command: ReleaseCommand): Promise<Awaited<ReturnType<ReleasesApi['change']>> | null> {
+    const { journal, ports, reader } = this.#at.core;
+    const found = this.#find(command.build);
+    if (!found.ok) return found;
+    const { build } = found.value.value;
+    const stale = command.expect ? await whyChanged(journal, command.expect, 'release', build) : null;
+    // Nothing is awaited from here to the commit of a revocation, so no handover begins unseen in between.
+    const view = this.#view(found.value);
+    const why = command.whyForbidden?.(view) ?? stale ?? whyUnchangeable(command, view, reader.options.observerTarget);
+    if (why !== null) return refused(why);
+    const fresh = { uses: view.uses, now: moment(ports.clock), operation: risingId(ports.ids, ports.clock, 'op') };
+    const next = changeLife(found.value.value, command, fresh);
+    if (!next.ok) return next;
+    if (next.value === found.value.value) return ok({ ...view, changed: false });
+    // A copy that outlived the commit would revoke the build again at the next start.
+    if (view.state === 'revoked') await ports.revocations?.forget(build);
+    const options = { targets: view.uses.map(({ target }) => target), guards: guardsOf(command, 'release', build) };
+    if (!(await this.book.write(next.value, options))) return null;
+    return ok({ ...this.#view(this.book.get(build) ?? found.value), changed: true });
+  }
+
+  #find(named: string): Outcome<Versioned<ReleaseRecord>> {
+    const prefix = `sha256:${named.replace(/^sha256:/, '')}`;
+    const builds = this.book.builds().filter((build) => build.startsWith(prefix));
+    const held = builds.length === 1 && builds[0] !== undefined ? this.book.get(builds[0]) : null;
+    if (held !== null) return ok(held);
+    const fitting = builds.slice(0, 4).map(shortBuild).join(', ');
+    const reason = builds.length === 0 ? `No build begins with ${named}.` : `${named} fits several builds: ${fitting}.`;
+    return refused(refusal('release-unknown', reason));
+  }
+
+  #view(held: Versioned<ReleaseRecord>): ReleaseView {
+    const { build } = held.value;
+    return releaseView({ ...this.#at, barred: this.barred }, held, holdingsOf(this.#at.actors, build).get(build) ?? []);
+  }
+
+  /** A build that is barred also bars the source of deployments that have no build yet. */
+  #changed(build: Digest): void {
+    const holders = new Set((holdingsOf(this.#at.actors, build).get(build) ?? []).map(({ actor }) => actor));
+    for (const actor of this.#at.actors.values()) if (holders.has(actor) || actor.runs.size > 0) actor.wake();
+    this.#look(build);
+  }
+
+  #watch({ build, uses }: ReleaseView): Promise<void> {
+    const watch = this.#watched.get(build) ?? { targets: new Set<string>(), next: Promise.withResolvers<void>() };
+    for (const { target } of uses) watch.targets.add(target);
+    this.#watched.set(build, watch);
+    return watch.next.promise;
+  }
+
+  /** Something has happened that concerns the build. */
+  #look(build: Digest): void {
+    const { core } = this.#at;
+    this.#watched.get(build)?.next.resolve();
+    this.#watched.delete(build);
+    if (this.barred?.[build]?.replacing === undefined) return;
+    this.#inTurn(async () => {
+      const held = this.book.get(build);
+      const view = held === null || core.stopped ? null : this.#view(held);
+      if (held === null || view?.replacing !== true) return;
+      void this.#watch(view);
+      await replace(this.#at, held.value, view);
+    }).catch((fault: unknown) => {
+      core.fault(fault, WHOLE_FLEET);
+      core.ports.timers.after(PAUSE_MS, () => this.#look(build));
+    });
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#work.then(work);
+    this.#work = done.catch(() => undefined);
+    return done;
+  }
+}
+
+function whyUnchangeable(command: ReleaseCommand, view: ReleaseView, observer: string | null) {
+  if (view.sealedFor === observer) {
+    const remedy = 'idunn upgrade replaces the observer.';
+    return refusal('release-in-use', 'This is a build of the observer, which is a part of Idunn.', { remedy });
+  }
+  if (command.verb !== 'admit' || view.state === 'admitted' || command.generation === view.generation) return null;
+  const reason = `The generation of the build is ${view.generation}, not ${command.generation}. Nothing was done.`;
+  return refusal('state-changed', reason, { remedy: `Read idunn release show ${shortBuild(view.build)} again.` });
+}

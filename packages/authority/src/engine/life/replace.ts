@@ -1,0 +1,66 @@
+import { type Digest, moment, type Refusal, refusal } from '@idunn/kernel';
+import { withState } from '../../decisions/life/change.ts';
+import { replacementFor } from '../../decisions/life/uses.ts';
+import { operationOf } from '../../records/batch.ts';
+import type { ReleaseRecord } from '../../records/release.ts';
+import { type Requester, requesterIn } from '../../records/requester.ts';
+import type { EngineApi } from '../api.ts';
+import type { EngineCore } from '../core.ts';
+import type { ReleaseView } from '../releases-api.ts';
+import type { ReleaseBook } from './release-book.ts';
+import type { Actors } from './release-views.ts';
+
+export interface LifeContext {
+  readonly core: EngineCore;
+  readonly book: ReleaseBook;
+  readonly actors: Actors;
+  readonly submit: EngineApi['submit'];
+  /** Sends a rollout at the head of the target's queue to its handover; does nothing without one. */
+  hurry(target: string, by: Requester & { readonly operationId: string }): Promise<void>;
+}
+
+/** One step of `revoke --replace`. Every step follows from the records, so a crash repeats nothing (I6). */
+export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: ReleaseView): Promise<void> {
+  const { replacing } = record;
+  if (replacing === undefined) return;
+  const targets = uses.map(({ target }) => target);
+  const serving = uses.filter(({ role }) => role === 'serves');
+  if (serving.length === 0) {
+    await at.book.write(withState(record, 'revoked', record, moment(at.core.ports.clock)), { targets });
+    return;
+  }
+  for (const { target } of serving) {
+    const by = { ...requesterIn(record), operationId: operationOf(replacing, target) };
+    const why = await replaceOn(at, target, record.build, by);
+    if (why === null) continue;
+    const reason = `${target} could not leave the build, which stays retired: ${why.code}: ${why.reason}`;
+    const failure = refusal('release-not-replaced', reason);
+    await at.book.write({ ...record, replacing: { ...replacing, failure } }, { targets });
+    return;
+  }
+}
+
+/** Why the target cannot leave the build; `null` while it may still. */
+async function replaceOn(
+  { core: { journal }, book, actors, submit, hurry }: LifeContext,
+  target: string,
+  build: Digest,
+  by: Requester & { readonly operationId: string },
+): Promise<Refusal | null> {
+  const receipt = await journal.read('operation', by.operationId);
+  if (receipt !== null) {
+    return (await journal.read('transaction', receipt.value.transaction))?.value.result?.refusal ?? null;
+  }
+  const actor = actors.get(target);
+  if (actor?.record == null) return null;
+  // What is queued may replace the build. One that has its result is stuck, and gives way to the rollback.
+  if (actor.record.value.queue.length > 0 && (actor.head?.result ?? null) === null) {
+    await hurry(target, { ...by, operationId: `${by.operationId}:${actor.head?.id}` });
+    return null;
+  }
+  const next = replacementFor(actor.record.value, build, book.barred);
+  if (next === null) return refusal('nothing-to-roll-back', 'No other build is retained and admitted.');
+  const taken = await submit({ ...by, kind: 'rollback', target, to: next.release });
+  if (!taken.ok && taken.refusal.code === 'intake-uncertain') throw new Error(taken.refusal.reason);
+  return taken.ok ? null : taken.refusal;
+}

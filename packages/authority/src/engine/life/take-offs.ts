@@ -1,0 +1,88 @@
+import { type Digest, moment, StoreFault } from '@idunn/kernel';
+import { toldOf } from '../../decisions/checks/permit.ts';
+import { beginTakeOff } from '../../decisions/life/take-off.ts';
+import { servedBy } from '../../decisions/life/uses.ts';
+import { isFurther, targetOf } from '../../model/replica-name.ts';
+import type { ReleaseRecord } from '../../records/release.ts';
+import { askedEntry, type Requester, requesterIn } from '../../records/requester.ts';
+import { flipsOf, type TargetRecord } from '../../records/target.ts';
+import type { TargetActor } from '../actor.ts';
+import type { EngineCore } from '../core.ts';
+import { put, type Versioned } from '../journal.ts';
+import type { ReleaseBook } from './release-book.ts';
+
+type Wish = Requester & { readonly build: Digest };
+
+/**
+ * Takes revoked builds off the targets that serve them. The build's record is the durable intent (I6): each actor
+ * compares it with its own in every turn, so neither a crash nor a handover that ends late leaves one running.
+ */
+export class TakeOffs {
+  readonly #core: EngineCore;
+  readonly #book: ReleaseBook;
+  readonly #wishes = new Map<string, Wish>();
+  /** Targets that have the incident. */
+  readonly #reported = new Set<string>();
+
+  constructor(core: EngineCore, book: ReleaseBook) {
+    this.#core = core;
+    this.#book = book;
+  }
+
+  wish(target: string, wish: Wish | null): void {
+    if (wish === null) this.#wishes.delete(target);
+    else this.#wishes.set(target, wish);
+  }
+
+  /** A part of the actor's turn, so that nothing else writes the target meanwhile. `null`: there is nothing to do. */
+  turn(actor: TargetActor): Promise<void> | null {
+    const held = actor.record;
+    if (held === null || (this.#book.barred === undefined && this.#wishes.size + this.#reported.size === 0)) return null;
+    const served = servedBy(held.value).map(({ build }) => build);
+    const revoked = served.map((build) => this.#revoked(build)).find((record) => record !== null);
+    if (revoked !== undefined) {
+      return this.#begin(actor, held, { ...requesterIn(revoked), reason: toldOf(revoked).slice(0, 512) });
+    }
+    const wish = this.#wishes.get(targetOf(actor.target));
+    if (wish !== undefined && served.includes(wish.build)) return this.#begin(actor, held, requesterIn(wish));
+    if (!isFurther(actor.target)) this.#wishes.delete(actor.target);
+    return isFurther(actor.target) ? null : this.#report(held.value);
+  }
+
+  #revoked(build: Digest | undefined): ReleaseRecord | null {
+    const record = build === undefined ? undefined : this.#book.barred?.[build];
+    return record?.state === 'revoked' ? record : null;
+  }
+
+  async #begin(actor: TargetActor, held: Versioned<TargetRecord>, by: Requester): Promise<void> {
+    const { ports, journal } = this.#core;
+    const now = moment(ports.clock);
+    const begun = beginTakeOff(held.value, ports.ids.fresh('tx'), by, now);
+    if (begun === null) return;
+    const { transaction, target } = begun;
+    const { id, request } = transaction;
+    const body = { transaction: id, operation: id, request };
+    const result = await journal.commit(
+      [put('transaction', id, transaction, 'absent'), put('target', actor.target, target, held.generation)],
+      [askedEntry(by, { kind: 'command.accepted', subject: actor.target, atMs: now.wallMs, body })],
+    );
+    if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
+    if (result.kind === 'conflict') return actor.invalidate();
+    const [ofTransaction = 0, ofTarget = 0] = result.generations;
+    actor.dropReadings();
+    actor.began({ value: target, generation: ofTarget }, { value: transaction, generation: ofTransaction });
+  }
+
+  /** A target that is down although it is wanted up has an incident, until another build serves or `idunn down`. */
+  #report(record: TargetRecord): Promise<void> | null {
+    const { target, down } = record;
+    const revoked = down === undefined ? null : this.#revoked((down.last ?? flipsOf(record)[0])?.build);
+    if (revoked === null && !this.#reported.has(target)) return null;
+    return this.#core.journal.read('desired', target).then((desired) => {
+      const detail = revoked !== null && desired?.value.desired === 'up' ? `${target} is down. ${toldOf(revoked)}` : null;
+      if (detail === null) this.#reported.delete(target);
+      else this.#reported.add(target);
+      this.#core.incidents.report(target, new Map(detail === null ? [] : [['release-revoked', detail]]), 'releases');
+    });
+  }
+}
