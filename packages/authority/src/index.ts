@@ -66,6 +66,7 @@ export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kin
 export { RECEIPT_LIMIT } from './records/receipts.ts';
 export { type BarredBuilds, type ReleaseRecord, releaseSchema } from './records/release.ts';
 export { askedEntry, requesterIn } from './records/requester.ts';
+export type { RolloutRecord } from './records/rollout.ts';
 export type { SiteFlip } from './records/site.ts';
 export { type Admission, flipsOf, lastServed, QUEUE_LIMIT, servedSite, type TargetRecord } from './records/target.ts';
 export type { TransactionRecord } from './records/transaction.ts';

@@ -24,6 +24,7 @@ import { awayFromHome, underClaim } from './region/guard.ts';
 import { beginReplica, beginScale, throughReplicas } from './replicas/joining.ts';
 import { decideScaling } from './replicas/scaling.ts';
 import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
+import { outOfShare } from './rollout/leaving.ts';
 import { decideSite } from './site/decide-site.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
 import { can, type DeployEvidence } from './steps/evidence.ts';
@@ -34,7 +35,8 @@ export function decide(tx: TransactionRecord, e: DeployEvidence): Decision {
   const interruption = afterReboot(tx, e) ?? decideSite(tx, e) ?? decideWithdrawn(tx, e) ?? arrivalEnds(tx, e);
   if (interruption !== null) return interruption;
   if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
-  return awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? underClaim(tx, e, decideAtHome(tx, e));
+  const next = awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? underClaim(tx, e, decideAtHome(tx, e));
+  return outOfShare(tx, e, next);
 }
 
 function decideAtHome(tx: TransactionRecord, e: DeployEvidence): Decision {

@@ -161,7 +161,7 @@ export class TargetActor {
 
   /** What a person should look at, from what is known now. */
   causes(): Causes {
-    return causesOf(this.#faults, this.#concerns, this.runs.values(), this.record?.value.cut);
+    return causesOf(this.#faults, this.#concerns, this.runs.values(), this.record?.value);
   }
 
   concerned(concerns: readonly Concern[]): void {
@@ -257,7 +257,7 @@ export class TargetActor {
     // What continuity is still minting or publishing would outlast the stop.
     if (run.tx.state.phase === 'stopping' && this.restarts.effects.busy) return;
     if (this.record === null) return;
-    const evidence = await gather(this.#core, run, this.record.value, this.#firstWrites.shown);
+    const evidence = await gather(this.#core, run, this.record.value, this.#firstWrites.shown, this.restarts.waits);
     if (this.#core.stopped || this.#stale || evidence.barred !== this.#core.releases?.book.barred) return this.#again();
     const decision = this.#core.decide(run.tx, evidence);
     this.#teller.reached(run, decision, evidence.now);
@@ -285,6 +285,7 @@ export class TargetActor {
     const mutations: Mutation[] = [
       put('transaction', run.tx.id, applied.tx, run.generation),
       put('target', this.target, decision.forgets === true ? null : applied.target, record.generation),
+      ...(decision.rollout === undefined ? [] : [put('rollout', run.tx.id, decision.rollout)]),
       ...(decision.extra ?? []).map(({ kind, id, value }) => ({
         ...put(kind, id, null),
         key: keyOf(kind, id),

@@ -10,6 +10,7 @@ import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches-api.ts';
 import type { MovesApi, RegionTrouble } from './moves-api.ts';
 import type { ReleasesApi } from './releases-api.ts';
+import type { RolloutsApi } from './rollouts-api.ts';
 import type { FlipView } from './site-api.ts';
 import type { Incident, JobView, TargetView, WaitNote } from './target-api.ts';
 
@@ -204,6 +205,7 @@ export interface EngineApi {
   whyNotReady?(dependency: PlannedDependency): Promise<string | null>;
   readonly moves: MovesApi;
   readonly releases: ReleasesApi;
+  readonly rollouts: RolloutsApi;
   /** `submitBy`: from now on their commands take this way, so that they meet the checks of any other command. */
   readonly batches: BatchesApi & { submitBy(submit: EngineApi['submit']): void };
   subscribe(listener: (event: EngineEvent) => void): () => void;

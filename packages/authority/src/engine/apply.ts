@@ -1,9 +1,11 @@
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
+import { changeEntry } from '../decisions/rollout/changes.ts';
 import type { Entered, Persist } from '../decisions/steps/decision.ts';
 import { migrationView } from '../records/migration.ts';
 import { DRAINING_LIMIT, flipsOf, onDuty, RETAINED_LIMIT, type TargetRecord } from '../records/target.ts';
 import {
   FREEZE_LOG_LIMIT,
+  isInStages,
   PHASE_LOG_LIMIT,
   type ResultRecord,
   type TransactionRecord,
@@ -32,7 +34,7 @@ export function applyPersist(
   const begunAt = tx.begunAt ?? (decision.state.phase === 'queued' ? null : now);
   const queuedMs = tx.begunAt === null && begunAt !== null ? spanMs(tx.intakeAt, begunAt) : 0;
   const thawedMs = decision.clock === 'thaw' && tx.clock.frozenSince !== null ? spanMs(tx.clock.frozenSince, now) : 0;
-  const foreignMs = tx.foreignMs + queuedMs + thawedMs + (decision.foreignMs ?? 0);
+  const foreignMs = tx.foreignMs + queuedMs + thawedMs + stagedMs(tx, decision, now) + (decision.foreignMs ?? 0);
   const ended = decision.leaves === 'end';
   const changed = decision.migration === undefined ? tx : { ...tx, migration: decision.migration };
   const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
@@ -40,6 +42,7 @@ export function applyPersist(
   const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }, isFlipped), decision);
   const next: TransactionRecord = {
     ...changed,
+    ...stagingAfter(decision),
     begunAt,
     state: decision.state,
     since: decision.entered.length === 0 ? tx.since : now,
@@ -53,8 +56,28 @@ export function applyPersist(
         : { ...concluded(changed, decision.result, now, foreignMs), ...newestFlip(moved) },
     ended: tx.ended || ended,
   };
-  return { tx: next, target: dequeued(moved, tx.id, decision.leaves), history: historyOf(tx, next, decision, now) };
+  const after = dequeued(withAborted(moved, tx, decision), tx.id, decision.leaves);
+  return { tx: next, target: after, history: historyOf(tx, next, decision, now) };
 }
+
+function stagingAfter({ rollout, staging }: Persist): Pick<TransactionRecord, 'staging'> {
+  if (rollout !== undefined) return { staging: rollout.state === 'promoting' ? 'promoting' : 'stages' };
+  return staging === undefined ? {} : { staging };
+}
+
+/** Nobody may be watching when a rollout fails, hours after its command. */
+function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Persist): TargetRecord {
+  if (isInStages(tx) && state.phase === 'aborting' && state.outcome === 'aborted') {
+    return { ...target, abortedRollout: `${tx.id} was aborted, ${state.why.code}: ${state.why.reason}` };
+  }
+  if (target.abortedRollout === undefined || tx.state.phase !== 'queued' || state.phase !== 'planned') return target;
+  const { abortedRollout: _, ...cleared } = target;
+  return cleared;
+}
+
+/** The time in the stages is the policy's, not Idunn's. Whatever ends them restarts the clock. */
+const stagedMs = (tx: TransactionRecord, { clock }: Persist, now: Moment): number =>
+  clock === 'restart' && isInStages(tx) ? Math.max(0, spanMs(tx.clock.startedAt, now) - tx.clock.pausedMs) : 0;
 
 /** A target stops being down in the commit that puts a replica on duty, or records a flip. */
 function upAgain(target: TargetRecord, isFlipped: boolean): TargetRecord {
@@ -167,6 +190,10 @@ function historyOf(tx: TransactionRecord, next: TransactionRecord, decision: Per
   if (decision.freeze !== undefined) {
     const { phase, record, admittedAt } = decision.freeze;
     lines.push(draft('transaction.freeze', { ...about, phase, record, admitted: admittedAt !== null }));
+  }
+  if (decision.rollout !== undefined) {
+    const { kind, body } = changeEntry(decision.rollout);
+    lines.unshift(draft(kind, body));
   }
   if (decision.migration !== undefined) {
     const { failure, epoch = null } = decision.migration;

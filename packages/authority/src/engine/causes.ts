@@ -1,6 +1,6 @@
 import type { Concern } from '../decisions/restart/restart-steps.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
-import type { OpenCut } from '../records/migration.ts';
+import type { TargetRecord } from '../records/target.ts';
 import type { Causes } from './incident-book.ts';
 import type { TransactionRun } from './transaction-run.ts';
 
@@ -9,10 +9,11 @@ export function causesOf(
   faults: ReadonlyMap<IncidentCode, string>,
   concerns: readonly Concern[],
   runs: Iterable<Pick<TransactionRun, 'tx' | 'waiting'>>,
-  cut?: OpenCut,
+  { cut, abortedRollout }: Pick<TargetRecord, 'cut' | 'abortedRollout'> = {},
 ): Causes {
   const causes = new Map(faults);
   if (cut?.why !== undefined) causes.set('operator-required', `${cut.why.reason} ${cut.why.remedy}`);
+  if (abortedRollout !== undefined) causes.set('rollout-aborted', abortedRollout);
   for (const { code, detail } of concerns) causes.set(code, detail);
   for (const { tx, waiting } of runs) {
     if (waiting?.wait.incident !== undefined) {

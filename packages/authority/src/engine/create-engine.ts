@@ -35,6 +35,7 @@ import { troubleReporter } from './region-troubles.ts';
 import { ReplicaBook } from './replicas/replica-book.ts';
 import { underTarget, withReplicas } from './replicas/replica-views.ts';
 import { Shunning } from './replicas/shunning.ts';
+import { RolloutBook } from './rollout-book.ts';
 import { RouteWatch } from './route-watch.ts';
 import { isoAt, transactionView } from './show.ts';
 import { SiteWatch } from './site-watch.ts';
@@ -102,6 +103,7 @@ export function createEngine(
     emit: (event) => {
       for (const told of replicas.told(event)) for (const listener of listeners) listener(told);
       if (event.event === 'outcome') batches.changed(event.target);
+      rollouts.tellQueued(event);
     },
     fault: (fault, target) => options.onFault?.(fault, target),
     takenPorts: (except) => [...actors.values()].filter(({ target }) => target !== except).flatMap(portsOf),
@@ -149,6 +151,7 @@ export function createEngine(
   const batches = new BatchBook(core, (command) => api.submit(command), decideBatch);
   const graph = new GraphBook(core, actors, replicas);
   const moves = new MoveBook(core, actorOf);
+  const rollouts = new RolloutBook(core, actors);
   const routes = new RouteWatch(core, () => actors.values());
   const sites = new SiteWatch(core);
   const unrecorded = new UnrecordedWatch(core, (target) => replicas.actorsOf(target));
@@ -181,7 +184,8 @@ export function createEngine(
   async function viewOf(target: string): Promise<TargetView> {
     const one = (name: string): Promise<TargetView> =>
       targetView(replicas.coreOf(name), actors.get(name) ?? null, name);
-    const view = await withReplicas(await one(target), scaleOf(actors.get(target)?.record?.value), one);
+    const first = { ...(await one(target)), ...(await rollouts.atWork(target)) };
+    const view = await withReplicas(first, scaleOf(actors.get(target)?.record?.value), one);
     const scheduled = await jobs.views(actors.get(target));
     return scheduled.length === 0 ? view : { ...view, jobs: scheduled };
   }
@@ -263,7 +267,8 @@ export function createEngine(
       const held = await journal.read('transaction', id);
       if (held === null) return null;
       const run = actors.get(held.value.target)?.runs.get(id);
-      return transactionView(held.value, run?.waiting ?? null, moment(ports.clock));
+      const behind = held.value.state.phase === 'queued' && !held.value.ended ? rollouts.behind(held.value.target) : null;
+      return transactionView(held.value, run?.waiting ?? behind, moment(ports.clock));
     },
 
     jobs: (target) => jobs.views(actors.get(target)),
@@ -293,6 +298,8 @@ export function createEngine(
     moves,
 
     releases,
+
+    rollouts,
 
     batches,
 

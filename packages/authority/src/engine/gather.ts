@@ -7,6 +7,7 @@ import type { EngineCore } from './core.ts';
 import { NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
 import { readSite } from './read-site.ts';
 import { planAtHand } from './readings.ts';
+import { readRollout } from './rollout-ports.ts';
 import type { RunReadings, TransactionRun } from './transaction-run.ts';
 
 /** How long a reading before the handover counts as fresh. */
@@ -18,6 +19,7 @@ export async function gather(
   run: TransactionRun,
   target: TargetRecord,
   firstWrites: Marks['firstWrites'],
+  restartWaits: boolean,
 ): Promise<DeployEvidence> {
   const { plans, incarnations } =
     core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
@@ -32,6 +34,8 @@ export async function gather(
   const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target) : undefined;
   const site = readSite(core, run, target);
   const ofSite = site === null ? null : await site;
+  const staged = readRollout(core, run.tx, restartWaits);
+  const rollout = staged === null ? null : { rollout: await staged };
   const slots = words(context, run, target, readings);
   run.hear(slots);
   return {
@@ -39,6 +43,7 @@ export async function gather(
     ...stop,
     ...(replicas === undefined ? {} : { replicas }),
     ...ofSite,
+    ...rollout,
     ...graph,
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),

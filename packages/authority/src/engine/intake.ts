@@ -10,7 +10,7 @@ import { expectIn, type Preconditions, type WithPreconditions } from '../records
 import { isPastKeeping, noReceipts, type ReceiptsRecord, withReceipt } from '../records/receipts.ts';
 import { askedEntry, requesterIn } from '../records/requester.ts';
 import { flipsOf, onDuty, QUEUE_LIMIT, servedSite, type TargetRecord } from '../records/target.ts';
-import { newTransaction, type TransactionRecord } from '../records/transaction.ts';
+import { isInStages, newTransaction, type TransactionRecord } from '../records/transaction.ts';
 import type { Command, OperationReceipt, Requester } from './api.ts';
 import { type Journal, put, type Versioned } from './journal.ts';
 import { guardsOf, whyChanged } from './preconditions.ts';
@@ -234,6 +234,13 @@ function requestOf(
  * two people who roll back at once would bring the bad release back.
  */
 async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string | null): Promise<Refusal | null> {
+  const [head] = target.queue;
+  const rolling = head !== undefined && head === target.rollouts?.[0] ? await journal.read('transaction', head) : null;
+  // Queued, it would later undo the incumbent that an abort has just saved.
+  if (rolling !== null && isInStages(rolling.value)) {
+    const remedy = `Run idunn rollout abort ${target.target} to give all traffic back to the incumbent.`;
+    return refusal('rollback-during-rollout', `${target.target} is in the rollout ${head}.`, { remedy });
+  }
   for (const id of to === null ? target.queue : []) {
     const kind = (await journal.read('transaction', id))?.value.request.kind;
     if (kind !== 'up' && kind !== 'rollback') continue;
@@ -268,7 +275,8 @@ export function repeated({ value, generation }: Versioned<OperationRecord>, aske
 export const receiptOf = (record: OperationRecord, stateVersion: number, isRepeat: boolean): OperationReceipt => ({
   operationId: record.operation,
   target: targetOf(record.target),
-  kind: record.request.kind,
+  // A word about a rollout has a receipt of its own.
+  kind: record.request.kind as OperationReceipt['kind'],
   transaction: record.transaction,
   ahead: record.ahead as OperationReceipt['ahead'],
   repeated: isRepeat,

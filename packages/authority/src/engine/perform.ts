@@ -11,6 +11,7 @@ import { confirm, lease, speak } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { eraseSites, performSite } from './perform-site.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
+import { share } from './rollout-ports.ts';
 
 /** Lines of a dead candidate's log that come with its refusal. */
 const LAST_LINES = 20;
@@ -75,6 +76,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     }
     case 'hold-route':
       return ports.route.hold(effect.route, effect.termMs);
+    case 'share':
+      return share(ports, effect);
     case 'release-route':
       return ports.route.release(effect.route);
     case 'publish-route':

@@ -127,6 +127,11 @@ export class RestartController {
     return recordOfAdmission(this.#record.value, target, moment(this.#core.ports.clock)).streak;
   }
 
+  /** What is on duty is gone, and its restart cannot begin now. */
+  get waits(): boolean {
+    return this.isGone && this.waiting !== null;
+  }
+
   /** What it waits for before the next attempt; `null` while nothing is amiss. */
   get waiting(): {
     readonly wait: NonNullable<Rest['wait']>;

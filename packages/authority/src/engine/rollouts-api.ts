@@ -1,7 +1,7 @@
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { Requester } from '../records/requester.ts';
 import type { RolloutDecision, RolloutRecord, SideCounts } from '../records/rollout.ts';
-import type { WaitNote } from './target-api.ts';
+import type { WaitNote } from './wait-note.ts';
 
 export type { SideCounts };
 

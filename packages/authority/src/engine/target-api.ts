@@ -4,18 +4,11 @@ import type { RolloutContract } from '@idunn/release';
 import type { RouteCapabilities } from '../ports/route-port.ts';
 import type { EndedRun } from '../records/jobs.ts';
 import type { MigrationView } from '../records/migration.ts';
+import type { RolloutView } from './rollouts-api.ts';
 import type { StaticView } from './site-api.ts';
+import type { WaitNote } from './wait-note.ts';
 
-export interface WaitNote {
-  /** What is waited on, in words. */
-  readonly what: string;
-  /** ISO 8601. */
-  readonly since: string;
-  /** ISO 8601, or `null` when only the remedy ends it. */
-  readonly until: string | null;
-  /** The command or deed that ends it. */
-  readonly remedy: string;
-}
+export type { WaitNote };
 
 export interface IncarnationView {
   readonly incarnation: IncarnationKey;
@@ -143,6 +136,8 @@ export interface TargetView {
   readonly static: StaticView | null;
   /** How what is admitted makes room for the next, with the reason of an outage by design; `null` before. */
   readonly rollout: RolloutContract | null;
+  /** The rollout that is under way; left out where none is. */
+  readonly staged?: RolloutView;
   /** Who asked for what is desired, `null` before the first time. */
   readonly asked: {
     readonly actor: string;

@@ -1,4 +1,5 @@
 import { type Moment, moment } from '@idunn/kernel';
+import { changeNote } from '../decisions/rollout/changes.ts';
 import type { Decision, Persist, Wait } from '../decisions/steps/decision.ts';
 import type { Phase } from '../model/phase.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
@@ -51,6 +52,7 @@ export class Teller {
 
   /** What was made durable; `before` is the record that it took the place of. */
   persisted(run: TransactionRun, before: TransactionRecord, decision: Persist, now: Moment): void {
+    if (decision.rollout !== undefined) this.progress(run.tx.id, { step: 'rollout', text: changeNote(decision.rollout) });
     const shown = Object.keys(run.reached);
     for (const event of phaseEvents(before, run.tx, decision.entered, shown)) this.#emit(run.tx.id, now, event);
     if (decision.result !== undefined && run.tx.result !== null) {

@@ -37,6 +37,8 @@ export const INCIDENT_CODES = [
   'restart-overdue',
   'restarted-too-often',
   'restore-unfinished',
+  'rollout-aborted',
+  'rollout-stalled',
   'route-certificate-expiring',
   'route-certificate-unusable',
   'router-unreachable',

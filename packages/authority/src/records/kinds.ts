@@ -9,6 +9,7 @@ import { activationSchema, operationSchema, setAsideSchema, takeoverSchema } fro
 import { readyProofSchema } from './proof.ts';
 import { receiptsSchema } from './receipts.ts';
 import { releaseSchema } from './release.ts';
+import { rolloutSchema } from './rollout.ts';
 import { stopSeenSchema } from './stop-seen.ts';
 import { desiredSchema, targetSchema } from './target.ts';
 import { transactionSchema } from './transaction.ts';
@@ -19,6 +20,7 @@ const kinds = {
   operation: { space: 'catalogue', schemas: { 'idunn.operation/v1': operationSchema } },
   receipts: { space: 'catalogue', schemas: { 'idunn.receipts/v1': receiptsSchema } },
   release: { space: 'catalogue', schemas: { 'idunn.release/v1': releaseSchema } },
+  rollout: { space: 'catalogue', schemas: { 'idunn.rollout/v1': rolloutSchema } },
   takeover: { space: 'catalogue', schemas: { 'idunn.takeover/v1': takeoverSchema } },
   target: { space: 'journal', schemas: { 'idunn.target/v1': targetSchema } },
   transaction: { space: 'journal', schemas: { 'idunn.transaction/v1': transactionSchema } },

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { preconditionsSchema } from './preconditions.ts';
 import { restoreRequestSchema } from './restore.ts';
+import { steerRequestSchema } from './rollout.ts';
 import { scaleRequestSchema } from './scale.ts';
 import { upRequestSchema } from './up.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
@@ -19,6 +20,7 @@ export const operationSchema = z.strictObject({
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,
     scaleRequestSchema,
+    steerRequestSchema,
     z.strictObject({ kind: z.literal('down') }),
     z.strictObject({ kind: z.literal('remove'), deleteState: z.boolean() }),
     z.strictObject({ kind: z.enum(['cancel', 'expire']), transaction: nameSchema }),

@@ -79,9 +79,9 @@ export const rolloutSchema = z.strictObject({
 });
 export type RolloutRecord = z.infer<typeof rolloutSchema>;
 
-/** `abort` is recorded as a `cancel`. */
 export const steerRequestSchema = z.strictObject({
-  kind: z.enum(['pause', 'resume', 'advance']),
+  kind: z.literal('rollout'),
+  verb: z.enum(['pause', 'resume', 'advance', 'abort']),
   all: z.exactOptional(z.literal(true)),
   revision: z.exactOptional(count),
 });

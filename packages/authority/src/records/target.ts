@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { cutSchema, migratedSchema } from './migration.ts';
 import { arrivalSchema } from './move.ts';
 import { type Deployable, deployableSchema, type Replica, replicaSchema } from './replica.ts';
+import { ROLLOUT_LIMIT } from './rollout.ts';
 import { scaleSchema } from './scale.ts';
 import { flipSchema, type SiteFlip } from './site.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
@@ -69,6 +70,10 @@ export const targetSchema = z.strictObject({
   migrated: migratedSchema.exactOptional(),
   /** Absent until the target has had more than one replica. */
   scale: scaleSchema.exactOptional(),
+  /** The transactions whose rollouts are kept, the newest first. Absent until the target has had one. */
+  rollouts: z.exactOptional(z.array(nameSchema).max(ROLLOUT_LIMIT).readonly()),
+  /** Why Idunn aborted the newest rollout in its stages. It keeps an incident open until the next command begins. */
+  abortedRollout: z.exactOptional(z.string()),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first; the first one is at work. */

@@ -157,6 +157,8 @@ export const transactionSchema = z.strictObject({
   state: deployStateSchema,
   /** Absent unless the deployment changes the state. */
   migration: migrationSchema.exactOptional(),
+  /** Absent unless a policy gave the deployment stages. It changes in one commit with the rollout's record. */
+  staging: z.enum(['stages', 'promoting', 'skipped']).exactOptional(),
   /** When the state's phase was entered, and the clock of its deadline. */
   since: momentSchema,
   clock: z.strictObject({
@@ -209,6 +211,13 @@ export const newTransaction = (
 
 export type TransactionRecord = z.infer<typeof transactionSchema>;
 export type ResultRecord = z.infer<typeof resultSchema>;
+
+/** It has a rollout, so its candidate may have had a share. */
+export const isShared = ({ staging }: TransactionRecord): boolean => staging === 'stages' || staging === 'promoting';
+
+/** Its rollout has not come to the promotion, and is not being aborted. */
+export const isInStages = ({ staging, state }: TransactionRecord): boolean =>
+  staging === 'stages' && state.phase !== 'aborting';
 
 /** A restart of what last ran before this boot. */
 export const isAfterBoot = ({ request }: Pick<TransactionRecord, 'request'>): boolean =>

@@ -7,6 +7,7 @@ import { standsAlone } from '../checks/strategy.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
+import { passStages } from '../rollout/stages.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { type Decision, enter, type Persist, wait } from '../steps/decision.ts';
 import { effectKey, publicationKey } from '../steps/effects.ts';
@@ -57,7 +58,10 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   if (state.phase === 'activation-issued') {
     yield* passStartGate(at);
     // Their handover begins from here.
-    if (tx.migration !== undefined || stopsFirst(e, plan)) yield* passPromotionGate(at);
+    if (tx.migration !== undefined || stopsFirst(e, plan)) {
+      yield* passStages({ ...at, phase: state.phase });
+      yield* passPromotionGate(at);
+    }
   }
   if (isPast(e, untilMs)) yield fail(tooLate(tx, e, state));
   if (state.phase === 'activation-issued') yield* awaitDisk(at);

@@ -20,6 +20,7 @@ import { endsFirst, speaksLease } from '../checks/strategy.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { late } from '../recovery/failing.ts';
 import { announce } from '../region/announce.ts';
+import { passStages } from '../rollout/stages.ts';
 import { isPast } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf, slotOf } from '../steps/evidence.ts';
@@ -53,6 +54,7 @@ export function* prepareHandover(
   const { launch } = state;
   if (launch.step !== 'current') throw new Error('a candidate warms only once its activation is current');
   const at = { ...candidateContext(tx, e, state), launch };
+  if (e.rollout !== undefined) yield* passStages({ ...at, phase: 'warming', checkCandidate: () => checkCandidate(at) });
   if (isPast(e, at.untilMs)) {
     yield* passPromotionGate(at);
     yield fail(lateness(at));

@@ -1,7 +1,7 @@
 import type { Plan } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
-import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
+import { type Deployable, type Launch, launchOf } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
@@ -59,7 +59,7 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
 export function* awaitRequests(
   tx: TransactionRecord,
   e: DeployEvidence,
-  { plan, incarnation }: Replica,
+  { plan, incarnation }: Deployable,
   { fromMs, withinMs } = { fromMs: tx.clock.startedAt.monotonicMs, withinMs: planOf(e, plan).drainMs },
 ): Steps {
   const { route } = planOf(e, plan);

@@ -3,7 +3,7 @@ import type { Plan } from '@idunn/release';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isMove } from '../../records/move.ts';
 import { onDuty } from '../../records/target.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import { type HandoverContext, handoverContext, mayHaveMoved, planFor } from '../handover/progress.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
@@ -38,6 +38,9 @@ export function awayFromHome(tx: TransactionRecord, e: DeployEvidence): Decision
 function whyHindered(tx: TransactionRecord, e: DeployEvidence, plan: Plan | null): Refusal | null {
   if (e.target.move !== undefined && tx.clock.frozenSince !== null) {
     return refusal('service-moving', `${tx.target} has to move, and ${tx.id} was frozen.`);
+  }
+  if (e.target.move !== undefined && isInStages(tx)) {
+    return refusal('service-moving', `${tx.target} has to move, and ${tx.id} was in the stages of a rollout.`);
   }
   const duty = onDuty(e.target);
   const runsRegional = duty !== null && isRegional(e.plans[duty.plan]);

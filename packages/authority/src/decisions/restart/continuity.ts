@@ -3,7 +3,7 @@ import { startedInBoot } from '../../ports/handle.ts';
 import type { ContinuityRecord } from '../../records/continuity.ts';
 import type { Replica } from '../../records/replica.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import { routeNames } from '../checks/member.ts';
 import { isRevoked } from '../checks/permit.ts';
 import { agreedPosition, readRows } from '../checks/rows.ts';
@@ -95,8 +95,9 @@ const isRelaunching = (head: TransactionRecord | null, { incarnation }: Replica)
   head.state.launch !== null &&
   head.state.subject?.incarnation === incarnation;
 
-/** A deployment is at work, and no freeze holds it. */
-const isGoingOn = (head: TransactionRecord | null): boolean => head !== null && head.clock.frozenSince === null;
+/** A deployment is at work, and neither a freeze nor the stages of a rollout hold it. */
+const isGoingOn = (head: TransactionRecord | null): boolean =>
+  head !== null && head.clock.frozenSince === null && !isInStages(head);
 
 /** A deployment that a restart gave way to, and that no freeze holds (I8). */
 const isTaking = ({ head, target }: ContinuityEvidence): boolean => isGoingOn(head) && head?.id === target.awaitedBy;
@@ -180,9 +181,11 @@ function* whileResting(resting: Rest, steps: RestartSteps): RestartSteps {
   yield next.kind === 'rest' ? { ...resting, wakeAtMs: earliest([next.wakeAtMs, resting.wakeAtMs]) } : next;
 }
 
-/** From `expected-published` on, the deployment informs the observer itself. */
+/** From `expected-published` on, a deployment informs the observer itself, except while it is in its stages. */
 const hasPublished = ({ head }: ContinuityEvidence): boolean =>
-  head !== null && !['queued', 'planned', 'materialized', 'sealed', 'scaling'].includes(head.state.phase);
+  head !== null &&
+  !isInStages(head) &&
+  !['queued', 'planned', 'materialized', 'sealed', 'scaling'].includes(head.state.phase);
 
 /** The replica was restarted under a host interpreter that differs from the sealed one (I2). */
 function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation }: Replica): readonly Concern[] {

@@ -3,7 +3,7 @@ import type { PhaseDeadlines, Plan } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover } from '../../records/handover.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import type { CommonEvidence, DeployEvidence } from './evidence.ts';
 
 /** The deadline of resolving and compiling a plan, which no plan can set. */
@@ -20,6 +20,8 @@ const total = (deadlines: PhaseDeadlines, names: readonly (keyof PhaseDeadlines)
 export function deadlineMs(tx: TransactionRecord, phase: Phase, plan: Plan | null): number | null {
   // A restart goes on for ever: its candidate is the only running copy of what was admitted (I9).
   if (tx.clock.frozenSince !== null || tx.request.kind === 'continuity') return null;
+  // A rollout may stay for days. After a reboot, the new launch of its candidate has the usual time.
+  if (isInStages(tx) && (phase === 'warming' || tx.migration !== undefined)) return null;
   return spanEndMs(tx, phase, plan);
 }
 

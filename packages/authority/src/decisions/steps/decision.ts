@@ -4,6 +4,7 @@ import type { BackPhase, OutcomeName, Phase, SitePhase } from '../../model/phase
 import type { KindName, RecordOf } from '../../records/kinds.ts';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
+import type { RolloutRecord } from '../../records/rollout.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { DeployState, ResultRecord } from '../../records/transaction.ts';
 import type { Effect } from './effects.ts';
@@ -29,6 +30,9 @@ export interface Persist {
   readonly entered: readonly Entered[];
   readonly target?: Partial<TargetRecord>;
   readonly migration?: Migration;
+  /** The rollout's next record, from which the transaction's `staging` follows. */
+  readonly rollout?: RolloutRecord;
+  readonly staging?: 'skipped';
   /** `null` closes the target's cut. So does an admission. */
   readonly cut?: OpenCut | null;
   readonly extra?: readonly ExtraWrite[];

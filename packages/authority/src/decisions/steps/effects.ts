@@ -12,6 +12,7 @@ import type { Correlation } from '../../ports/observer-port.ts';
 import type { ReplicaOrder } from '../../ports/replica-port.ts';
 import type { Replaced, ReplaceRequest, VerifiedBackup } from '../../ports/restore-port.ts';
 import type { RouteMember, RouteState, Staged } from '../../ports/route-port.ts';
+import type { ShareOrder, Tally } from '../../ports/share-port.ts';
 import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -38,6 +39,17 @@ export interface Confirmation {
   readonly rows: LeaseRows | null;
   readonly route: RouteState | null;
   readonly report: SwitchCounts | null;
+}
+
+/** What Idunn knows of a rollout's window when it polls the router. Times are monotonic milliseconds. */
+interface WindowClock {
+  /** The number that the rollout's record gives it. */
+  readonly window: number;
+  readonly incumbent: string | null;
+  /** The router's name for its counts; `null` before it has answered. */
+  readonly run: string | null;
+  readonly atMs: number;
+  readonly elapsedMs: number;
 }
 
 export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
@@ -92,6 +104,8 @@ export interface EffectShapes extends SiteEffectShapes {
   echo: { asks: { plan: Digest; activation: string; nonce: string }; answers: boolean };
   'end-process': { asks: { activation: string; handle: WorkloadHandle | null; graceMs: number }; answers: StopAnswer };
   'hold-route': { asks: { route: string; termMs: number }; answers: 'held' };
+  /** Sets, renews or ends the candidate's share, and answers the tally. Only the next decision reads `clock`. */
+  share: { asks: { route: string; order: ShareOrder | null; clock?: WindowClock }; answers: Tally | null };
   'release-route': { asks: { route: string }; answers: 'released' };
   /** Requests that are open towards a member now; `null` when the proxy could not say. */
   'in-flight': { asks: { route: string; incarnation: IncarnationKey }; answers: number | null };
@@ -200,6 +214,7 @@ export function effectKey(effect: Effect): string {
     case 'announce':
     case 'release-route':
     case 'hold-route':
+    case 'share':
     case 'observe-route':
     case 'empty-route':
     case 'retire-spare':

@@ -1,6 +1,6 @@
 import { type Digest, type Evidence, type Moment, type Outcome, unknown } from '@idunn/kernel';
 import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
-import type { Plan, SealedRelease } from '@idunn/release';
+import type { NamedPolicy, Plan, SealedRelease } from '@idunn/release';
 import type { GraphEvidence } from '../../model/graph-evidence.ts';
 import type { SiteEvidence } from '../../model/site-effects.ts';
 import { DEFAULT_CAPABILITIES, type DriverCapabilities } from '../../ports/capabilities.ts';
@@ -14,6 +14,7 @@ import type { RouteState } from '../../ports/route-port.ts';
 import type { RunningLaunch } from '../../ports/workload-port.ts';
 import type { TakeoverRecord } from '../../records/operation.ts';
 import type { BarredBuilds } from '../../records/release.ts';
+import type { RolloutRecord } from '../../records/rollout.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import {
   type Effect,
@@ -52,6 +53,14 @@ export interface VerdictStatus {
   readonly verdict: Evidence<'agreed' | 'disagreed'>;
   /** Until when a verdict that is unknown holds anything up, monotonic milliseconds. */
   readonly untilMs: number;
+}
+
+export interface RolloutEvidence {
+  readonly record: RolloutRecord | null;
+  readonly policy: Evidence<NamedPolicy>;
+  readonly canShare: boolean;
+  /** Continuity cannot begin its next restart now. */
+  readonly restartWaits: boolean;
 }
 
 /** What both a transaction and the restart controller know. Serializable, so that the simulator can replay a step. */
@@ -93,6 +102,8 @@ export interface DeployEvidence extends CommonEvidence {
   /** Read in `scaling` and `stopping`, where the target may have further replicas. */
   readonly replicas?: readonly FurtherReplica[];
   readonly site?: SiteEvidence;
+  /** Absent where the transaction can have no stages now. */
+  readonly rollout?: RolloutEvidence;
   /** The target's other launches that may run; read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
   /** Absent where the phase asks nothing of other targets. */

@@ -1,0 +1,83 @@
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type NamedPolicy, type RolloutPolicy, shareOf } from '@idunn/release';
+import type { Deployable } from '../../records/replica.ts';
+import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
+import { scaleOf } from '../../records/scale.ts';
+import { isPast } from '../steps/deadline.ts';
+import { type Persist, persist } from '../steps/decision.ts';
+import { planOf, type RolloutEvidence } from '../steps/evidence.ts';
+import { type Fallible, fail } from '../steps/steps.ts';
+import { atStage, paused } from './changes.ts';
+import { incumbentState, passChecks, type RolloutContext } from './checks.ts';
+
+const NO_SHARE = 'the candidate cannot answer beside the incumbent, as its state or its route is another';
+
+/** Records the rollout once its candidate may have traffic. Returns if the deployment has no stages. */
+export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutEvidence): Fallible {
+  const { tx, e, subject } = at;
+  const { admitted, stranded, awaitedBy } = e.target;
+  if (policy.kind === 'absent' || (policy.kind === 'seen' && policy.value.rollout === undefined)) return;
+  // The same release with other secrets is no other build to judge.
+  if (admitted === null || admitted.incarnation === subject.incarnation || awaitedBy === tx.id) return;
+  if (stranded !== null || incumbentState(at) === 'waits') {
+    const entered = [{ phase: at.phase, note: 'no stages: there is no serving incumbent to compare with' }];
+    yield persist(tx.state, { staging: 'skipped', entered });
+  }
+  const kind = policy.kind === 'seen' ? shareFor(at, admitted, canShare) : ok('none' as const);
+  if (!kind.ok) return yield fail(kind.refusal);
+  const checked = passChecks(at, kind.value).next();
+  if (checked.done !== true) {
+    const { value: held } = checked;
+    if (held.kind !== 'wait' || !isPast(e, at.untilMs)) return yield held;
+    return yield fail(refusal('phase-deadline', `The rollout could not begin in time: it waited for ${held.what}.`));
+  }
+  if (policy.kind !== 'seen' || policy.value.rollout === undefined) throw new Error('the checks need a policy');
+  yield { ...first(at, admitted, { ...policy.value, rollout: policy.value.rollout }, kind.value), ...checked.value };
+}
+
+/** Planning has asked the same, but the policy may have gained its stages since. */
+function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean): Outcome<RolloutRecord['shareOf']> {
+  const { tx, e, plan } = at;
+  const kind = shareOf(plan, planOf(e, incumbent.plan));
+  if (!kind.ok) return kind;
+  if (!canShare) return refused(refusal('route-cannot-share', `The proxy of ${tx.target} cannot share its traffic.`));
+  if (scaleOf(e.target).highest > 1) {
+    const remedy = `Run idunn scale ${tx.target} 1, or take the stages out of its policy.`;
+    return refused(refusal('rollout-unsupported', `${tx.target} has several replicas.`, { remedy }));
+  }
+  return at.phase === 'warming' ? kind : ok('none');
+}
+
+const buildOf = ({ incarnation, build, revision }: Deployable) => ({ incarnation, build, revision });
+
+function first(
+  { tx, e, subject, launch }: RolloutContext,
+  incumbent: Deployable,
+  { name, digest, rollout: rules }: NamedPolicy & { readonly rollout: RolloutPolicy },
+  kind: RolloutRecord['shareOf'],
+): Persist {
+  const blank: RolloutRecord = {
+    schema: 'idunn.rollout/v1',
+    transaction: tx.id,
+    target: tx.target,
+    base: buildOf(incumbent),
+    candidate: { ...buildOf(subject), activation: launch.id },
+    policy: { name, digest },
+    rules,
+    shareOf: kind,
+    state: 'observing',
+    stage: 1,
+    share: 0,
+    window: 1,
+    undecided: 0,
+    decisions: [],
+    begunAt: e.now,
+  };
+  const rollouts = [tx.id, ...(e.target.rollouts ?? [])];
+  return persist(tx.state, {
+    rollout: kind === 'none' ? paused(blank, NO_SHARE, false) : atStage(blank, 1),
+    clock: 'restart',
+    target: { rollouts: rollouts.slice(0, ROLLOUT_LIMIT) },
+    extra: rollouts.slice(ROLLOUT_LIMIT).map((id) => ({ kind: 'rollout', id, value: null })),
+  });
+}

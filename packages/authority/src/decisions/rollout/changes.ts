@@ -1,0 +1,68 @@
+import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
+import type { SideTally, Tally } from '../../ports/share-port.ts';
+import { DECISION_LIMIT, type RolloutDecision, type RolloutRecord, type SideCounts } from '../../records/rollout.ts';
+import { summaryOf } from './judge.ts';
+
+export type Said = Omit<RolloutDecision, 'stage' | 'window' | 'at'>;
+
+/** Adds a decision about the window at hand, and ends that window. */
+export function decided(record: RolloutRecord, said: Said, at: Moment): RolloutRecord {
+  const { stage, window } = record;
+  const decisions = [...record.decisions, { ...said, because: said.because.slice(0, 4_096), stage, window, at }];
+  const state = record.state === 'paused' ? 'paused' : 'observing';
+  return { ...record, state, window: window + 1, decisions: decisions.slice(-DECISION_LIMIT) };
+}
+
+/** Observes this stage from its beginning. The stage after the last is the handover. */
+export function atStage({ pause: _, advance: __, ...record }: RolloutRecord, stage: number): RolloutRecord {
+  const share = record.rules.stages[stage - 1]?.share;
+  if (share === undefined) return { ...record, state: 'promoting' };
+  return { ...record, state: 'observing', stage, share, undecided: 0 };
+}
+
+export function paused(record: RolloutRecord, because: string, stalled: boolean): RolloutRecord {
+  const { advance: _, ...rest } = record;
+  return { ...rest, state: 'paused', pause: { because: because.slice(0, 4_096), stalled } };
+}
+
+export const countsIn = (tally: Tally) => ({
+  candidate: countsOf(tally.candidate),
+  incumbent: countsOf(tally.incumbent),
+});
+
+function countsOf(side: SideTally): SideCounts {
+  const { good, serverErrors, failed, open, clients } = side;
+  const clientErrors = side.clientErrors + side.clientLeft;
+  return { ...summaryOf(side), good, clientErrors, serverErrors, failed, open, clients };
+}
+
+/** Where the rollout stands, in the words of a wait. They change with the record, never with the counts. */
+export function stageNote({ stage, share, shareOf, rules }: RolloutRecord): string {
+  if (shareOf === 'none') return 'a rollout without a share';
+  const whole = shareOf === 'clients' && rules.by === 'request' ? 'requests' : shareOf;
+  return `stage ${stage} of ${rules.stages.length}: ${share} % of ${whole}`;
+}
+
+/** The decision that led to the record's state. A window begins to drain without one. */
+const newest = ({ decisions, state }: RolloutRecord): RolloutDecision | undefined =>
+  state === 'draining' ? undefined : decisions.at(-1);
+
+export function changeNote(record: RolloutRecord): string {
+  const last = newest(record);
+  const stands = `${record.state}, ${stageNote(record)}`;
+  if (last === undefined) return stands;
+  return last.verdict === 'broken' ? `broken: ${last.because}` : `${last.verdict}: ${last.because}; ${stands}`;
+}
+
+/** The history line of a change. */
+export function changeEntry(record: RolloutRecord): Pick<HistoryDraft, 'kind'> & { body: Body } {
+  const { transaction, target, stage } = record;
+  const last = newest(record);
+  const { state, share } = last?.verdict === 'broken' ? { state: 'aborting', share: 0 } : record;
+  const { at: _, ...decision } = last ?? { at: null };
+  const said = last === undefined ? {} : { decision: decision as Json };
+  const note = changeNote(record);
+  return { kind: 'rollout.changed', body: { transaction, target, state, stage, share, note, ...said } };
+}
+
+type Body = { readonly [name: string]: Json };

@@ -1,0 +1,64 @@
+import type { RolloutRecord } from '../../records/rollout.ts';
+import { awaitObserver, type CandidateContext, lookAgain } from '../candidate/intent.ts';
+import { passPromotionGate } from '../checks/graph.ts';
+import { passFreeze } from '../operator/freeze.ts';
+import type { Persist } from '../steps/decision.ts';
+import { slotOf } from '../steps/evidence.ts';
+import { type Fallible, type Steps, together } from '../steps/steps.ts';
+
+/** What the steps of a rollout know. */
+export interface RolloutContext extends CandidateContext {
+  /** A migration's candidate is launched only inside its handover, so its rollout waits before the launch. */
+  readonly phase: 'warming' | 'activation-issued';
+  readonly checkCandidate?: () => Fallible;
+}
+
+/** What a move records of the checks that let it pass. */
+export type Clearance = Pick<Persist, 'freeze'>;
+
+/** Everything that must hold before a share is given or raised, and before the promotion. */
+export function* passChecks(at: RolloutContext, shareOf: RolloutRecord['shareOf']): Fallible<Clearance> {
+  const [freeze] = yield* together([
+    passFreeze(at.tx, at.e, at.phase),
+    awaitObserver(at),
+    checkCandidate(at),
+    awaitPolicy(at),
+    passPromotionGate(at),
+    awaitReady(at, shareOf),
+  ]);
+  return { freeze };
+}
+
+function* checkCandidate(at: RolloutContext): Fallible {
+  if (at.checkCandidate !== undefined) yield* at.checkCandidate();
+}
+
+function* awaitPolicy(at: CandidateContext): Steps {
+  const policy = at.e.rollout?.policy;
+  if (policy?.kind !== 'unknown') return;
+  const remedy = `mend the policy file; idunn plan ${at.tx.target} shows its faults`;
+  yield { ...lookAgain(at, `a policy that can be read: ${policy.because}`), remedy };
+}
+
+function* awaitReady(at: CandidateContext, shareOf: RolloutRecord['shareOf']): Steps {
+  if (shareOf === 'none' || readiness(at, shareOf) === 'ready') return;
+  yield { ...lookAgain(at, 'the observer to call the candidate Ready'), remedy: `idunn logs ${at.tx.target}` };
+}
+
+/** Only the observer's word gives a candidate traffic (I4). One that waits for its grant cannot be Ready yet. */
+export function readiness({ e, launch }: CandidateContext, shareOf: RolloutRecord['shareOf']) {
+  const { word } = slotOf(e, launch.id);
+  if (word.kind !== 'seen' || word.value.activation !== launch.id || word.value.present === null) return 'unknown';
+  const { present, ready } = word.value;
+  const isReady = shareOf === 'reads' ? present.state === 'warming' : ready?.activation === launch.id;
+  return isReady && present.fresh ? 'ready' : 'lapsed';
+}
+
+/** `waits`: it is dead, and continuity cannot start it now. */
+export function incumbentState({ e }: CandidateContext): 'runs' | 'returns' | 'waits' {
+  const { admitted, restart } = e.target;
+  const process = admitted === null ? 'absent' : slotOf(e, admitted.document.activation).process.kind;
+  if (restart !== null) return 'returns';
+  if (process === 'seen') return 'runs';
+  return process === 'absent' && e.rollout?.restartWaits === true ? 'waits' : 'returns';
+}

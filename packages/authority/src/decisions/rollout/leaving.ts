@@ -1,0 +1,46 @@
+import type { Deployable } from '../../records/replica.ts';
+import { isShared, type TransactionRecord } from '../../records/transaction.ts';
+import { awaitRequests } from '../recovery/clearing.ts';
+import { isPast } from '../steps/deadline.ts';
+import { act, type Decision, wait } from '../steps/decision.ts';
+import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
+import { SHARE_TERM_MS } from './window.ts';
+
+/** Puts the end of the share before every way out but the admission, with which the router ends it itself. */
+export function outOfShare(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
+  return isShared(tx) ? decideBy(leave(tx, e, next)) : next;
+}
+
+function* leave(tx: TransactionRecord, e: DeployEvidence, next: Decision): Steps<Decision> {
+  const { state } = tx;
+  const candidate = candidateIn(tx);
+  const route = candidate === null ? null : planOf(e, candidate.plan).route;
+  const ends = next.kind === 'persist' && next.leaves === 'end';
+  const isTurned = state.phase === 'aborting' || state.phase === 'returning';
+  if (candidate === null || route === null || !(isTurned || ends)) return next;
+  const end = { kind: 'share', route: route.name, order: null } as const;
+  const answered = answerTo(e, end);
+  if (answered?.effect.kind !== 'share' || answered.effect.order !== null) return yield act(end);
+  if (answered.outcome.ok) {
+    if (next.kind === 'act' && next.effect.kind === 'end-process' && mayDrain(tx)) yield* awaitRequests(tx, e, candidate);
+    return next;
+  }
+  // A share that stood on would send clients to the next launch on this port, before that one is proven (I3).
+  const untilMs = tx.clock.startedAt.monotonicMs + SHARE_TERM_MS;
+  if (!ends || isPast(e, untilMs)) return next;
+  const what = `the router to end the share: ${answered.outcome.refusal.reason}`;
+  return yield retryAfter(e, end, wait(what, 'the share lapses by itself', { untilMs, wakeAtMs: retryAtMs(answered) }));
+}
+
+/** Open requests may finish once the incumbent serves again, unless the candidate writes without a lease (I1). */
+function mayDrain({ state }: TransactionRecord): boolean {
+  const isServed = state.phase === 'aborting' || (state.phase === 'returning' && state.settled);
+  return isServed && state.why.code !== 'wrote-before-lease';
+}
+
+function candidateIn({ state }: TransactionRecord): Deployable | null {
+  if (state.phase === 'returning') return state.candidate.subject;
+  if (state.phase === 'aborting') return state.subject;
+  return 'passage' in state ? state.passage.successor.subject : null;
+}

@@ -1,0 +1,169 @@
+import { refusal } from '@idunn/kernel';
+import type { RolloutRecord } from '../../records/rollout.ts';
+import { lookAgain } from '../candidate/intent.ts';
+import { abort } from '../recovery/failing.ts';
+import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { act, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
+import type { Fallible, Steps } from '../steps/steps.ts';
+import { beginRollout } from './begin.ts';
+import { atStage, countsIn, decided, paused, type Said, stageNote } from './changes.ts';
+import { type Clearance, incumbentState, passChecks, type RolloutContext, readiness } from './checks.ts';
+import { judge, type WindowVerdict } from './judge.ts';
+import { lastPoll, nextPollMs, type Poll, pollOf, whyVoid, windowMs } from './window.ts';
+
+/** Windows without a verdict after which a stage pauses. */
+export const WINDOW_LIMIT = 24;
+
+interface Stage extends RolloutContext {
+  readonly record: RolloutRecord;
+  /** Of the record's window; `null` before this engine has opened it. */
+  readonly poll: Poll | null;
+}
+
+/** Keeps a deployment in the stages of its policy. Returns if it has none, or once its promotion is recorded. */
+export function* passStages(at: RolloutContext): Fallible {
+  const { rollout } = at.e;
+  if (rollout === undefined) return;
+  const { record } = rollout;
+  if (record === null) return yield* beginRollout(at, rollout);
+  const last = lastPoll(at.e.answers);
+  const stage = { ...at, record, poll: last?.clock.window === record.window ? last : null };
+  // What was judged of another process says nothing of this one, even if that one was being promoted (I14).
+  if (record.candidate.activation !== at.launch.id && record.shareOf !== 'none') {
+    const next = after(stage, { verdict: 'void', because: 'the candidate was started anew' });
+    const candidate = { ...record.candidate, activation: at.launch.id };
+    // No restart gives way to a rollout that is in its stages.
+    yield save(stage, { ...next, candidate }, { clock: 'restart', target: { awaitedBy: null } });
+  }
+  if (record.state !== 'promoting') yield* stay(stage);
+}
+
+function* stay(at: Stage): Fallible {
+  const { record, poll } = at;
+  const verdict = poll === null ? null : verdictOn(at, poll);
+  if (verdict?.verdict === 'broken') yield* giveUp(at, verdict.because);
+  const checked = passChecks(at, record.shareOf).next();
+  if (checked.done !== true && checked.value.kind !== 'wait') return yield checked.value;
+  if (checked.done === true) yield* followOperator(at, checked.value);
+  const blocked = checked.done === true ? null : (checked.value as Wait);
+  if (record.shareOf === 'none') return yield (record.advance === undefined ? null : blocked) ?? restingIn(at);
+  const held = blocked ?? (yield* awaitIncumbent(at));
+  if (record.state === 'draining' && (held !== null || poll === null)) {
+    // Nothing is counted while it drains, so it never rests here.
+    yield again(at, 'void', held === null ? 'the window was lost with the daemon or the router' : held.what);
+  }
+  if (checked.done === true && held === null && record.state !== 'paused') yield* move(at, verdict, checked.value);
+  if (blocked !== null) yield* withholdShare(at, blocked);
+  yield* keepShare(at, verdict, held);
+}
+
+function verdictOn(at: Stage, poll: Poll): WindowVerdict | null {
+  const { record } = at;
+  const { tally, clock } = poll;
+  const because = whyVoid(at, poll);
+  if (because !== null) return { verdict: 'void', because };
+  if (tally === null) return null;
+  const over = record.state !== 'paused' && clock.elapsedMs >= windowMs(record);
+  return judge(record.rules, tally, { over, drained: tally.candidate.open + tally.incumbent.open === 0 });
+}
+
+/** Bad news counts at once, whatever else is waited for. */
+function* giveUp(at: Stage, because: string): Steps {
+  const why = refusal('rollout-broken', `In ${stageNote(at.record)}, ${because}.`);
+  const aborting = yield* abort(at.e, at, why);
+  yield { ...aborting, rollout: after(at, { verdict: 'broken', because }) };
+}
+
+/** An operator needs no evidence and no incumbent, and passes every other check. */
+function* followOperator(at: Stage, clearance: Clearance): Steps {
+  if (at.record.advance === undefined) return;
+  const { to, by, operation } = at.record.advance;
+  yield forward(at, { verdict: 'advanced', because: `${by} advanced it`, by, operation }, to, clearance);
+}
+
+function* awaitIncumbent(at: Stage): Steps<Wait | null> {
+  const state = incumbentState(at);
+  if (state === 'runs') return null;
+  if (state === 'waits' && at.record.state !== 'paused') {
+    const because = 'the incumbent is dead, and its restart has to wait';
+    yield save(at, paused(after(at, { verdict: 'paused', because }), because, true));
+  }
+  const remedy = `it ends by itself; idunn rollout advance --all ${at.tx.target} promotes the candidate without it`;
+  return { ...lookAgain(at, 'the incumbent to run again'), remedy };
+}
+
+/** Acts on the window. Only a stage that rules judge moves by itself. */
+function* move(at: Stage, judged: WindowVerdict | null, clearance: Clearance): Steps {
+  const { record, poll } = at;
+  if (judged === null || poll === null || isByHand(record)) return;
+  const { verdict, because } = judged;
+  if (verdict === 'void' || verdict === 'too-few') yield again(at, verdict, because);
+  if (verdict === 'pass') yield forward(at, { verdict, because }, record.stage + 1, clearance);
+  if (record.state === 'observing' && poll.clock.elapsedMs >= windowMs(record)) {
+    yield save(at, { ...record, state: 'draining' });
+  }
+}
+
+/** While a check fails, a candidate keeps the share that it has and gets none. One that is not Ready loses it. */
+function* withholdShare(at: Stage, blocked: Wait): Steps {
+  const { e, plan, record, launch } = at;
+  const hasShare = lastPoll(e.answers)?.order.candidate.activation === launch.id;
+  const isLapsed = readiness(at, record.shareOf) === 'lapsed';
+  if (hasShare && isLapsed && plan.route !== null) yield act({ kind: 'share', route: plan.route.name, order: null });
+  if (hasShare) return;
+  const hadShare = isLapsed && e.answers['share'] !== undefined;
+  yield { ...blocked, wakeAtMs: nextLookMs(e), ...(hadShare ? { incident: 'rollout-stalled' } : {}) };
+}
+
+function* keepShare(at: Stage, verdict: WindowVerdict | null, held: Wait | null): Steps {
+  const { e, record, poll } = at;
+  if (poll === null) return yield act(pollOf(at, record, null, true));
+  const dueMs = nextPollMs(record, poll, held === null);
+  const isOver = verdict?.verdict === 'void' || isFullInPause(record, poll);
+  if (isPast(e, dueMs)) yield act(pollOf(at, record, isOver ? null : poll, held === null));
+  const unheard = poll.refused === null ? null : lookAgain(at, `the router: ${poll.refused}`);
+  const shown = record.pause?.stalled === true && record.advance === undefined ? null : (unheard ?? held);
+  const waiting = shown ?? restingIn(at);
+  yield { ...waiting, wakeAtMs: dueMs };
+}
+
+/** In a long pause the counts begin anew from time to time, so that old good answers do not hide new bad ones. */
+function isFullInPause(record: RolloutRecord, { clock, tally }: Poll): boolean {
+  if (record.state !== 'paused' || isByHand(record) || clock.elapsedMs < windowMs(record)) return false;
+  return tally !== null && tally.candidate.begun >= 2 * record.rules.minRequests;
+}
+
+const isByHand = ({ rules, shareOf }: RolloutRecord): boolean => rules.pass === null || shareOf === 'connections';
+
+function restingIn({ tx, e, record }: Stage): Wait {
+  const [stage, verbs] = [stageNote(record), (names: string) => `idunn rollout ${names} ${tx.target}`];
+  const wakeAtMs = nextLookMs(e);
+  const { pause, shareOf } = record;
+  if (pause === undefined && isByHand(record)) return wait(`an operator, in ${stage}`, verbs('advance|abort'));
+  if (pause === undefined) return wait(`the window of ${stage}`, `it ends by itself; ${verbs('pause|advance|abort')}`);
+  const remedy = verbs(shareOf === 'none' ? 'advance|abort' : 'resume|advance [--all]|abort');
+  const incident = pause.stalled ? 'rollout-stalled' : undefined;
+  return wait(`an operator, paused in ${stage}; ${pause.because}`, remedy, { wakeAtMs, incident });
+}
+
+/** The record after a decision about its window, which keeps what was counted. */
+function after({ e, record, poll }: Stage, said: Said): RolloutRecord {
+  const tally = poll?.tally ?? null;
+  return decided(record, tally === null ? said : { ...said, counts: countsIn(tally) }, e.now);
+}
+
+/** The same stage with a new window. */
+function again(at: Stage, verdict: 'void' | 'too-few', because: string): Persist {
+  const next = { ...after(at, { verdict, because }), undecided: at.record.undecided + 1 };
+  if (next.undecided < WINDOW_LIMIT) return save(at, next);
+  return save(at, paused(next, `${WINDOW_LIMIT} windows gave no verdict, the last because ${because}`, true));
+}
+
+/** The phase's deadline begins anew with the promotion. */
+function forward(at: Stage, said: Said, to: number, clearance: Clearance): Persist {
+  const next = atStage(after(at, said), to);
+  return save(at, next, { ...clearance, ...(next.state === 'promoting' ? { clock: 'restart' } : {}) });
+}
+
+const save = ({ tx }: Stage, rollout: RolloutRecord, more: Partial<Omit<Persist, 'kind' | 'state'>> = {}): Persist =>
+  persist(tx.state, { rollout, ...more });

@@ -1,0 +1,37 @@
+import { type Moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { RolloutRecord, SteerRequest } from '../../records/rollout.ts';
+import { atStage, decided, paused } from './changes.ts';
+
+interface Asked extends Pick<SteerRequest, 'all'> {
+  readonly verb: Exclude<SteerRequest['verb'], 'abort'>;
+  readonly by: string;
+  readonly operation: string;
+  readonly reason?: string | undefined;
+}
+
+/** The record of a rollout in its stages, after an operator's word. `advance` raises nothing: the engine checks first. */
+export function steered(record: RolloutRecord, asked: Asked, now: Moment): Outcome<RolloutRecord> {
+  const { verb, by, operation, reason } = asked;
+  const { target, state, stage, shareOf, rules } = record;
+  const not = (why: string) => refused(refusal('rollout-cannot-steer', `The rollout of ${target} ${why}.`));
+  const said = (verdict: 'paused' | 'resumed') => {
+    const because = `${by} ${verdict} it${reason === undefined ? '' : `: ${reason}`}`;
+    return { verdict, because, by, operation };
+  };
+  switch (verb) {
+    case 'advance': {
+      const handover = rules.stages.length + 1;
+      const to = asked.all === true || shareOf === 'none' ? handover : (record.advance?.to ?? stage) + 1;
+      return ok({ ...record, advance: { to: Math.min(to, handover), by, operation } });
+    }
+    case 'pause': {
+      // A monitor may repeat its word. It also takes back an advance that still waits.
+      if (state === 'paused' && record.advance === undefined) return ok(record);
+      const word = said('paused');
+      return ok(paused(decided(record, word, now), word.because, false));
+    }
+    case 'resume':
+      if (shareOf === 'none') return not('has no share to observe: only advance or abort ends it');
+      return state === 'paused' ? ok(atStage(decided(record, said('resumed'), now), stage)) : not('is not paused');
+  }
+}

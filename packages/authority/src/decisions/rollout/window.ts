@@ -1,0 +1,84 @@
+import type { ShareOrder, Tally } from '../../ports/share-port.ts';
+import type { RolloutRecord } from '../../records/rollout.ts';
+import type { CandidateContext } from '../candidate/intent.ts';
+import { memberOf } from '../checks/member.ts';
+import type { EffectAnswer, EffectOf } from '../steps/effects.ts';
+
+/** Without a renewal, the router gives all traffic back to the incumbent after this time. */
+export const SHARE_TERM_MS = 30_000;
+/** How often Idunn renews the share and reads the tally. It bounds how long a broken rule goes unseen. */
+const POLL_MS = 500;
+const DRAINING_POLL_MS = 50;
+
+/**
+ * The last poll of the router. Each poll carries the window's clock on from the one before. So a window lives in this
+ * engine's memory alone, and a long one writes nothing.
+ */
+export interface Poll {
+  readonly order: ShareOrder;
+  readonly clock: NonNullable<EffectOf<'share'>['clock']>;
+  readonly answeredMs: number;
+  /** `null` if the router refused, and then `refused` says why. */
+  readonly tally: Tally | null;
+  readonly refused: string | null;
+}
+
+/** `null` unless this engine has ordered a share and has not ended it. */
+export function lastPoll(answers: Readonly<Record<string, EffectAnswer>>): Poll | null {
+  const { effect, outcome, atMs = 0 } = answers['share'] ?? {};
+  if (effect?.kind !== 'share' || effect.order === null || effect.clock === undefined || !outcome) return null;
+  const [tally, refused] = outcome.ok ? [outcome.value as Tally, null] : [null, outcome.refusal.reason];
+  return { order: effect.order, clock: effect.clock, answeredMs: atMs, tally, refused };
+}
+
+export const windowMs = ({ rules, stage }: RolloutRecord): number => rules.stages[stage - 1]?.windowMs ?? 0;
+
+/** Why the counts of this poll are no evidence about the two processes that run now (I14); `null` if they are. */
+export function whyVoid({ e }: CandidateContext, { order, clock, tally }: Poll): string | null {
+  if (clock.incumbent !== (e.target.admitted?.document.activation ?? null)) return 'the incumbent was restarted';
+  if (tally === null) return null;
+  if (tally.window !== order.window || tally.percent !== order.percent) {
+    return tally.voidBecause ?? 'the router has another share than it was given';
+  }
+  return clock.run !== null && clock.run !== tally.run ? 'the router was restarted' : tally.voidBecause;
+}
+
+export function nextPollMs(record: RolloutRecord, poll: Poll, isTicking: boolean): number {
+  const { order, clock, answeredMs, refused } = poll;
+  if (refused !== null) return answeredMs + POLL_MS;
+  if (record.state === 'draining') return order.counting ? 0 : answeredMs + DRAINING_POLL_MS;
+  const leftMs = windowMs(record) - clock.elapsedMs;
+  return answeredMs + (isTicking && leftMs > 0 ? Math.min(leftMs, POLL_MS) : POLL_MS);
+}
+
+/** Renews the share and reads the tally. Without `before`, the window begins from zero under a new name. */
+export function pollOf(
+  { tx, e, subject, plan, launch }: CandidateContext,
+  record: RolloutRecord,
+  before: Poll | null,
+  isTicking: boolean,
+): EffectOf<'share'> {
+  if (plan.route === null || launch.step !== 'current') throw new Error('only a routed, current launch has a share');
+  const order: ShareOrder = {
+    rollout: tx.id,
+    candidate: memberOf(subject, launch.document),
+    percent: record.share,
+    by: record.rules.by,
+    readsOnly: record.shareOf === 'reads',
+    window: before?.order.window ?? `${record.window}-${e.fresh.nonce}`,
+    counting: record.state !== 'draining',
+    settleMs: record.rules.settleMs,
+    termMs: SHARE_TERM_MS,
+  };
+  const atMs = e.now.monotonicMs;
+  // The first poll of a window counts from its answer, because the share may not have stood before.
+  const fromMs = before === null ? atMs : before.clock.run === null ? before.answeredMs : before.clock.atMs;
+  const clock = {
+    window: record.window,
+    incumbent: e.target.admitted?.document.activation ?? null,
+    run: before?.clock.run ?? before?.tally?.run ?? null,
+    atMs,
+    elapsedMs: (before?.clock.elapsedMs ?? 0) + (isTicking && before?.refused === null ? atMs - fromMs : 0),
+  };
+  return { kind: 'share', route: plan.route.name, order, clock };
+}
