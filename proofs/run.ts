@@ -28,6 +28,7 @@ const DEAREST_FIRST = [
   'bad-candidates',
   'migrations',
   'rollback',
+  'receipts',
   'bucket-race',
   'web-worker',
   'secrets',

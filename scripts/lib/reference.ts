@@ -53,6 +53,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
     'hostOption',
   );
   addHost(idunn, { argv: [] });
+  (await imported<(command: Command) => void>('cli/src/program-tenant.ts', 'socketOption'))(idunn);
   const file = (title: string, explained: string, schema: Schema = {}): string =>
     page(title, `${explained} says what each key means.${NOTATION}`, ...fileSections(schema, '##'));
   const ladderFiles = Object.entries({ ...published, places: places ?? {} }).flatMap(([name, schema]) => [

@@ -17,6 +17,7 @@ import { printJson, printLines } from './render/print.ts';
 import { renderRefusal } from './render/refusal.ts';
 import { type Style, styleOf } from './render/style.ts';
 import { nearest } from './render/words.ts';
+import { tenantSocket } from './tenant.ts';
 
 /** Options that every command takes. */
 export interface CommonOptions {
@@ -34,6 +35,8 @@ export interface Context {
   readonly client: Client;
   /** With `--host`. The fleet's files are then not on this machine. */
   readonly server?: SshTunnel;
+  /** With `--socket`. The fleet's files are then not the caller's to read. */
+  readonly isTenant?: true;
 }
 
 const servers = new WeakMap<Environment, SshTunnel>();
@@ -60,7 +63,26 @@ async function openRemote(environment: Environment, json: boolean, server: SshTu
   return { ok: true, value: context };
 }
 
+const sockets = new WeakMap<Environment, Located>();
+
+/** From now on, every context of this command asks over the tenant's socket at `directory`. */
+export const useSocket = (environment: Environment, socket: Located): void => void sockets.set(environment, socket);
+
+const tenantContext = (environment: Environment, json: boolean, located: Located): Context => ({
+  environment,
+  json,
+  style: styleOf(environment, environment.out),
+  located,
+  get directories(): never {
+    throw new TypeError('a command that needs the fleet’s directories must not be listed in tenant.ts');
+  },
+  client: createClient(tenantSocket(located.directory)),
+  isTenant: true,
+});
+
 export async function openContext(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
+  const socket = sockets.get(environment);
+  if (socket !== undefined) return { ok: true, value: tenantContext(environment, options.json ?? false, socket) };
   const server = servers.get(environment);
   if (server !== undefined) return openRemote(environment, options.json ?? false, server);
   const { directory, home } = environment;

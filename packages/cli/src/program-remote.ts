@@ -12,7 +12,11 @@ function hostName(text: string): SshHost {
   return host;
 }
 
-const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(command.parent), command.name()] : []);
+export const wordsOf = (command: Command): string[] =>
+  command.parent ? [...wordsOf(command.parent), command.name()] : [];
+
+export const givenOptions = (command: Command): string[] =>
+  Object.keys(command.opts()).filter((name) => command.getOptionValueSource(name) === 'cli');
 
 /** `--host`: sends a command to the server, or refuses it before it has touched anything. */
 export function hostOption(idunn: Command, environment: Environment, finish: Finish): void {
@@ -35,8 +39,7 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
     const host = options.host ?? hostOf(named ?? '') ?? idunn.error(`error: IDUNN_HOST is invalid. ${HOST_FORM}`);
     const configuration = variable('IDUNN_SSH_CONFIG');
     const fleet = options.fleet === undefined ? variable('IDUNN_FLEET') : null;
-    const given = Object.keys(action.opts()).filter((name) => action.getOptionValueSource(name) === 'cli');
-    if (!worksRemotely(command, given)) {
+    if (!worksRemotely(command, givenOptions(action))) {
       const refusal = notRemote({ command, argv: environment.argv, host, configuration, fleet });
       endWith(refuse(environment, options.json ?? false, refusal));
     }

@@ -6,6 +6,7 @@ import type { Environment } from './edge/environment.ts';
 import { EXIT } from './exit.ts';
 import { program } from './program.ts';
 import { ANSWERED, hostOption } from './program-remote.ts';
+import { socketOption } from './program-tenant.ts';
 
 /** Runs the words of the command line; answers the exit code. Nothing is done before all of them are checked (F6). */
 export async function run(environment: Environment): Promise<number> {
@@ -14,6 +15,7 @@ export async function run(environment: Environment): Promise<number> {
     code = result;
   };
   const idunn = program(environment, finish);
+  socketOption(idunn, environment, finish);
   hostOption(idunn, environment, finish);
   const json = environment.argv.includes('--json');
   let wrong = '';

@@ -41,6 +41,7 @@ import { createRemoval } from './removal/port.ts';
 import { releaseIfDown } from './removal/release-state.ts';
 import { listenForRole } from './sockets.ts';
 import { composeTelemetry } from './telemetry/compose.ts';
+import { TenantSockets } from './tenants/sockets.ts';
 import { admittedOf } from './verify/dossier.ts';
 
 export interface Daemon {
@@ -139,7 +140,10 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     adoptions.sweep();
     return (await import('./adopt/actions.ts')).act({ ground, drivers, engine, rehearsed }, ...asked);
   };
-  const server = apiServer({ ...parts, adopt, adoptions, region }, events, ground.log);
+  const tenants = new TenantSockets();
+  const doctor: ApiParts['doctor'] = async () => [...(await parts.doctor()), ...(await tenants.doctor(ground))];
+  const served = { ...parts, adopt, adoptions, region, doctor };
+  const server = apiServer(served, events, ground.log);
   maintenanceRoute(server, parts, ground.store, ground.machine.clock);
   const startPage = pageRoutes(server, parts, {
     store: ground.store,
@@ -171,6 +175,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       keeper.ensure();
       adoptions.sweep();
       await startPage();
+      await tenants.open({ ...ground, api: server, parts: served });
       return ok('serving');
     },
     async stop() {
@@ -178,7 +183,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       notifiers.stop();
       self.stop();
       const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
-      await Promise.all([server.close(), telemetry.stop()]);
+      await Promise.all([server.close(), tenants.close(), telemetry.stop()]);
       adoptions.stop();
       await Promise.all([bindings.stop(), policies.stop()]);
       await certificates.stop();

@@ -1,4 +1,4 @@
-import { chmod, lstat, mkdir, unlink } from 'node:fs/promises';
+import { chmod, chown, lstat, mkdir, unlink } from 'node:fs/promises';
 import { connect, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { SOCKET_PATH_LIMIT_BYTES } from '@idunn/client';
@@ -18,23 +18,24 @@ export function checkSocketPath(path: string): Outcome<string> {
 }
 
 /**
- * Listens for one role: only its owner may connect. What a dead daemon left behind is taken away first, and where the
- * socket's file is taken away it is made again, until the server closes.
+ * Listens for one role: only its owner may connect, and the members of the group `gid`. What a dead daemon left behind
+ * is taken away first, and where the socket's file is taken away it is made again, until the server closes.
  */
 export async function listenForRole(
   server: FastifyInstance,
   path: string,
   timers: Timers,
+  gid?: number,
 ): Promise<Outcome<'listening'>> {
   if (await answers(path)) {
     return refused(refusal('daemon-already-running', `Another daemon already answers on ${path}.`));
   }
   let leave = (): void => undefined;
   server.addHook('preClose', async () => leave());
-  await listenAt(path, () => server.listen({ path }));
+  await listenAt(path, gid, () => server.listen({ path }));
   leave = keepSocket(path, timers, async () => {
     server.server.close();
-    await listenAt(path, () => listenAgain(server.server, path));
+    await listenAt(path, gid, () => listenAgain(server.server, path));
   });
   return ok('listening');
 }
@@ -48,13 +49,18 @@ const listenAgain = (server: Server, path: string): Promise<void> =>
     });
   });
 
-async function listenAt(path: string, listen: () => Promise<unknown>): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+async function listenAt(path: string, gid: number | undefined, listen: () => Promise<unknown>): Promise<void> {
+  const made = await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  if (gid !== undefined && made !== undefined) {
+    // The group's members pass through what was made for their socket.
+    for (let above = dirname(path); above.startsWith(made); above = dirname(above)) await chmod(above, 0o711);
+  }
   await removeSocket(path);
   // There is no instant at which others may connect: the daemon's umask leaves none of them the bit to write, without
   // which none can. It is not narrowed for this, since whatever is made beside would lose bits of its own.
   await listen();
-  await chmod(path, 0o600);
+  if (gid !== undefined) await chown(path, -1, gid);
+  await chmod(path, gid === undefined ? 0o600 : 0o660);
 }
 
 const answers = (path: string): Promise<boolean> =>

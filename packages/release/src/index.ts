@@ -45,6 +45,7 @@ export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, regionSettings } from './fleet/region.ts';
 export type { NotifierFile } from './fleet/schema.ts';
+export type { TenantSocket } from './fleet/tenants.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
 export type * from './model/drivers.ts';
 export { PROTECTIONS } from './model/drivers.ts';

@@ -1,4 +1,4 @@
-import type { EngineApi, TransactionResult } from '@idunn/authority';
+import type { EngineApi, Preconditions, TransactionResult } from '@idunn/authority';
 import { type Refusal, StoreFault } from '@idunn/kernel';
 import { BACKUPS } from './ports/restore.ts';
 import type { Scenario } from './scenario.ts';
@@ -29,6 +29,7 @@ export class Operators {
   readonly #engine: () => EngineApi | null;
   readonly #ordered = new Set<number>();
   readonly #orderedAbout = new Map<number, string>();
+  readonly #seen = new Map<number, { readonly expect: Preconditions; readonly atMs: number }>();
   /** Transactions that orders began: they end as well. */
   readonly #alsoAwaited = new Map<string, TransactionResult | null>();
   readonly #receipts: (string | null)[];
@@ -90,7 +91,13 @@ export class Operators {
     this.#time.after(AGAIN_MS, () => void this.order(order, index));
     const engine = this.#engine();
     if (engine === null) return;
-    const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local' };
+    const seen = this.#seen.get(index);
+    if (order.thinksMs !== undefined) {
+      if (seen === undefined) return this.#look(engine, order.target, index);
+      if (this.#time.nowMs < seen.atMs + order.thinksMs) return;
+    }
+    const guard = seen && { expect: seen.expect };
+    const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local', ...guard };
     if (order.kind === 'cancel' || order.kind === 'expire') {
       const view = await engine.target(order.target);
       const transaction = this.#orderedAbout.get(index) ?? view?.transaction?.id ?? 'none';
@@ -109,6 +116,12 @@ export class Operators {
       if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
     }
     this.#ordered.add(index);
+  }
+
+  async #look(engine: EngineApi, target: string, index: number): Promise<void> {
+    const stateVersion = await engine.stateVersion();
+    const generation = (await engine.target(target))?.generation ?? 0;
+    if (!this.#seen.has(index)) this.#seen.set(index, { expect: { generation, stateVersion }, atMs: this.#time.nowMs });
   }
 
   /** `null`: the store could not be written, and nobody can say more than that; it is asked again. */

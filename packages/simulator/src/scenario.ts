@@ -73,6 +73,8 @@ export interface Scenario {
     readonly target: string;
     /** What a restore reads; a good backup by default. */
     readonly file?: string;
+    /** The operator reads the status, waits so long, and gives what it showed as preconditions. */
+    readonly thinksMs?: number;
   }[];
   readonly observerDown: readonly { readonly fromMs: number; readonly untilMs: number }[];
   /** Another authority, with records of its own, over the same state root. */
@@ -166,6 +168,12 @@ const ordersOf = (roll: Dice, chance: number, kinds: readonly Order['kind'][], t
     target: roll.pick(targets),
   }));
 
+/** Keeps the roll of the preconditions apart from the others. */
+const GUARDED = 0x1f5e;
+
+const someGuarded = (roll: Dice, orders: readonly Order[]): Order[] =>
+  orders.map((order) => (roll.hits(0.3) ? { ...order, thinksMs: roll.between(0, 800) } : order));
+
 /** A scenario that a seed stands for: a few targets and deployments, with whatever can go wrong. */
 export function scenarioOf(seed: number): Scenario {
   const roll = dice(seed);
@@ -202,10 +210,10 @@ export function scenarioOf(seed: number): Scenario {
       freezes: several(0.3, () => ({ target: roll.pick(targets), unreadable: roll.hits(0.3), ...span() })),
       holds: several(0.2, () => ({ target: roll.pick(targets), unreadable: roll.hits(0.3), ...span() })),
       reboots: several(0.15, () => ({ atMs: roll.between(100, 12_000) })),
-      orders: [
+      orders: someGuarded(dice(seed ^ GUARDED), [
         ...ordersOf(roll, 0.4, ['cancel', 'expire', 'restart'], targets),
         ...ordersOf(dice(seed ^ APART), 0.15, ['rollback', 'rollback', 'down'], targets),
-      ],
+      ]),
       observerDown: several(0.2, span),
       wallSteps: several(0.3, () => ({ atMs: roll.between(0, 6_000), byMs: roll.pick([-3_600_000, 3_600_000]) })),
       lateChance: roll.hits(0.2) ? 0.03 : 0,

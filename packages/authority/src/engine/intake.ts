@@ -257,8 +257,9 @@ async function aheadOf(journal: Journal, target: TargetRecord): Promise<Operatio
     .map(({ value }) => ({ transaction: value.id, actor: value.actor, phase: value.state.phase }));
 }
 
-/** Whoever reaches the operator's socket may repeat what was asked for there: their names tell, they do not part. */
-export const roleOf = (actor: string): string => actor.replace(/^(?:login|user):.*/, 'operator');
+/** Whoever reaches a socket may repeat what was asked for there: their names tell, they do not part. */
+export const roleOf = (actor: string): string =>
+  actor.replace(/^(?:login|user):.*/, 'operator').replace(/^(socket:[^/]+).*/, '$1');
 
 type Asked = Requester & WithPreconditions & { readonly target: string; readonly request: OperationRecord['request'] };
 

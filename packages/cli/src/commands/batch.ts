@@ -85,7 +85,8 @@ export async function runBatch(
   const taken = await askUntilAnswered(context, operationId, () => client.submitBatch(request));
   if (!taken.ok && lacksBatches(taken.refusal) && time === undefined) return oneByOne(context, request, options);
   if (!taken.ok) {
-    const why = taken.refusal.code === 'access-denied' ? (alone ?? taken.refusal) : ofOlderDaemon(taken.refusal);
+    const isDenied = ['access-denied', 'operator-only'].includes(taken.refusal.code);
+    const why = isDenied ? (alone ?? taken.refusal) : ofOlderDaemon(taken.refusal);
     return reject(context, targets.length === 1 ? (targets[0]?.target ?? null) : null, why);
   }
   const newest = targets.flatMap(({ target, ref }) => (kind === 'up' && ref === null ? target : []));

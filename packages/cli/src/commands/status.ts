@@ -57,7 +57,7 @@ async function narrowed(
 function render(context: Context, value: Status): string[] {
   const { environment, located, style, server } = context;
   // A laptop's command need not be the server's.
-  const note = server === undefined ? differenceNote(value.daemon, context) : [];
+  const note = server === undefined && !context.isTenant ? differenceNote(value.daemon, context) : [];
   return [
     ...renderStatus(value, `found by ${located.by}`, environment.nowMs(), style),
     ...(note.length === 0 ? [] : ['', ...note]),

@@ -50,10 +50,10 @@ function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
 
 /** Only commits are built: a change that is not committed is easily missed. Git never runs as root. */
 export async function leftOut(
-  { located, environment, server, json }: Context,
+  { located, environment, server, isTenant, json }: Context,
   targets: readonly string[],
 ): Promise<string> {
-  if (json || environment.root || server !== undefined) return '';
+  if (json || environment.root || server !== undefined || isTenant) return '';
   const sources = await Promise.all(targets.map((target) => boundSource(located.directory, target)));
   const files: string[] = [];
   for (const source of new Map(sources.map((one) => [JSON.stringify(one), one])).values()) {

@@ -267,6 +267,7 @@ export const plan = z.object({
   continuity: z.object({ failedAfterMs: z.number().nullable() }),
   /** Whose second freeze holds this deployment too. */
   steward: z.object({ user: z.string(), store: z.string() }).nullable(),
+  tenant: z.exactOptional(z.string()),
   state: z
     .object({
       stateId: z.string(),

@@ -33,7 +33,7 @@ export const problemOf = (why: Refusal): DeepReadonly<Problem> => ({ schema: 'id
 function statusOf(code: Code): number {
   if (code.endsWith('-unknown') || code === 'log-absent') return 404;
   if (code.startsWith('login-')) return code === 'login-throttled' ? 429 : 401;
-  if (code === 'role-insufficient' || code === 'page-origin-refused') return 403;
+  if (['role-insufficient', 'page-origin-refused', 'operator-only'].includes(code)) return 403;
   return code === 'request-invalid' ? 400 : code === 'daemon-failed' ? 500 : 422;
 }
 

@@ -4,6 +4,7 @@ import { refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { beginEvents, send } from './answer.ts';
 import type { EventLog, NumberedEvent } from './event-log.ts';
+import { visitors } from './requester.ts';
 import { transactionAnswerOf } from './views.ts';
 
 /** A reader that falls this far behind is let go; it comes back and is told the rest. */
@@ -26,7 +27,9 @@ export function eventsRoute(server: FastifyInstance, engine: EngineApi, log: Eve
   });
   server.get<{ Querystring: EventsQuery }>('/v1/events', async (request, reply) => {
     const { transaction, target, region, output } = request.query;
+    const sees = visitors.get(request.raw)?.sees;
     const wanted = ({ event }: NumberedEvent): boolean =>
+      (sees === undefined || (event.event !== 'region' && sees(event.target))) &&
       (event.event !== 'region' || region === 'true') &&
       (transaction === undefined || event.transaction === transaction) &&
       (target === undefined || event.target === target);

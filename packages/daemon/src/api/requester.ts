@@ -13,13 +13,15 @@ const NO_LOGIN = 4_294_967_295;
 /** Whoever may open the operator's socket and of whom nothing else can be proven. */
 export const OPERATOR = 'operator';
 
-/** A session of the page. Its checks get the request once the API has routed it. */
+/** A session of the page, or a caller on a tenant's socket. Its checks get the request once the API has routed it. */
 interface Visitor extends Requester {
   whyNotListed(request: FastifyRequest): Refusal | null;
   whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
+  /** Whether it is told the events of a target. Absent: of all. */
+  sees?(target: string): boolean;
 }
 
-/** The requests that came through the page's gate. All others came from the operator. */
+/** The requests that came through the page's gate or a tenant's. All others came from the operator. */
 export const visitors = new WeakMap<IncomingMessage, Visitor>();
 
 /**

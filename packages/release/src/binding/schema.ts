@@ -22,6 +22,7 @@ import {
 import { span } from '../configuration/span.ts';
 import { PROTECTIONS } from '../model/drivers.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
+import { tenantName } from '../fleet/tenants.ts';
 import { accessShape, origin } from './access.ts';
 import { externalCapability, graphShape } from './graph.ts';
 import { prebuiltTable } from './prebuilt.ts';
@@ -272,6 +273,8 @@ export const bindingShape = {
   replicas: positive(1_000).default(1),
   /** The name of a file in `policies/`, without its ending. */
   policy: id.optional(),
+  /** Whose sockets reach the target. Absent: only the operator's. */
+  tenant: tenantName.optional(),
   source,
   prebuilt: prebuiltTable.optional(),
   runner: z.record(id, runner).default({}),

@@ -11,6 +11,7 @@ import type { FleetDocument } from './parse.ts';
 import { type RegionSettings, regionSettings } from './region.ts';
 import type { NotifierFile } from './schema.ts';
 import type { TelemetrySettings } from './telemetry.ts';
+import type { TenantSocket } from './tenants.ts';
 
 /** The certificate authority of a fleet. Its operator has agreed to the terms. */
 export interface AcmeAuthority {
@@ -48,6 +49,8 @@ export interface Fleet {
   readonly nomad?: NomadSettings;
   /** Absent: the daemon listens on no TCP port. */
   readonly page?: PageSettings;
+  /** Absent: only the operator has a socket. */
+  readonly sockets?: readonly TenantSocket[];
   /** By target. */
   readonly bindings: ReadonlyMap<string, BindingDocument>;
 }
@@ -102,6 +105,7 @@ export function assembleFleet(
       ...(region === undefined ? {} : { region: regionSettings(region) }),
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
       ...(fleet.page === undefined ? {} : { page: fleet.page }),
+      ...(fleet.socket === undefined ? {} : { sockets: fleet.socket }),
       profiles,
       bindings: byTarget,
       ...(fleet.nomad === undefined ? {} : { nomad: fleet.nomad }),

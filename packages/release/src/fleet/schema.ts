@@ -6,6 +6,7 @@ import { nomadTable } from './nomad.ts';
 import { pageTable } from './page.ts';
 import { regionTable } from './region.ts';
 import { telemetryTable } from './telemetry.ts';
+import { socketTables } from './tenants.ts';
 
 /** An absolute path, or one relative to the fleet directory. */
 const directory = word.min(1).max(4_096);
@@ -92,6 +93,7 @@ export const fleetShape = {
   notify: z.array(notifier).max(16).default([]),
   nomad: nomadTable.optional(),
   page: pageTable.optional(),
+  socket: socketTables.optional(),
   telemetry: telemetryTable.optional(),
   profiles: z
     .record(

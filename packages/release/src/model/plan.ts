@@ -29,6 +29,8 @@ export interface Plan {
   readonly continuity: ContinuityContract;
   /** Whose second freeze holds this deployment too; `null`: only the operator's. */
   readonly steward: Steward | null;
+  /** Absent: the target is the operator's alone. */
+  readonly tenant?: string;
   readonly state: StateContract | null;
   /** Absent: the recipe has no migration, and the binding permits no transition. */
   readonly transition?: TransitionContract;

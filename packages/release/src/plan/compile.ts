@@ -136,6 +136,7 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts }: Pla
     steps: recipe.step.map((step) => compileStep(step, binding)),
     artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding)],
     steward: compileSteward(binding),
+    ...(binding.tenant === undefined ? {} : { tenant: binding.tenant }),
     route: compileRoute(bound, recipe.service?.protocol),
     deadlines: compileDeadlines(binding),
     drainMs: binding.rollout.drain_ms,

@@ -24,6 +24,7 @@ import { observedNotConfigured } from './observed.ts';
 import { oneState } from './one-state.ts';
 import { oneWriter } from './one-writer.ts';
 import { paged } from './paged.ts';
+import { preconditions } from './preconditions.ts';
 import { related } from './related.ts';
 import { restored } from './restored.ts';
 import { sealed } from './sealed.ts';
@@ -55,6 +56,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...grants(judged),
   ...nothingLost(judged),
   ...commands(judged.world),
+  ...preconditions(judged.world),
   ...batches(judged.world),
   ...endings(judged),
   ...staysDown(judged),

@@ -1,4 +1,5 @@
 import { type Decision, type DeployEvidence, decide, type EnginePorts, type TransactionRecord } from '@idunn/authority';
+import { pause } from '@idunn/kernel';
 import { type Scenario, twoDeploys } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 
@@ -20,6 +21,29 @@ const cancelled: Scenario = {
   strikes: [{ kind: 'deploy', phase: 'sealed', fault: 'cancelled' }],
 };
 
+/** A commit with preconditions waits for the disk. Unless it `keeps` them, they were only read before it (I12). */
+export const slowToAccept =
+  (keeps: boolean) =>
+  (ports: EnginePorts): EnginePorts => ({
+    ...ports,
+    store: {
+      ...ports.store,
+      async commit(batch) {
+        if (batch.atStateVersion === undefined) return ports.store.commit(batch);
+        await pause(ports.timers, 5);
+        return ports.store.commit(keeps ? batch : { mutations: batch.mutations, history: batch.history ?? [] });
+      },
+    },
+  });
+
+/** Two operators saw the same status, and each restarts another target. */
+export const RACING: Scenario = {
+  ...twoDeploys('good'),
+  shapes: { app: { stores: 1, routed: true }, other: { stores: 0, routed: false } },
+  deploys: ['app', 'other'].map((target) => ({ target, atMs: 10, behaviour: 'good', revision: 1 })),
+  orders: ['app', 'other'].map((target) => ({ atMs: 3_000, kind: 'restart', target, thinksMs: 100 })),
+};
+
 /** What was ordered. */
 export const TEETH_OF_COMMANDS: readonly Tooth[] = [
   {
@@ -30,4 +54,5 @@ export const TEETH_OF_COMMANDS: readonly Tooth[] = [
     ports: withoutReceipts,
   },
   { name: 'overlooks a cancel', breaks: 'I12', scenario: cancelled, decide: withoutHeed },
+  { name: 'checks preconditions before the commit', breaks: 'I12', scenario: RACING, ports: slowToAccept(false) },
 ];

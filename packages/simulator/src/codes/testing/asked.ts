@@ -21,6 +21,7 @@ type Asked =
       readonly operationId: string;
       readonly ref?: string;
       readonly to?: string | null;
+      readonly expect?: Command['expect'];
     })
   | Pick<Withdrawal, 'kind' | 'operationId' | 'transaction'>;
 
@@ -57,6 +58,7 @@ async function refusals({ simulation, submit, deploy }: Asking): Promise<void> {
   await submit({ kind: 'restart', operationId: 'op-1' });
   await submit({ kind: 'up', operationId: 'op-1', target: 'nobody' });
   await deploy('op-2', 1);
+  await submit({ kind: 'restart', operationId: 'op-3', expect: { generation: 0, stateVersion: 0 } });
   const ended = await submit({ kind: 'up', operationId: 'op-2', ref: refOf('good', 1) });
   await submit({ kind: 'up', operationId: 'op-2', ref: refOf('good', 2) });
   await submit({ kind: 'cancel', operationId: 'op-3', transaction: ended });

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from './run.ts';
+import { refuseWith, stage } from './testing/stage.ts';
+
+const BOTH = ['--if-generation', '0', '--if-state', '7'];
+const changed = refuseWith('state-changed');
+
+test('every command sends its preconditions, and a change is exit 3', async (t) => {
+  const { environment, asked } = await stage(t, { 'POST /v1/commands': changed });
+  const commands = [
+    ...['up', 'restart', 'rollback', 'down'].map((word) => [word, 'ghostlight']),
+    ['scale', 'ghostlight', '2'],
+    ['takeover', 'ghostlight', '--confirm', 'other/ghostlight'],
+    ['restore', 'ghostlight', '--from', 'backup.tar.gz'],
+    ['cancel', 'tx-1'],
+    ['expire', 'tx-1'],
+  ];
+  for (const words of commands) {
+    assert.equal(await run(environment([...words, ...BOTH])), 3, words[0]);
+    assert.deepEqual((asked.pop()?.body as { expect?: unknown }).expect, { generation: 0, stateVersion: 7 }, words[0]);
+  }
+});
+
+test('the batch that deploys a target’s providers keeps them', async (t) => {
+  const answers = { 'POST /v1/commands': refuseWith('providers-needed'), 'POST /v1/batches': changed };
+  const { environment, asked } = await stage(t, answers);
+  assert.equal(await run(environment(['up', 'ghostlight', ...BOTH])), 3);
+  assert.deepEqual(
+    asked.map(({ body }) => (body as { expect?: unknown }).expect),
+    Array.from({ length: 2 }, () => ({ generation: 0, stateVersion: 7 })),
+  );
+});
+
+test('preconditions that cannot be kept are a usage error, and are never dropped', async (t) => {
+  const { environment, asked } = await stage(t, {
+    'GET /v1/fleet': { fleet: 'test', profiles: {} },
+    'GET /v1/targets/ghostlight/removal': { target: 'ghostlight', deleteState: false, stores: [{}], leaves: [] },
+  });
+  const commands = [
+    ['up', 'ghostlight', '--if-state', '7'],
+    ['up', 'ghostlight', '--if-generation', '', '--if-state', '7'],
+    ['up', 'ghostlight', 'almanac', ...BOTH],
+    ['cancel', 'batch:1', ...BOTH],
+    ['remove', 'ghostlight', '--confirm', 'ghostlight', '--backup', ...BOTH],
+    ['key', 'rotate', 'ghostlight', ...BOTH],
+  ];
+  for (const words of commands) assert.equal(await run(environment(words)), 2, words.join(' '));
+  assert.deepEqual(
+    asked.filter(({ what }) => what.startsWith('POST')),
+    [],
+  );
+});

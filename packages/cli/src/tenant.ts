@@ -1,0 +1,30 @@
+import { connect } from 'node:net';
+import { type Answer, answered, type DaemonTunnel, declined } from '@idunn/client';
+
+/** The commands that a tenant may give. The daemon decides; this list only spares the others a look for the fleet. */
+export const TENANT_COMMANDS: ReadonlySet<string> = new Set(
+  [
+    ['up', 'plan', 'rollback', 'release list', 'restart', 'scale', 'down', 'cancel', 'expire'],
+    ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'job list', 'job run', 'certificate list'],
+    ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen', 'backup'],
+  ].flat(),
+);
+
+/** The way to the daemon over a tenant's socket. Its refusals name what a tenant can do about them. */
+export const tenantSocket = (path: string): DaemonTunnel => ({
+  name: path,
+  whyDown: () => null,
+  connect: () =>
+    new Promise((resolve) => {
+      const socket = connect(path, () => resolve(answered(socket)));
+      socket.once('error', (error) => resolve(unreachable(path, error)));
+    }),
+});
+
+function unreachable(path: string, { code, message }: NodeJS.ErrnoException): Answer<never> {
+  const [why, remedy] =
+    code === 'EACCES'
+      ? ['you may not open it', 'Ask the operator to add you to the socket’s group, and log in again.']
+      : [message, 'Check --socket or IDUNN_SOCKET. If the path is right, ask the operator to run idunn doctor.'];
+  return declined('daemon-unreachable', `the daemon does not answer on ${path}: ${why}`, remedy);
+}

@@ -1,0 +1,76 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { type RecordStore, refusal, refused } from '@idunn/kernel';
+import type { TenantSocket } from '@idunn/release';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { send } from '../api/answer.ts';
+import type { ApiParts } from '../api/parts.ts';
+import { visitors } from '../api/requester.ts';
+import { bareServer } from '../api/server.ts';
+import type { FleetSource } from '../fleet/fleet-source.ts';
+import { operatorOnly, TENANT_ROUTES, whyNotForTenant } from './permit.ts';
+import { type TenantScope, tenantViews } from './views.ts';
+
+/** Of one socket, so that no tenant uses up the daemon's descriptors. */
+const CONNECTIONS_LIMIT = 256;
+
+export interface TenantGround {
+  /** Gets the requests that are about one target. Its hooks ask the request's visitor. */
+  readonly api: Pick<FastifyInstance, 'routing' | 'log'>;
+  readonly parts: ApiParts;
+  readonly fleet: Pick<FleetSource, 'directory' | 'read' | 'last'>;
+  readonly store: Pick<RecordStore, 'history'>;
+}
+
+const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? { ...value } : {});
+const routeOf = ({ method, routeOptions }: FastifyRequest): string => `${method} ${routeOptions.url}`;
+
+/** All that a tenant's socket reaches. The socket says who asks; nothing in a request does. */
+export function tenantGate({ api, parts, fleet, store }: TenantGround, socket: TenantSocket): FastifyInstance {
+  const { tenant } = socket;
+  const gate = bareServer(api.log);
+  gate.server.maxConnections = CONNECTIONS_LIMIT;
+  gate.addHook('preClose', async () => gate.server.closeAllConnections());
+
+  /** A fleet.toml with a fault may be one that withdraws the socket (I10). */
+  const isListed = (): boolean =>
+    fleet.last.faults.every(({ file }) => file !== join(fleet.directory, 'fleet.toml')) &&
+    (fleet.last.fleet.sockets ?? []).some((one) => isDeepStrictEqual(one, socket));
+  const isOwn = (target: string): boolean => fleet.last.fleet.bindings.get(target)?.binding.tenant === tenant;
+  const scope: TenantScope = {
+    tenant,
+    targets: () => fleet.last.targets.filter(isOwn),
+    hasTarget: isOwn,
+    async owns(subject) {
+      const transaction = /^tx-[\w-]{1,64}$/.test(subject) ? await parts.engine.transaction(subject) : null;
+      // An incarnation is TARGET@sha256:…, and a further replica TARGET~N.
+      return isOwn(transaction?.target.replace(/~\d+$/, '') ?? subject.replace(/@sha256:[\da-f]{64}$/, ''));
+    },
+  };
+
+  gate.addHook('onRequest', async (request, reply) => {
+    await fleet.read(scope.targets()[0]);
+    if (!isListed()) {
+      const reason = 'fleet.toml no longer has this socket as it was opened, or has a fault.';
+      return send(reply, refused(refusal('operator-only', reason, { remedy: 'Ask the operator to run idunn doctor.' })));
+    }
+    if (!request.is404) return undefined;
+    visitors.set(request.raw, {
+      actor: `socket:${socket.actor}/${await parts.requester(request.socket)}`,
+      tenant,
+      sees: (target) => isListed() && isOwn(target),
+      whyNotListed: (routed) => (Object.hasOwn(TENANT_ROUTES, routeOf(routed)) ? null : operatorOnly()),
+      whyNotPermitted: (routed) =>
+        whyNotForTenant(
+          routeOf(routed),
+          { params: fieldsOf(routed.params), query: fieldsOf(routed.query), body: fieldsOf(routed.body) },
+          { ...scope, nowMs: parts.clock.wallMs() },
+        ),
+    });
+    void reply.hijack();
+    api.routing(request.raw, reply.raw);
+    return reply;
+  });
+  tenantViews(gate, parts, store, scope);
+  return gate;
+}

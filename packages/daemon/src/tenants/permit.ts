@@ -1,0 +1,83 @@
+import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A request as the API has routed and parsed it, so that what is judged is what is done. */
+export interface TenantRequest {
+  readonly params: Fields;
+  readonly query: Fields;
+  readonly body: Fields;
+}
+
+export interface Tenancy {
+  readonly tenant: string;
+  hasTarget(target: string): boolean;
+  /** Whether a target, a transaction or an incarnation is the tenant's. What does not exist is nobody's. */
+  owns(id: string): Promise<boolean>;
+  readonly nowMs: number;
+}
+
+/** What a request is about: all of it must be the tenant's. `null`: no tenant may ask this. */
+type Subjects = { readonly target?: unknown; readonly id?: unknown } | null;
+
+const ofPath = ({ params }: TenantRequest): Subjects => ({ target: params['target'] });
+const ofId = ({ params }: TenantRequest): Subjects => ({ id: params['id'] });
+const ofBody = ({ body }: TenantRequest): Subjects => ({ target: body['target'] });
+/** An artifact with an address makes the daemon fetch what the caller chose. */
+const unlessFetching = (asked: TenantRequest): Subjects =>
+  [asked.body['artifacts'] ?? []].flat().every((one) => (one as Fields | null)?.['url'] === null) ? ofBody(asked) : null;
+
+/** The routes of the API that a tenant may call. All else is refused; `views.ts` answers what spans the fleet. */
+export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Subjects>> = {
+  'GET /v1/version': () => ({}),
+  'GET /v1/events': ({ query: { transaction, target } }) => ({
+    ...(transaction !== undefined && { id: transaction }),
+    ...(target !== undefined && { target }),
+  }),
+  'GET /v1/transactions/:id': ofId,
+  'GET /v1/inspect/:id': ofId,
+  'GET /v1/verify/:target': ofPath,
+  'GET /v1/targets/:target/releases': ofPath,
+  'GET /v1/targets/:target/certificates': ofPath,
+  'GET /v1/targets/:target/backups': ofPath,
+  'GET /v1/targets/:target/jobs': ofPath,
+  'GET /v1/targets/:target/logs': ofPath,
+  'GET /v1/targets/:target/logs/follow': ofPath,
+  'GET /v1/targets/:target/logs/entries': ofPath,
+  'GET /v1/targets/:target/pushes': ofPath,
+  'POST /v1/targets/:target/pushes': ofPath,
+  'POST /v1/targets/:target/artifacts': ofPath,
+  'POST /v1/targets/:target/secrets': ofPath,
+  'POST /v1/targets/:target/secrets/remove': ofPath,
+  'POST /v1/plan': unlessFetching,
+  'POST /v1/plan/rollback': ofBody,
+  'POST /v1/job-runs': ofBody,
+  // The daemon would write where the caller says, with its own rights.
+  'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
+  'POST /v1/commands'(asked) {
+    const { kind, transaction } = asked.body;
+    if (kind === 'cancel' || kind === 'expire') return { id: transaction };
+    return ['up', 'restart', 'rollback', 'scale', 'down'].some((one) => one === kind) ? unlessFetching(asked) : null;
+  },
+};
+
+export const operatorOnly = (): Refusal => refusal('operator-only', 'A tenant’s socket does not allow this request.');
+
+/** The same words for what is another's and for what is not there, so that a tenant learns no names. */
+export const notOwn = (subject: unknown, tenant: string): Refusal =>
+  refusal('tenant-differs', `Nothing called ${JSON.stringify(subject)} belongs to the tenant ${tenant}.`, {
+    remedy: 'idunn status lists its targets. The operator adds one with the line tenant = "NAME" in a faultless binding.',
+  });
+
+/** Why the tenant may not ask this; `null` if it may. `route` is the method and the API's own pattern. */
+export async function whyNotForTenant(route: string, asked: TenantRequest, of: Tenancy): Promise<Refusal | null> {
+  const subjects = Object.hasOwn(TENANT_ROUTES, route) ? (TENANT_ROUTES[route]?.(asked) ?? null) : null;
+  if (subjects === null) return operatorOnly();
+  const { target = '', id = '' } = subjects;
+  if ('target' in subjects && !(typeof target === 'string' && of.hasTarget(target))) return notOwn(target, of.tenant);
+  if ('id' in subjects && !(typeof id === 'string' && (await of.owns(id)))) return notOwn(id, of.tenant);
+  if (!('operationId' in asked.body) || isTimelyOperationId(asked.body['operationId'], of.nowMs)) return null;
+  return refusal('request-invalid', 'On a tenant’s socket an operation id has the form that Idunn gives it.', {
+    remedy: 'Leave --operation-id out, or use op-TIME-RANDOM: milliseconds of now in 12 hexadecimal digits, and 32 more.',
+  });
+}

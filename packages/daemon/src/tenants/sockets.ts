@@ -1,0 +1,54 @@
+import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { DoctorCheck } from '@idunn/client';
+import { PathTrust } from '@idunn/kernel/ownership';
+import { groupOf, type TenantSocket } from '@idunn/release';
+import type { FastifyInstance } from 'fastify';
+import { listenForRole } from '../sockets.ts';
+import { type TenantGround, tenantGate } from './gate.ts';
+
+/** The sockets that fleet.toml names at the daemon's start. One that cannot be opened stops nothing else. */
+export class TenantSockets {
+  readonly #gates: FastifyInstance[] = [];
+  readonly #tried: { readonly socket: TenantSocket; readonly problem: string | null }[] = [];
+
+  async open(ground: TenantGround): Promise<void> {
+    for (const socket of ground.fleet.last.fleet.sockets ?? []) {
+      const problem = await this.#listen(ground, socket).catch((error: NodeJS.ErrnoException) =>
+        error.syscall === 'chown' ? `the daemon’s user is not in the group ${socket.group}` : error.message,
+      );
+      this.#tried.push({ socket, problem });
+      if (problem !== null) ground.api.log.error({ part: 'tenants' }, `${socket.path} is not open: ${problem}`);
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#gates.map((gate) => gate.close()));
+  }
+
+  /** One check for each socket that fleet.toml names now. */
+  async doctor({ fleet }: Pick<TenantGround, 'fleet'>): Promise<DoctorCheck[]> {
+    return ((await fleet.read()).fleet.sockets ?? []).map((socket) => {
+      const { path, group, tenant } = socket;
+      const check = `socket of ${tenant}`;
+      const { problem = 'it is newer than the daemon' } =
+        this.#tried.find((one) => isDeepStrictEqual(one.socket, socket)) ?? {};
+      if (problem === null) return { check, verdict: 'good', detail: `${path} is open to ${group}`, remedy: null };
+      const remedy = 'Mend what is named, and restart the daemon; services keep running.';
+      return { check, verdict: 'bad', detail: `${path} is not open: ${problem}`, remedy };
+    });
+  }
+
+  /** Answers why it does not listen. */
+  async #listen(ground: TenantGround, socket: TenantSocket): Promise<string | null> {
+    const group = await groupOf(socket.group);
+    if (group.kind !== 'seen') return group.kind === 'absent' ? `there is no group ${socket.group}` : group.because;
+    // Whoever could replace the socket would be sent the tenant's secrets.
+    const untrusted = await new PathTrust().check(dirname(socket.path));
+    if (untrusted !== null) return untrusted.because;
+    const gate = tenantGate(ground, socket);
+    this.#gates.push(gate);
+    const listening = await listenForRole(gate, socket.path, ground.parts.timers, group.value.gid);
+    return listening.ok ? null : listening.refusal.reason;
+  }
+}

@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Command, type Preconditions, RECEIPT_LIMIT, type Withdrawal } from '@idunn/authority';
+import { CALM } from './scenario.ts';
+import { Simulation } from './simulation.ts';
+import { sweep } from './sweep.ts';
+import { RACING, slowToAccept } from './teeth/commands.ts';
+import { STRIDE } from './testing/stride.ts';
+import { refOf } from './world/sources.ts';
+
+const BY = { actor: 'ada', tenant: 'local' };
+const UP = { ...BY, kind: 'up', target: 'app', ref: refOf('good', 1) } as const;
+
+function fleet() {
+  const shapes = { app: { stores: 0, routed: false }, other: { stores: 0, routed: false } };
+  const simulation = new Simulation({ ...CALM, seed: 5, shapes, deploys: [] });
+  simulation.begin();
+  const submit = (command: Command | Withdrawal) => simulation.ask((engine) => engine.submit(command));
+  return {
+    simulation,
+    submit,
+    look: (): Promise<Preconditions> =>
+      simulation.ask(async (engine) => ({
+        stateVersion: await engine.stateVersion(),
+        generation: (await engine.target('app'))?.generation ?? -1,
+      })),
+    async codeOf(command: Command | Withdrawal) {
+      const taken = await submit(command);
+      return taken.ok ? 'accepted' : taken.refusal.code;
+    },
+    async done(command: Command) {
+      const taken = await submit(command);
+      assert.ok(taken.ok, JSON.stringify(taken));
+      await simulation.resultOf(taken.value.transaction);
+      return taken.value;
+    },
+  };
+}
+
+test('I12: a command whose generation or state version has changed writes nothing', async () => {
+  const { simulation, look, done, codeOf } = fleet();
+  const before = await look();
+  await done({ ...UP, operationId: 'op-1', target: 'other' });
+  const now = await look();
+  const writes = simulation.world.ledger.of('durable').length;
+  assert.equal(await codeOf({ ...UP, operationId: 'op-2', expect: before }), 'state-changed');
+  assert.equal(await codeOf({ ...UP, operationId: 'op-2', expect: { ...now, generation: 1 } }), 'state-changed');
+  assert.equal(simulation.world.ledger.of('durable').length, writes);
+  await done({ ...UP, operationId: 'op-2', expect: now });
+});
+
+test('a receipt gives the preconditions of the next command; a restart leaves the generation', async () => {
+  const { look, done } = fleet();
+  const up = await done({ ...UP, operationId: 'op-1', expect: await look() });
+  const expect = await look();
+  assert.deepEqual({ generation: up.generation, stateVersion: up.stateVersion }, expect);
+  const restart = await done({ ...BY, kind: 'restart', target: 'app', operationId: 'op-2', expect });
+  assert.deepEqual({ generation: up.generation, stateVersion: restart.stateVersion }, await look());
+  assert.equal(restart.generation, up.generation);
+});
+
+test('I12: a repeat gets its receipt though the state has changed, and only with the same preconditions', async () => {
+  const { simulation, look, submit, codeOf } = fleet();
+  const command = { ...UP, operationId: 'op-1', expect: await look() };
+  const both = await simulation.ask((engine) => Promise.all([engine.submit(command), engine.submit(command)]));
+  assert.deepEqual(
+    both.map((one) => one.ok && one.value.repeated),
+    [false, true],
+  );
+  assert.deepEqual(await submit(command), both[1]);
+  assert.equal(await codeOf({ ...command, expect: await look() }), 'operation-conflict');
+  assert.equal(await codeOf({ ...UP, operationId: 'op-1' }), 'operation-conflict');
+});
+
+test('I12: what lost its receipt is not told that it never ran', async () => {
+  const { look, done, codeOf } = fleet();
+  const down = { ...BY, kind: 'down', target: 'app' } as const;
+  const first = { ...down, operationId: 'op-0', expect: await look() };
+  await done(first);
+  for (let n = 0; n < RECEIPT_LIMIT; n += 1) await done({ ...down, operationId: `op-${1_000 + n}` });
+  assert.equal(await codeOf(first), 'operation-unknown');
+  assert.equal(await codeOf({ ...first, operationId: 'op-9' }), 'state-changed');
+});
+
+test('a cancel and a batch keep their preconditions', async () => {
+  const { simulation, look, submit, codeOf } = fleet();
+  const stale = await look();
+  const taken = await submit({ ...UP, operationId: 'op-1' });
+  assert.ok(taken.ok);
+  const cancel = { ...BY, kind: 'cancel', operationId: 'op-2', transaction: taken.value.transaction } as const;
+  assert.equal(await codeOf({ ...cancel, expect: stale }), 'state-changed');
+  assert.equal(await codeOf({ ...cancel, expect: await look() }), 'accepted');
+  const entries = [{ target: 'app', request: { kind: 'up', ref: UP.ref }, after: [], neededBy: [] }] as const;
+  const batch = async (expect: Preconditions): Promise<string> => {
+    const asking = { ...BY, operationId: 'op-3', request: null, guarded: { target: 'app', expect } };
+    const order = { title: 'up app', parallel: 1, reused: [], entries };
+    const answer = await simulation.ask((engine) => engine.batches.submit(asking, order));
+    return answer.ok ? 'accepted' : answer.refusal.code;
+  };
+  assert.equal(await batch(stale), 'state-changed');
+  assert.equal(await batch(await look()), 'accepted');
+  assert.equal(await batch(stale), 'operation-conflict');
+});
+
+test('I12: of two who saw the same status one is accepted, wherever the engine dies', async () => {
+  const slow = { ports: slowToAccept(true) };
+  const simulation = new Simulation(RACING, slow);
+  assert.deepEqual((await simulation.run()).violations, []);
+  const answers = simulation.world.ledger.of('answered').filter(({ command }) => command.expect !== undefined);
+  assert.deepEqual(
+    answers.slice(0, 2).map(({ code }) => code),
+    [null, 'state-changed'],
+  );
+  assert.deepEqual((await sweep(RACING, slow, STRIDE)).failing, []);
+});
