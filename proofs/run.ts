@@ -14,6 +14,7 @@ const DEAREST_FIRST = [
   'deploy-under-load',
   'manual',
   'static-flip',
+  'component',
   'page',
   'profile',
   'podman',

@@ -1,7 +1,7 @@
 // `npm run proof -- NAME [--quick]` runs one proof, `--all` every one; without words it lists them.
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
-import { installDependencies, installNomad, installRegionTools, OWN_NODE } from './lib/preparation.mjs';
+import { installDependencies, installNomad, installRegionTools, installWasmTools, OWN_NODE } from './lib/preparation.mjs';
 import { PROOF_RUNNER, proofNames } from './lib/proofs.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 
@@ -11,6 +11,7 @@ const prove = (args) => run(OWN_NODE, [...PROOF_RUNNER.slice(1), ...args]);
 
 installDependencies();
 installRegionTools();
+if (words.includes('component') || words.includes('--all')) installWasmTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);
 process.exitCode ||= run(OWN_NODE, ['scripts/bundle-for-tests.mjs']);

@@ -7,6 +7,7 @@ import {
   installDependencies,
   installNomad,
   installRegionTools,
+  installWasmTools,
   requireTools,
 } from './lib/preparation.mjs';
 import { TESTED_COMMAND } from './lib/root.mjs';
@@ -62,6 +63,7 @@ async function verify(suites) {
   installDebianPackages();
   installRegionTools();
   installNomad();
+  installWasmTools();
   process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
   await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
   console.log('the slowest jobs:');

@@ -64,6 +64,8 @@ export const installRegionTools = () =>
     process.env.IDUNN_REGION_TOOLS,
   );
 
+export const installWasmTools = () => installFromConda('wasm', { wasmtime: 'wasmtime', 'wasm-tools': 'wasm-tools' });
+
 export const installNomad = () => installFromConda('nomad', { nomad: 'nomad=1.11' });
 
 /**

@@ -20,5 +20,6 @@ export const isBatchId = (word: string | undefined): word is string => word?.sta
 /** Ends the command as a usage error if one of these options was given. */
 export function onlyForOne(command: Command, ...options: readonly string[]): void {
   const given = options.find((name) => name in command.opts());
-  if (given !== undefined) command.error(`error: --${given} is for one target, not for a profile or several`);
+  const flag = given?.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  if (flag !== undefined) command.error(`error: --${flag} is for one target, not for a profile or several`);
 }

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { operationName, reasonText, wholeNumber } from './arguments.ts';
+import { digestName, operationName, reasonText, wholeNumber } from './arguments.ts';
 import { withPreconditions } from './preconditions.ts';
 
 /** Takes what a command came to: its exit code. */
@@ -23,3 +23,6 @@ export const withTransactionOptions = (command: Command): Command =>
 
 /** The same, of a command that is one request to the engine and can therefore keep preconditions. */
 export const withCommandOptions = (command: Command): Command => withPreconditions(withTransactionOptions(command));
+
+export const allowBreakingOption = (): Option =>
+  new Option('--allow-breaking <pair>', 'accept the one change of contracts that a refusal named').argParser(digestName);

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { retainedName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
-import { type Finish, withCommandOptions } from './program-options.ts';
+import { allowBreakingOption, type Finish, withCommandOptions } from './program-options.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
   withCommandOptions(
@@ -13,7 +13,8 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
         '--to <build>',
         'a build, commit or release from idunn release list (default: the previous release)',
         retainedName,
-      ),
+      )
+      .addOption(allowBreakingOption()),
   ).action(async (target: string, _options, command: Command) => {
     const { rollback } = await import('./commands/rollback.ts');
     finish(await rollback(environment, target, command.optsWithGlobals()));

@@ -27,7 +27,7 @@ import { graphCommand } from './program-graph.ts';
 import { jobCommands } from './program-job.ts';
 import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
-import { type Finish, reason, withCommandOptions } from './program-options.ts';
+import { allowBreakingOption, type Finish, reason, withCommandOptions } from './program-options.ts';
 import { pageCommands } from './program-page.ts';
 import { regionCommands } from './program-region.ts';
 import { releaseCommands } from './program-release.ts';
@@ -108,6 +108,7 @@ export function program(environment: Environment, finish: Finish): Command {
       .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
       .addOption(artifactOption())
       .option('--no-cache', 'run cached steps again, and replace their results')
+      .addOption(allowBreakingOption().conflicts('at'))
       .option('--from <directory>', 'push and deploy the HEAD of this clone, or its branch, tag or commit of --ref')
       .addOption(parallel)
       .addOption(
@@ -122,7 +123,7 @@ export function program(environment: Environment, finish: Finish): Command {
       const subjects = [first, ...others];
       if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
       if (isSeveral(subjects) || at !== undefined) {
-        onlyForOne(command, 'artifact');
+        onlyForOne(command, 'artifact', 'allowBreaking');
         const { batchCommand } = await import('./commands/batch.ts');
         return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
       }

@@ -258,6 +258,7 @@ async function engineOver(
     restore: drivers.backup,
     site: drivers.sites.port,
     migration: createMigrations(ground, drivers),
+    contracts: drivers.contracts,
     channel: openingFirst(
       channelsOf(drivers.channel, drivers.attendant, (activation) => drivers.workload.isAttended(activation)),
       (activation) => drivers.workload.openState(activation),

@@ -46,6 +46,7 @@ import {
   type AuthorizationBook,
   accessTo,
   type BuildShelf,
+  type ContractPort,
   createAuthorizationBook,
   createBuildShelf,
   createDigestMemo,
@@ -75,6 +76,7 @@ import { barFor } from './routes/bar.ts';
 import { composeRoutes } from './routes/compose.ts';
 import type { FleetRoutes } from './routes/firewall.ts';
 import { composeSites, fileServerOn, type Sites } from './sites.ts';
+import { createTools } from './tools.ts';
 import { builtLast } from './verify/dossier.ts';
 
 /** Everything outside that the daemon drives. */
@@ -87,6 +89,7 @@ export interface Drivers {
   readonly authorizations: AuthorizationBook;
   readonly builds: BuildShelf;
   readonly runner: RunnerPort;
+  readonly contracts: ContractPort;
   /** The control group that is delegated to the fleet, if one is. */
   readonly delegated: string | null;
   readonly workload: ProcessDriver;
@@ -177,19 +180,11 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   });
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
   if (runners.some(({ kind }) => kind === 'container')) void containerRunner.endLeftovers();
+  const hidden = (): readonly string[] => hiddenFromSteps(fleet.last.fleet);
+  const sandbox = { ...secrets, fleet: id, bubblewrap, delegated, uid: machine.user.uid, hidden, clock };
   const runner = createRunner(
     createHostRunner({ ...secrets, stages, bubblewrap, clock }),
-    createBubblewrapRunner({
-      ...secrets,
-      fleet: id,
-      stages,
-      bubblewrap,
-      delegated,
-      uid: machine.user.uid,
-      hidden: () => hiddenFromSteps(fleet.last.fleet),
-      clock,
-      timers,
-    }),
+    createBubblewrapRunner({ ...sandbox, stages }),
     containerRunner,
   );
   const digests = createDigestMemo(clock);
@@ -243,8 +238,10 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     const readable = await checkReadable(plan.target, needed, secrets);
     return readable.ok ? planned : readable;
   };
+  const tools = createTools(ground, sandbox, local, digests);
   const release: Required<ReleasePort> = {
     ...local,
+    seal: tools.seal,
     planAny,
     plan: async (request, signal) => onlyService(await planAny(request, signal)),
     async collect(keep, before) {
@@ -277,6 +274,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
       const key = await keyring.signer(target, keyId);
       return key.ok ? ok(key.value.signingKey) : key;
     },
+    compiled: tools.compiled,
     observerEndpoint: (target) =>
       target === OBSERVER_TARGET ? null : { socket: join(sockets, 'presence.sock'), keyId, publicKey },
     artifactFile: (release, artifact, path) => join(releaseDirectory(directories.releases, release), artifact, path),
@@ -371,6 +369,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     authorizations,
     builds,
     runner,
+    contracts: tools.contracts,
     delegated,
     workload,
     channel,

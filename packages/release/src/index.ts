@@ -35,7 +35,11 @@ export {
   type TakenBuild,
 } from './carry/shelf.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
+export { createCompiledCache } from './compiled/cache.ts';
 export { type ConfigFault, type ConfigLocation, faultsOf, refusedFaults, renderFaults } from './configuration/fault.ts';
+export { createContractChecker } from './contracts/checker.ts';
+export { type ContractChange, contractChanges, pairOf } from './contracts/documents.ts';
+export { createWorkbench } from './contracts/workbench.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
 export { type AcmeAuthority, type Fleet, routeName } from './fleet/fleet.ts';
 export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
@@ -80,6 +84,7 @@ export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets
 export { namesPath, wayToState } from './plan/way-to-state.ts';
 export * from './policy/policy.ts';
 export { type ShareKind, shareOf } from './policy/share.ts';
+export type * from './ports/contract-port.ts';
 export type * from './ports/host-port.ts';
 export type * from './ports/input-port.ts';
 export type * from './ports/release-port.ts';

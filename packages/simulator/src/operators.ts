@@ -1,5 +1,6 @@
 import type { EngineApi, Preconditions, TransactionResult } from '@idunn/authority';
 import { type Refusal, StoreFault } from '@idunn/kernel';
+import { pairBetween } from './contracting.ts';
 import { BACKUPS } from './ports/restore.ts';
 import type { Scenario } from './scenario.ts';
 import type { Strike } from './strikes.ts';
@@ -74,6 +75,7 @@ export class Operators {
     const ref = `${refOf(behaviour, revision)}${newSchema === true ? '!' : ''}${otherKind === true ? OTHER_KIND : ''}`;
     const taken = await this.#asked(engine, {
       ...(deploy.rollback === true ? { kind: 'rollback', to: commitOf(target, ref) } : { kind: 'up', ref }),
+      ...(deploy.allows && { allowBreaking: pairBetween(deploy.allows) }),
       target,
       operationId: `operation-${index}`,
       actor: 'ada',

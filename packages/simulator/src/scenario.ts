@@ -33,6 +33,8 @@ export interface Scenario {
     readonly otherKind?: boolean;
     /** Asked for as a rollback to what an earlier deployment with the same ref has sealed. */
     readonly rollback?: boolean;
+    /** The change of contracts that its operator allows: from one revision to another. */
+    readonly allows?: readonly [number, number];
   }[];
   /** The crash point at which the engine dies first; `null` for none. */
   readonly crashAt: number | null;

@@ -20,6 +20,8 @@ const drivers = 'packages/drivers/src';
 export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/adapters/artifact-files.ts`, rule: 'write', because: 'copies the files of artifacts' },
   { path: `${release}/cache/entries.ts`, rule: 'write', because: 'keeps the results of steps' },
+  { path: `${release}/compiled/entries.ts`, rule: 'write', because: 'keeps compiled files' },
+  { path: `${release}/contracts/workbench.ts`, rule: 'write', because: 'makes the stage of a checker or a compiler' },
   { path: `${release}/cache/listing.ts`, rule: 'write', because: 'copies the inputs and outputs of steps' },
   { path: `${release}/cache/step-cache.ts`, rule: 'write', because: 'moves the outputs of steps into a stage' },
   { path: `${release}/prebuilt/files.ts`, rule: 'write', because: 'brings prebuilt artifacts into a stage' },

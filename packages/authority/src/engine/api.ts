@@ -28,7 +28,7 @@ export type Command = Requester & {
 } & (
     | Readonly<UpRequest>
     /** A retained release again: the one that `to` names, else the one before the latest. */
-    | { readonly kind: 'rollback'; readonly to: string | null }
+    | ({ readonly kind: 'rollback'; readonly to: string | null } & Pick<UpRequest, 'allowBreaking'>)
     /** Takes over the state of another fleet; `confirm` must be the foreign claim's `fleet/target`. */
     | { readonly kind: 'takeover'; readonly confirm: string }
     /** What is admitted, as a new activation of the same sealed release. */

@@ -200,6 +200,9 @@ async function accept(
 
 const endsTarget = ({ kind }: Command): boolean => kind === 'down' || kind === 'remove';
 
+const allowanceOf = ({ allowBreaking }: Extract<Command, { kind: 'up' | 'rollback' }>) =>
+  allowBreaking === undefined ? {} : { allowBreaking };
+
 function requestOf(
   command: Command,
 ): Exclude<TransactionRecord['request'], { kind: 'continuity' | 'replicate' } | MoveRequest> {
@@ -211,9 +214,10 @@ function requestOf(
         ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
         ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
         ...(command.noCache === undefined ? {} : { noCache: true }),
+        ...allowanceOf(command),
       };
     case 'rollback':
-      return { kind: 'rollback', to: command.to };
+      return { kind: 'rollback', to: command.to, ...allowanceOf(command) };
     case 'takeover':
       return { kind: 'takeover', confirm: command.confirm };
     case 'restore':

@@ -7,6 +7,7 @@ import { startCompanion } from './companions.ts';
 import { emptyRoute } from './empty-route.ts';
 import { erase } from './erase.ts';
 import { Journal } from './journal.ts';
+import { compareContracts } from './perform-contracts.ts';
 import { confirm, lease, speak } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { eraseSites, performSite } from './perform-site.ts';
@@ -52,6 +53,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { stepsMs, ...release } = sealed.value;
       return ok({ release, stepsMs });
     }
+    case 'compare-contracts':
+      return compareContracts(context, effect);
     case 'rehearse':
       return rehearse(context, effect);
     case 'read-state':

@@ -1,5 +1,5 @@
 import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
-import type { ExternalProbe, ReleasePort } from '@idunn/release';
+import type { ContractPort, ExternalProbe, ReleasePort } from '@idunn/release';
 import { targetOf } from '../model/replica-name.ts';
 import type { ChannelPort } from './channel-port.ts';
 import type { FreezePort } from './freeze-port.ts';
@@ -37,6 +37,8 @@ export interface MachinePorts {
   readonly site?: SitePort;
   /** Without it, a deployment that needs a migration is refused. */
   readonly migration?: MigrationPort;
+  /** Without it, contract documents that differ cannot be compared. */
+  readonly contracts?: ContractPort;
 }
 
 /** Everything that the engine may touch. It holds no other way to the world. */

@@ -3,7 +3,7 @@ import { preconditionsSchema } from './preconditions.ts';
 import { restoreRequestSchema } from './restore.ts';
 import { steerRequestSchema } from './rollout.ts';
 import { scaleRequestSchema } from './scale.ts';
-import { upRequestSchema } from './up.ts';
+import { rollbackRequestSchema, upRequestSchema } from './up.ts';
 import { digestSchema, epochSchema, momentSchema, nameSchema, requesterShape } from './words.ts';
 
 /** The durable answer to one command (I12). Its generation is the state version that it was accepted at. */
@@ -16,7 +16,7 @@ export const operationSchema = z.strictObject({
   request: z.discriminatedUnion('kind', [
     upRequestSchema,
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
-    z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
+    rollbackRequestSchema,
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,
     scaleRequestSchema,

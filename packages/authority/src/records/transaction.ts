@@ -7,7 +7,7 @@ import { deployableSchema, launchSchema, replicaSchema } from './replica.ts';
 import { restoreIntentSchema, restoreRequestSchema } from './restore.ts';
 import { heldOutcomeSchema, replicateRequestSchema, scaleRequestSchema } from './scale.ts';
 import { flippingSchema, flipResultSchema, sealingSchema } from './site.ts';
-import { upRequestSchema } from './up.ts';
+import { rollbackRequestSchema, upRequestSchema } from './up.ts';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './words.ts';
 
 const phase = <P extends string>(name: P) => ({ phase: z.literal(name) });
@@ -131,7 +131,7 @@ export const transactionSchema = z.strictObject({
   request: z.discriminatedUnion('kind', [
     upRequestSchema,
     z.strictObject({ kind: z.literal('takeover'), confirm: nameSchema }),
-    z.strictObject({ kind: z.literal('rollback'), to: nameSchema.nullable() }),
+    rollbackRequestSchema,
     /** The operator's: the same release as a new activation. */
     z.strictObject({ kind: z.literal('restart') }),
     restoreRequestSchema,

@@ -1,6 +1,9 @@
 import { z } from 'zod';
 import { digestSchema, nameSchema } from './words.ts';
 
+/** The one pair of contract documents that may break, by its digest. */
+const allowance = { allowBreaking: z.exactOptional(digestSchema) };
+
 export const upRequestSchema = z.strictObject({
   kind: z.literal('up'),
   ref: nameSchema.nullable(),
@@ -12,5 +15,12 @@ export const upRequestSchema = z.strictObject({
   movesWith: z.exactOptional(z.array(nameSchema).max(1_024).readonly()),
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
+  ...allowance,
 });
 export type UpRequest = z.infer<typeof upRequestSchema>;
+
+export const rollbackRequestSchema = z.strictObject({
+  kind: z.literal('rollback'),
+  to: nameSchema.nullable(),
+  ...allowance,
+});

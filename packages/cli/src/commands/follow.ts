@@ -106,6 +106,7 @@ function leave(
 
 /** A repeat must be the same request. */
 function choiceOf(request: CommandRequest): string {
+  const allowed = 'allowBreaking' in request ? ` --allow-breaking ${request.allowBreaking}` : '';
   if (request.kind === 'up') {
     const { ref, artifacts = [], noCache } = request;
     const brought = artifacts.map(({ id, url, sha256 }) =>
@@ -115,6 +116,7 @@ function choiceOf(request: CommandRequest): string {
       ref === null ? '' : ` --ref ${ref}`,
       ...brought.map((word) => ` --artifact ${word}`),
       noCache === true ? ' --no-cache' : '',
+      allowed,
     ].join('');
   }
   if (request.kind === 'scale') return ` ${request.replicas}`;
@@ -122,7 +124,7 @@ function choiceOf(request: CommandRequest): string {
   if (request.kind === 'remove') {
     return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;
   }
-  return request.kind === 'rollback' && request.to !== null ? ` --to ${request.to}` : '';
+  return request.kind === 'rollback' && request.to !== null ? ` --to ${request.to}${allowed}` : allowed;
 }
 
 export function sentenceOf(because: Leaving): string {

@@ -1,3 +1,4 @@
+import type { Digest } from '@idunn/kernel';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { renderReleases } from '../render/releases.ts';
@@ -6,6 +7,7 @@ import { run } from './submit.ts';
 
 export interface RollbackOptions extends OperationOptions {
   readonly to?: string;
+  readonly allowBreaking?: Digest;
 }
 
 /** `idunn rollback TARGET [--to BUILD]`. */
@@ -13,7 +15,9 @@ export async function rollback(environment: Environment, target: string, options
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const operationId = options.operationId ?? environment.freshId('op');
-  return run(opened.value, { kind: 'rollback', operationId, target, to: options.to ?? null }, options);
+  const { to = null, allowBreaking } = options;
+  const request = { kind: 'rollback', operationId, target, to, ...(allowBreaking && { allowBreaking }) } as const;
+  return run(opened.value, request, options);
 }
 
 /** `idunn release list TARGET`. */

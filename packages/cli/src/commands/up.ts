@@ -1,4 +1,5 @@
 import type { CommandRequest } from '@idunn/client';
+import type { Digest } from '@idunn/kernel';
 import type { ArtifactWord } from '../artifact-option.ts';
 import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -13,6 +14,7 @@ export interface UpOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
+  readonly allowBreaking?: Digest;
   readonly artifact?: readonly ArtifactWord[];
 }
 
@@ -32,7 +34,10 @@ export async function up(environment: Environment, target: string, options: UpOp
     operationId,
     ...asked,
     ...(options.cache === false && { noCache: true }),
+    ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
+  // A batch carries no allowance, so the providers are deployed first.
+  if (options.allowBreaking !== undefined) return run(context, request, options);
   return run(context, request, options, async (alone) => {
     const { runBatch } = await import('./batch.ts');
     return runBatch(

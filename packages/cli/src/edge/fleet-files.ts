@@ -9,8 +9,8 @@ import { removeTree } from '@idunn/kernel/ownership';
  * nothing else is deleted. The records and keys go last: until then a daemon can start, and the command be repeated.
  */
 const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
-  ['cache', /^(?:git|stages|builds|exports|inputs|steps|prebuilt|arriving|installed)$/],
-  ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies|\.idunn)$/],
+  ['cache', /^(?:git|stages|tools|builds|exports|inputs|steps|prebuilt|arriving|installed)$/],
+  ['releases', /^(?:[0-9a-f]{64}|plans|\.rehearsals|\.copies|\.compiled|\.idunn)$/],
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],

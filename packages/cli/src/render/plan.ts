@@ -58,6 +58,8 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
     ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
     ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
+    ...(launch.compiled ?? []).map((one): [string, string] => ['compiled', `${packaged(one)}: ${one.args.join(' ')}`]),
+    ...(plan.contracts ?? []).map((one): [string, string] => ['contract', `${one.id}: ${one.kind} ${packaged(one)}`]),
     ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
     ...grantRows(plan),
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],

@@ -49,10 +49,14 @@ const artifacts = z.exactOptional(
     .refine((list) => new Set(list.map(({ id }) => id)).size === list.length, 'each artifact is named once'),
 );
 
+/** The one pair of contract documents that may break, as a refusal named it. */
+const allowance = { allowBreaking: z.exactOptional(sha256) };
+
 const choices = {
   artifacts,
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
+  ...allowance,
 };
 
 export const commandRequest = z.discriminatedUnion('kind', [
@@ -63,7 +67,7 @@ export const commandRequest = z.discriminatedUnion('kind', [
   z.strictObject({ ...asked, kind: z.literal('restore'), file: z.string().startsWith('/').max(4_096) }),
   z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),
-  z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained }),
+  z.strictObject({ ...asked, kind: z.literal('rollback'), to: retained, ...allowance }),
   z.strictObject({ ...asked, kind: z.literal('remove'), deleteState: z.boolean() }),
   /** Ends another transaction: before its fence, or in a phase that lasts too long. */
   z.strictObject({ ...withdrawn, kind: z.literal('cancel') }),

@@ -91,6 +91,9 @@ const launch = z.object({
   ),
   manager: z.exactOptional(manager),
   singleProcess: z.boolean(),
+  compiled: z.exactOptional(
+    z.array(z.object({ artifact: z.string(), path: z.string(), args: z.array(z.string()), timeoutMs: z.number() })),
+  ),
   jobs: z.exactOptional(
     z.array(
       z.object({
@@ -335,6 +338,9 @@ export const plan = z.object({
     })
     .nullable(),
   capabilities: z.array(z.object({ name: z.string(), schema: z.string(), compatible: z.array(z.string()) })),
+  contracts: z.exactOptional(
+    z.array(z.object({ id: z.string(), kind: z.string(), artifact: z.string(), path: z.string() })),
+  ),
   graph: z.exactOptional(graphContract),
   rollout,
   deadlines,
@@ -415,7 +421,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 
 /** The plan of a static release: how it is built, and `site` in place of all that is about a process. */
 export const staticPlan = plan
-  .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true })
+  .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true, contracts: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true, stateChange: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),

@@ -87,7 +87,9 @@ async function ofCommand(asked: Routed): Promise<Need> {
     // A further replica has the record TARGET~N.
     return stewardOf(target?.replace(/~\d+$/, ''));
   }
-  if (kind === 'takeover') return 'operate';
+  if (kind === 'takeover' || ('allowBreaking' in asked.body && isOneOf(kind, 'up', 'rollback'))) {
+    return bringsArtifacts(asked.body) ? null : 'operate';
+  }
   const isListed = isOneOf(kind, 'up', 'restart', 'rollback', 'scale', 'down');
   return isListed && !bringsArtifacts(asked.body) ? ofBody(asked) : null;
 }

@@ -15,7 +15,7 @@ import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
 import { activationFiles } from './activation-directory.ts';
 import { Companions } from './companions.ts';
-import { launchWords } from './launch-words.ts';
+import { type LaunchSite, launchWords } from './launch-words.ts';
 import { type LogLimits, tailOf } from './log-file.ts';
 import { LogKeeper, scrubLogs } from './log-keeper.ts';
 import { joinedLogs, logPathIn } from './log-names.ts';
@@ -117,7 +117,8 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     const { activation } = request.activation;
     const isStale = !mint.justMinted.delete(activation) && request.launch.secrets.length > 0;
     if (isStale && supervisor.recall(activation) === null) await refreshSecrets(request, filesOf(activation), options);
-    const prepared = await prepareStart(options, request, logPath(request.target, activation));
+    const compiled = request.launch.compiled === undefined ? undefined : await options.compiled?.(request);
+    const prepared = await prepareStart(options, request, logPath(request.target, activation), compiled);
     return prepared.ok ? supervisor.start(prepared.value) : prepared;
   }
 
@@ -232,6 +233,7 @@ export async function prepareStart(
   options: WorkloadDriverOptions,
   request: LaunchRequest,
   log: string,
+  compiled: LaunchSite['compiled'] = {},
 ): Promise<Outcome<StartRequest>> {
   const { activation } = request.activation;
   const files = activationFiles(options.roots.runtime, activation);
@@ -239,7 +241,7 @@ export async function prepareStart(
     return refused(refusal('activation-not-minted', `Activation ${activation} has no launch document.`));
   }
   const artifactFile = (artifact: string, path: string) => options.artifactFile(request.release, artifact, path);
-  const command = launchWords({ ...request, activationDirectory: files.directory, artifactFile });
+  const command = launchWords({ ...request, activationDirectory: files.directory, artifactFile, compiled });
   if (!command.ok) return command;
   if (!isDirectory(dirname(log))) await makeDirectory(dirname(log));
   const { logBytes, logFiles } = request.launch.limits;

@@ -40,6 +40,8 @@ export interface LaunchSite {
   readonly activationDirectory: string;
   /** Absolute path of a file of the sealed release's artifact; an empty path names the artifact itself. */
   readonly artifactFile: (artifact: string, path: string) => string;
+  /** Files that stand for sealed ones in the program's words, by `ARTIFACT/PATH`. */
+  readonly compiled?: Readonly<Record<string, string>>;
 }
 
 /** Fills the slots of argv and environment. Pure; refuses a slot that has no value here. */
@@ -79,14 +81,15 @@ const imageHead = (program: ImageProgram, site: LaunchSite): Head => ({
 function packagedHead(program: Exclude<LaunchProgram, ImageProgram>, site: LaunchSite): Outcome<Head> {
   const { cwd } = site.launch;
   const file = packagedFile(program, site);
-  const { artifact } = program.kind === 'artifact' ? program : program.entry;
+  const { artifact, path } = program.kind === 'artifact' ? program : program.entry;
   const root = site.artifactFile(artifact, cwd?.artifact === artifact ? cwd.path : '');
   const own = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), site);
   if (!own.ok) return own;
+  const named = site.compiled?.[`${artifact}/${path}`] ?? file;
   const argv: Head['argv'] =
     program.kind === 'artifact'
       ? [file]
-      : [interpreterFile(program, site.artifactFile), ...own.value, program.module ?? file];
+      : [interpreterFile(program, site.artifactFile), ...own.value, program.module ?? named];
   return ok({ argv, cwd: root === file ? dirname(file) : root });
 }
 
@@ -129,7 +132,8 @@ export function fillWord(value: LaunchValue, site: LaunchSite): Outcome<string> 
     : ok(word);
 }
 
-function slotValue(slot: string, { state, activation, activationDirectory, artifactFile }: LaunchSite): string | null {
+function slotValue(slot: string, site: LaunchSite): string | null {
+  const { state, activation, activationDirectory, artifactFile, compiled } = site;
   const [name, id] = splitOnce(slot, ':');
   switch (name) {
     case 'state-path': {
@@ -152,7 +156,7 @@ function slotValue(slot: string, { state, activation, activationDirectory, artif
       return join(activationDirectory, 'secrets', id);
     case 'artifact': {
       const [artifact, path] = splitOnce(id, '/');
-      return artifact === '' ? null : artifactFile(artifact, path);
+      return artifact === '' ? null : (compiled?.[`${artifact}/${path}`] ?? artifactFile(artifact, path));
     }
     default:
       return null;

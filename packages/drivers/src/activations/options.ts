@@ -1,3 +1,4 @@
+import type { LaunchRequest } from '@idunn/authority';
 import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
 import type { SecretSources } from '../secrets/gather.ts';
 import type { ObserverEndpoint } from './launch-document.ts';
@@ -18,6 +19,8 @@ export interface WorkloadDriverOptions extends SecretSources {
   readonly observerEndpoint: (target: string) => ObserverEndpoint | null;
   /** Absolute path of a file of an installed release; an empty `path` names the artifact itself. */
   readonly artifactFile: (release: Digest, artifact: string, path: string) => string;
+  /** The checked files that stand for a launch's `compiled`, by `ARTIFACT/PATH`. Without it, the sealed ones run. */
+  readonly compiled?: (request: LaunchRequest) => Promise<Readonly<Record<string, string>>>;
   readonly clock: Clock;
   readonly timers: Timers;
   /** Shortest time between two looks at one log's size, in milliseconds. */

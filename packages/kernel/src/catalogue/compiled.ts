@@ -1,3 +1,10 @@
 import { entries } from './entry.ts';
 
-export const compiledErrors = entries({});
+export const compiledErrors = entries({
+  'compile-failed': {
+    reason: 'The interpreter did not compile a file that the recipe names in [[compiled]].',
+    remedy: 'Read its last lines and mend the file or the words, or take compile = true out of the binding.',
+    blame: 'user',
+    retry: 'final',
+  },
+});

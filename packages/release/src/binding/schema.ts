@@ -114,6 +114,8 @@ const interpreter = z.strictObject({
   origin: z.enum(['host', 'input']).default('host'),
   path: absolutePath.optional(),
   input: id.optional(),
+  /** Whether it may compile a recipe's `[[compiled]]` files ahead. */
+  compile: z.boolean().optional(),
 });
 
 /** The name of a user or a group, never a number: numbers are what the machine answers. */

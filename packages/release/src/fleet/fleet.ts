@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault, ConfigLocation } from '../configuration/fault.ts';
+import type { Checkers } from './checkers.ts';
 import type { Directories } from './directories.ts';
 import type { HaproxySettings } from './haproxy.ts';
 import type { NginxSettings } from './nginx.ts';
@@ -39,6 +40,7 @@ export interface Fleet {
   readonly acme?: AcmeAuthority;
   /** The ladder that the page shows, by absolute paths. */
   readonly ladder?: { readonly file: string; readonly places: string | null };
+  readonly checkers?: Checkers;
   readonly haproxy?: HaproxySettings;
   /** Absent: the machine is in no region. */
   readonly region?: RegionSettings;
@@ -101,6 +103,7 @@ export function assembleFleet(
         ? {}
         : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
       ...(ladder === undefined ? {} : { ladder: { file: resolve(root, ladder.file), places } }),
+      ...(fleet.checker === undefined ? {} : { checkers: fleet.checker }),
       ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),

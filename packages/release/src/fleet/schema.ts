@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { id, port, positive, target, word } from '../configuration/fields.ts';
+import { checkersTable } from './checkers.ts';
 import { haproxyTable } from './haproxy.ts';
 import { nginxTable } from './nginx.ts';
 import { nomadTable } from './nomad.ts';
@@ -87,6 +88,7 @@ export const fleetShape = {
     .optional(),
   /** The ladder that the page shows. */
   ladder: z.strictObject({ file: directory, places: directory.optional() }).optional(),
+  checker: checkersTable.optional(),
   haproxy: haproxyTable.optional(),
   region: regionTable.optional(),
   nginx: nginxTable.optional(),

@@ -1,5 +1,6 @@
 import type { Digest } from '@idunn/kernel';
 import type { Schedule } from '../schedule/schedule.ts';
+import type { CompiledFile, PlannedContract } from './contract.ts';
 import type { ManagerContract, ProxyContract } from './drivers.ts';
 import type { GraphContract } from './graph.ts';
 import { migrationRuns, type TransitionContract } from './migration.ts';
@@ -38,6 +39,8 @@ export interface Plan {
   readonly rehearsal: RehearsalContract | null;
   readonly route: RouteContract | null;
   readonly capabilities: readonly PlannedCapability[];
+  /** Documents that the next build is compared with. Absent: none. */
+  readonly contracts?: readonly PlannedContract[];
   /** Absent: it needs nothing, and names no other target. */
   readonly graph?: GraphContract;
   readonly rollout: RolloutContract;
@@ -201,6 +204,8 @@ export interface LaunchContract {
   readonly companions?: readonly Companion[];
   /** Absent: none. */
   readonly jobs?: readonly PlannedJob[];
+  /** Absent: the recipe names none, or the binding does not allow them. */
+  readonly compiled?: readonly CompiledFile[];
 }
 
 /** A program that runs at the times of a schedule, in the admitted activation and with its environment. */

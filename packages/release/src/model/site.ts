@@ -8,6 +8,7 @@ type OfProcess =
   | 'state'
   | 'rehearsal'
   | 'capabilities'
+  | 'contracts'
   | 'graph'
   | 'rollout'
   | 'region'

@@ -9,7 +9,7 @@ import { rulesOf } from '../proxies/check.ts';
 import { slotNeeds } from '../recipe/checks.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { programsAsked, type Recipe } from '../recipe/schema.ts';
-import { INTERPRETER_ARTIFACT } from './launch.ts';
+import { allowedCompiled, INTERPRETER_ARTIFACT } from './launch.ts';
 
 /**
  * Everything that the recipe asks for, held against what the binding grants (I11). Each fault shows the recipe's line
@@ -85,6 +85,10 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
   }
   checkSealedInterpreter(recipe, binding, not);
   checkBecomes(recipe, binding, not);
+  if (allowedCompiled(recipe, binding).length > 0 && binding.workload.driver !== 'process') {
+    const message = `compiled files with the driver "${binding.workload.driver}": not yet supported`;
+    not(['compiled', 0], ['interpreter', service.interpreter ?? '', 'compile'], message, 'feature-not-yet-supported');
+  }
   const declared = {
     state: recipe.state?.store.map((store) => store.id) ?? [],
     artifacts: recipe.artifact.map((artifact) => artifact.id),

@@ -112,6 +112,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...compileTransition(recipe, binding, hostFacts),
     rehearsal,
     capabilities: recipe.capability,
+    ...compileContracts(recipe),
     rollout,
     ...compileRegion(binding),
     ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
@@ -222,6 +223,11 @@ function compileState(
         : 'tree-empty',
   };
 }
+
+const compileContracts = ({ contract = [] }: Recipe): Pick<Plan, 'contracts'> =>
+  contract.length === 0
+    ? {}
+    : { contracts: contract.map(({ kind, id = kind, artifact, path = '' }) => ({ id, kind, artifact, path })) };
 
 const compileSteward = ({ steward }: Binding): Steward | null =>
   steward === undefined ? null : { user: steward.user, store: steward.store };

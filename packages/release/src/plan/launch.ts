@@ -55,6 +55,12 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     rehearsed: asked.rehearse,
     onExit: binding.process?.[asked.id]?.on_exit ?? 'restart-process',
   }));
+  const compiled = allowedCompiled(recipe, binding).map(({ artifact, path = '', argv, timeout_ms: timeoutMs }) => ({
+    artifact,
+    path,
+    args: argv.slice(1),
+    timeoutMs,
+  }));
   return {
     ...command(service),
     ...compileImage(service),
@@ -85,8 +91,13 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     singleProcess: binding.workload.single_process,
     ...(companions.length === 0 ? {} : { companions }),
     ...(jobs.length === 0 ? {} : { jobs }),
+    ...(compiled.length === 0 ? {} : { compiled }),
   };
 }
+
+/** Without the binding's word the program gets the sealed files, and its runtime compiles them at each start. */
+export const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
+  interpreter[service?.interpreter ?? '']?.compile === true ? compiled : [];
 
 function compileImage({ image, entrypoint }: NonNullable<Recipe['service']>): { program?: LaunchProgram } {
   if (image === undefined) return {};

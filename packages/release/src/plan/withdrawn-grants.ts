@@ -54,6 +54,9 @@ export function withdrawnGrants(
 function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFacts): readonly Grant[] {
   const { launch, capabilities } = plan;
   const interpreters = Object.values(binding.interpreter);
+  const { program: main } = launch;
+  const compiler = main.kind === 'interpreter' && main.origin === 'host' ? main.path : undefined;
+  const mayCompile = interpreters.some((one) => one.compile === true && one.path === compiler);
   const limit = (name: 'memory_bytes' | 'processes' | 'open_files' | 'cpu_millis', had: number | null): Grant => [
     ['limits', name],
     (had ?? Infinity) <= (binding.limits[name] ?? Infinity),
@@ -67,6 +70,7 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
         ? [[['interpreter'], interpreters.some(({ path }) => path === program.path), `runs under ${program.path}`]]
         : [[['interpreter'], interpreters.some(({ origin }) => origin === 'input'), 'brings its own interpreter']];
     }),
+    [['interpreter'], launch.compiled === undefined || mayCompile, 'runs compiled files, which need compile = true'],
     ...Object.keys(launch.environment).map(
       (name): Grant => [['environment'], Object.hasOwn(binding.environment, name), `needs ${name}`],
     ),

@@ -10,6 +10,8 @@ const OF_PROCESS = [
   'process',
   'job',
   'capability',
+  'contract',
+  'compiled',
   'dependency',
   'ordering',
   'conflicts',

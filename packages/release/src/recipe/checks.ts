@@ -4,6 +4,7 @@ import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { checkAttended } from './check-attended.ts';
+import { checkDocuments } from './check-documents.ts';
 import { checkImage } from './check-image.ts';
 import { checkMigrations } from './check-migrations.ts';
 import { checkStatic } from './check-static.ts';
@@ -30,6 +31,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkSlots(document, recipe),
     ...checkAttended(document, recipe),
     ...checkMigrations(document, recipe),
+    ...checkDocuments(document, recipe),
   ];
 }
 

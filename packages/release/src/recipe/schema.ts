@@ -171,6 +171,23 @@ const migration = job
 
 const capability = z.strictObject({ name: contractName, schema: contractName, compatible: list(contractName) });
 
+/** `id` pairs the documents of two builds; by default it is the kind. */
+const contract = z.strictObject({ id: id.optional(), kind: id, artifact: id, path: relativePath.optional() });
+
+const compiled = z.strictObject({
+  artifact: id,
+  path: relativePath.optional(),
+  argv: z
+    .array(word)
+    .max(1_024)
+    .refine(
+      (argv) => ['{input}', '{output}'].every((slot) => argv.slice(1).some((one) => one.includes(slot))),
+      'the words after the interpreter hold {input} and {output}',
+    ),
+  timeout_ms: durationMs(HOUR_MS).default(600_000),
+});
+const DOCUMENT_LIMIT = 16;
+
 const dependency = z.strictObject({
   kind: z.enum(DEPENDENCY_KINDS),
   capability: contractName,
@@ -206,6 +223,8 @@ export const recipeShape = {
   state: state.optional(),
   migration: list(migration),
   capability: list(capability),
+  contract: z.array(contract).max(DOCUMENT_LIMIT).optional(),
+  compiled: z.array(compiled).max(DOCUMENT_LIMIT).optional(),
   dependency: list(dependency),
   ordering: ordering.optional(),
   conflicts: list(target),

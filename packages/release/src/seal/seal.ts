@@ -1,11 +1,12 @@
-import { posix } from 'node:path';
 import { type Digest, digestBytes, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { whyDocumentsUnfit } from '../contracts/documents.ts';
 import { companionLaunch } from '../model/companion.ts';
 import { migrationRuns } from '../model/migration.ts';
 import { type ImageProgram, type LaunchProgram, type Plan } from '../model/plan.ts';
-import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
+import { regularFile } from './artifact.ts';
 
 /** What a build is made of. Nothing of a fleet, machine, binding or origin is in it. */
 export interface BuildContent {
@@ -79,7 +80,8 @@ function sealedPrograms(plan: Plan, artifacts: readonly SealedArtifact[]): Outco
     const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
     if (!found.ok) return found;
   }
-  return program;
+  const unfit = whyDocumentsUnfit(plan, artifacts);
+  return unfit === null ? program : refused(unfit);
 }
 
 /** A static release has no health check, so a build that left nothing to serve is stopped here. */
@@ -139,16 +141,6 @@ function imageAmong({ image }: ImageProgram, artifacts: readonly SealedArtifact[
   if (digest !== undefined) return ok({ executableDigest: digest, entry: null });
   return refused(refusal('entry-missing', 'The archive of the image is not among the sealed artifacts.'));
 }
-
-/** A file by its path, through the links that may lead to it: what npm names in `node_modules/.bin` is one. */
-function regularFile(files: readonly ArtifactFile[], path: string, links = 0): ArtifactFile | null {
-  const file = files.find((one) => one.path === path);
-  if (file === undefined || links > LINKS) return null;
-  return file.link === undefined ? file : regularFile(files, posix.join(posix.dirname(path), file.link), links + 1);
-}
-
-/** As many as the kernel follows. */
-const LINKS = 40;
 
 const sealedDigest = (artifacts: readonly SealedArtifact[], artifact: string): Digest | undefined =>
   artifacts.find(({ id }) => id === artifact)?.files[0]?.digest;

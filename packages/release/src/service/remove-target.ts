@@ -7,6 +7,7 @@ import { createReleaseStore, RECORD, releaseDirectory } from '../adapters/releas
 import { createStages } from '../adapters/stages.ts';
 import { stepCacheDirectory } from '../cache/step-cache.ts';
 import { exportedTarget } from '../carry/shelf.ts';
+import { removeCompiled } from '../compiled/entries.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import { uploadsDirectory } from '../prebuilt/uploads.ts';
@@ -48,6 +49,7 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
       if ((await exportedTarget(join(shelf, name))) === target) await removeTree(join(shelf, name));
     }
   }
+  await removeCompiled(directory, target);
   await removeTree(stepCacheDirectory(cache, target));
   await removeTree(uploadsDirectory(cache, target));
   for (const input of inputs) await removeTree(join(cache, 'inputs', input.slice('sha256:'.length)));

@@ -6,6 +6,7 @@ import { batches } from './batches.ts';
 import { claimed } from './claimed.ts';
 import { commands } from './commands.ts';
 import { continuity } from './continuity.ts';
+import { contracts } from './contracts.ts';
 import { crashProof } from './crash-proof.ts';
 import { cut } from './cut.ts';
 import { disclosed } from './disclosed.ts';
@@ -62,6 +63,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...staysDown(judged),
   ...claimed(judged),
   ...related(judged),
+  ...contracts(judged),
   ...ownFaults(judged),
 ];
 

@@ -22,6 +22,7 @@ export type Checked =
   | 'schema'
   | 'batch'
   | 'graph'
+  | 'contract'
   | 'ends'
   | 'leftover'
   | 'fault';

@@ -24,6 +24,8 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'arrival-overdue': 'the answer to an arrival; moves.test.ts reaches it',
   'dependency-not-ready': 'these courses have no dependencies; relations.test.ts reaches it',
   'provider-in-use': 'these courses have no dependencies; relations.test.ts reaches it',
+  'contract-breaking': 'these courses have no contracts; contracts.test.ts reaches it',
+  'contract-uncomparable': 'these courses have no contracts; contracts.test.ts reaches it',
   'home-unknown': 'these courses have no region; guard.test.ts reaches it',
   'move-interrupted': 'the answer to an arrival; moves.test.ts reaches it',
   'region-missing': 'these courses have no region; moves.test.ts reaches it',

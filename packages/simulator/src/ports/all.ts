@@ -5,6 +5,7 @@ import type { Clients } from '../world/clients.ts';
 import { OUR_FLEET, refOf } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { fakeChannel } from './channel.ts';
+import { fakeContracts } from './checker.ts';
 import { fakeFreeze } from './freeze.ts';
 import { withGiven } from './given.ts';
 import { fakeJobs } from './jobs.ts';
@@ -52,6 +53,7 @@ export function fakePorts(
       channel: fakeChannel(world, life),
       restore: fakeRestore(world, life),
       migration: fakeMigration(world, life, shapes),
+      contracts: fakeContracts(life),
       removal: fakeRemoval(world, life),
       ...fakeJobs(world, life, shapes, fakeLease(world, life)),
       route: fakeRoute(world, life, clients),

@@ -2,6 +2,7 @@ import { TEETH_OF_ABSENCE } from './absence.ts';
 import { TEETH_OF_CLAIMS } from './claims.ts';
 import { TEETH_OF_COMMANDS } from './commands.ts';
 import { TEETH_OF_CONTINUITY } from './continuity.ts';
+import { TEETH_OF_CONTRACTS } from './contracts.ts';
 import { TEETH_OF_CRASHES } from './crashes.ts';
 import { TEETH_OF_DISCLOSURE } from './disclosure.ts';
 import { TEETH_OF_FLEETS } from './fleets.ts';
@@ -36,4 +37,5 @@ export const TEETH: readonly Tooth[] = [
   ...TEETH_OF_CLAIMS,
   ...TEETH_OF_MIGRATIONS,
   ...TEETH_OF_RELATIONS,
+  ...TEETH_OF_CONTRACTS,
 ];

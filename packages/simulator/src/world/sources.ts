@@ -2,6 +2,7 @@ import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Companion, Plan, PlannedJob, SealedRelease } from '@idunn/release';
 import type { Behaviour } from './behaviour.ts';
+import { contractsAt } from './contracts.ts';
 import { type SimulatedMigration, withMigration } from './migrations.ts';
 
 /** A job whose runs take `takesMs`, and exit with these codes one after the other, then with 0. */
@@ -42,6 +43,8 @@ export interface TargetShape {
   /** It provides `events`, in the schema of its state. */
   readonly provides?: true;
   readonly graph?: Plan['graph'];
+  /** Its revisions have contract documents. */
+  readonly contract?: true;
   /** The fleet that it is deployed by; ours where it is left out. */
   readonly fleet?: string;
 }
@@ -183,6 +186,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
         }
       : null,
     capabilities: shape.provides === true ? [{ name: 'events', schema, compatible: [] }] : [],
+    ...(shape.contract === true ? contractsAt(ref) : {}),
     ...(shape.graph === undefined ? {} : { graph: shape.graph }),
     rollout:
       shape.alone === true
@@ -223,6 +227,12 @@ export function sealedFor(plan: Plan): SealedRelease {
   return known;
 }
 
+const documentsOf = ({ contracts = [] }: Plan): SealedRelease['artifacts'] =>
+  contracts.map(({ path }) => ({
+    ...WORKER_ARTIFACT,
+    files: [{ path, digest: digestOf(path), bytes: 1, executable: false }],
+  }));
+
 function sealed(plan: Plan): SealedRelease {
   const body = {
     schema: 'idunn.sealed-release/v1' as const,
@@ -234,7 +244,7 @@ function sealed(plan: Plan): SealedRelease {
     revision: plan.source.commit,
     executableDigest: digestOf(`executable ${plan.source.commit}`),
     entry: null,
-    artifacts: plan.launch.companions === undefined ? [] : [WORKER_ARTIFACT],
+    artifacts: plan.launch.companions === undefined ? documentsOf(plan) : [WORKER_ARTIFACT],
     provenance: digestOf(`provenance ${plan.source.commit}`),
     sealedBy: 'simulator',
   };

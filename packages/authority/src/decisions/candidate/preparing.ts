@@ -7,6 +7,7 @@ import { type Admitted, servedSite } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
+import { passContracts } from '../checks/contracts.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
 import { whyNotBeside } from '../checks/graph.ts';
 import { isRevoked, whySourceRevoked } from '../checks/permit.ts';
@@ -143,6 +144,7 @@ export function* materialize(
 export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const { subject } = state;
   if (subject === null) return yield* build(tx, e, state);
+  const compared = yield* passContracts(tx, e, subject);
   const { migration } = tx;
   // The rehearsal of a migration includes the start on the migrated copy.
   if (migration !== undefined) yield* rehearseMigration(tx, e, subject, migration);
@@ -150,8 +152,8 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   yield* awaitObserverUp(e);
   yield* awaitDisclosure(e, null);
   const freeze = yield* passFreeze(tx, e, 'sealed');
-  const note = migration && forecast(migration, planOf(e, subject.plan));
-  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs, note });
+  const note = [compared, migration && forecast(migration, planOf(e, subject.plan))].filter(Boolean).join('; ');
+  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs, note: note || undefined });
 }
 
 function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {

@@ -17,6 +17,7 @@ import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { Requester } from '../../records/requester.ts';
+import type { ContractComparison } from '../checks/contracts.ts';
 
 /** What Idunn collects about a failed process before it removes it, so that the refusal can show why. */
 export interface Autopsy {
@@ -76,6 +77,7 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };
+  'compare-contracts': { asks: { old: IncarnationKey; subject: Deployable }; answers: ContractComparison };
   /** `tookMs` covers the copy, the start and the probe. It counts as the program's time. */
   rehearse: { asks: { subject: Deployable }; answers: { tookMs: number } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
@@ -180,6 +182,7 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'plan',
   'materialize',
   'seal',
+  'compare-contracts',
   'rehearse',
   'rehearse-migration',
   'back-up',
@@ -224,6 +227,8 @@ export function effectKey(effect: Effect): string {
     case 'withdraw-site':
     case 'prune-site':
       return effect.kind;
+    case 'compare-contracts':
+      return `${effect.kind} ${effect.old}`;
     case 'order-replica':
       return `${effect.kind} ${effect.replica} ${effect.order.kind}`;
     case 'check-site':

@@ -1,0 +1,66 @@
+import { type Digest, type Refusal, refusal } from '@idunn/kernel';
+import type { ContractVerdict } from '@idunn/release';
+import type { Deployable } from '../../records/replica.ts';
+import { lastServed } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+import { deadlineMs, isPast } from '../steps/deadline.ts';
+import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { attempt, type Fallible, fail } from '../steps/steps.ts';
+
+/** One verdict for each document that differs, by its id; `pair` names exactly those documents. */
+export interface ContractComparison {
+  readonly pair: Digest;
+  readonly verdicts: readonly (ContractVerdict & { readonly id: string })[];
+}
+
+/**
+ * `sealed`: holds the candidate's documents against those of the build that served last, before anything starts (I7).
+ * Returns a note for the transaction's log, if anything differed.
+ */
+export function* passContracts(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+): Fallible<string | undefined> {
+  const { request } = tx;
+  const old = lastServed(e.target);
+  if ((request.kind !== 'up' && request.kind !== 'rollback') || old === null) return undefined;
+  // The plan of a target that is down is not at hand, so only the effect can tell.
+  const plan = e.plans[old.plan];
+  if (plan !== undefined && plan.contracts === undefined) return undefined;
+  const effect = { kind: 'compare-contracts', old: old.incarnation, subject } as const;
+  const untilMs = deadlineMs(tx, 'sealed', planOf(e, subject.plan));
+  if (answerTo(e, effect)?.outcome.ok !== true && isPast(e, untilMs)) {
+    yield fail(refusal('phase-deadline', 'The contracts were not compared in time.'));
+  }
+  const compared = yield* attempt(e, effect, { what: 'the comparison of the contracts', untilMs, failFast: true });
+  const { pair, verdicts } = compared;
+  if (verdicts.length === 0) return undefined;
+  const told = `contracts: ${verdicts.map(({ id, verdict }) => `${id} ${verdict}`).join(', ')}`;
+  if (verdicts.every(({ verdict }) => verdict === 'compatible')) return told;
+  if (request.allowBreaking === pair) return `${told}; ${tx.actor} allowed ${pair}`;
+  return yield fail(whyRefused(compared, old, subject, request.allowBreaking));
+}
+
+function whyRefused(
+  { pair, verdicts }: ContractComparison,
+  old: Deployable,
+  subject: Deployable,
+  allowed: Digest | undefined,
+): Refusal {
+  const failed = verdicts.filter(({ verdict }) => verdict !== 'compatible');
+  const isBreaking = failed.some(({ verdict }) => verdict === 'breaking');
+  const reason = [
+    `From commit ${old.revision.slice(0, 12)} to ${subject.revision.slice(0, 12)}:`,
+    ...failed.map(({ id, verdict, because }) =>
+      verdict === 'breaking' ? `Contract ${id} breaks.` : `Contract ${id} cannot be compared: ${because}.`,
+    ),
+    ...(allowed === undefined ? [] : ['--allow-breaking names another pair.']),
+  ].join(' ');
+  const words = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
+  const mend = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
+  return refusal(isBreaking ? 'contract-breaking' : 'contract-uncomparable', reason, {
+    detail: { pair, ...(words.length === 0 ? {} : { checkers: Object.fromEntries(words) }) },
+    remedy: `${mend}, or accept exactly this change: repeat the command with --allow-breaking ${pair}`,
+  });
+}

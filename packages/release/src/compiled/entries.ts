@@ -1,0 +1,100 @@
+import { createPublicKey } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { chmod, lstat, mkdir, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  type Clock,
+  type Digest,
+  envelopeSchema,
+  type SigningKey,
+  signEnvelope,
+  signedBy,
+} from '@idunn/kernel';
+import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
+
+export const COMPILED_LIMIT_BYTES = 4 * 1_024 ** 3;
+const PAYLOAD_TYPE = 'application/vnd.idunn.compiled.v1+json';
+const FILE = 'compiled';
+/** Written last. Its time of change says when the entry was last used. */
+const SIGNATURE = 'signature.json';
+
+/** Beside the releases, because the users of workloads can reach those. */
+export const compiledDirectory = (releases: string): string => join(releases, '.compiled');
+
+const namesIn = async (directory: string): Promise<readonly string[]> =>
+  (await readdir(directory).catch(absentAsNull)) ?? [];
+
+export async function removeCompiled(releases: string, target: string): Promise<void> {
+  const directory = compiledDirectory(releases);
+  for (const name of await namesIn(directory)) {
+    if (name.slice(0, -65) === target) await removeTree(join(directory, name));
+  }
+}
+
+export interface EntryOptions {
+  readonly releases: string;
+  readonly key: SigningKey;
+  readonly clock: Clock;
+  readonly limitBytes?: number;
+}
+
+/** Compiled files on disk. Nothing is synced: what a crash tears fails its check, and is compiled again. */
+export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMIT_BYTES }: EntryOptions) {
+  const directory = compiledDirectory(releases);
+  const publicKey = createPublicKey(key.privateKey);
+  const signed = (name: string, digest: Digest) => signEnvelope({ name, digest }, [key], PAYLOAD_TYPE);
+  const touch = (name: string) => utimes(join(directory, name, SIGNATURE), 0, clock.wallMs() / 1_000);
+
+  /** Every byte is read each time: a program of the daemon's own user can change the file and set its times back. */
+  async function isWhole(name: string): Promise<boolean> {
+    const [file, signature] = [join(directory, name, FILE), join(directory, name, SIGNATURE)];
+    const [bytes, text] = [await lstat(file), await lstat(signature)];
+    if (!bytes.isFile() || !text.isFile() || bytes.size > limitBytes || text.size > 4_096) return false;
+    const envelope = envelopeSchema.parse(JSON.parse(await readFile(signature, 'utf8')));
+    const { payload, payloadType } = signed(name, await digestFile(file));
+    return envelope.payload === payload && envelope.payloadType === payloadType && signedBy(envelope, { publicKey });
+  }
+
+  /** Deletes the entries that were used longest ago. A program keeps the file that it has open. */
+  async function makeRoom(neededBytes: number): Promise<void> {
+    const entries = [];
+    for (const name of await namesIn(directory)) {
+      const stat = (part: string) => lstat(join(directory, name, part)).catch(absentAsNull);
+      entries.push({ name, bytes: (await stat(FILE))?.size ?? 0, usedMs: (await stat(SIGNATURE))?.mtimeMs ?? 0 });
+    }
+    let bytes = neededBytes;
+    for (const entry of entries.toSorted((left, right) => right.usedMs - left.usedMs)) {
+      bytes += entry.bytes;
+      if (bytes > limitBytes) await removeTree(join(directory, entry.name));
+    }
+  }
+
+  return {
+    fileOf: (name: string): string => join(directory, name, FILE),
+
+    /** An entry that differs from what was signed is deleted. */
+    async check(name: string): Promise<'whole' | 'absent' | 'damaged'> {
+      if ((await lstat(join(directory, name)).catch(absentAsNull)) === null) return 'absent';
+      const whole = await isWhole(name).catch(() => false);
+      await (whole ? touch(name) : removeTree(join(directory, name)));
+      return whole ? 'whole' : 'damaged';
+    },
+
+    /** Takes what a compiler left, whose processes are gone. `false`: it is no regular file, or too large. */
+    async keep(name: string, output: string): Promise<boolean> {
+      const found = await lstat(output).catch(absentAsNull);
+      if (found === null || !found.isFile() || found.size > limitBytes) return false;
+      await makeRoom(found.size);
+      const entry = join(directory, name);
+      await mkdir(entry, { recursive: true });
+      for (const path of [directory, entry]) await chmod(path, 0o711);
+      // Under root a copy would keep the owner that the sandbox gave its source.
+      await writeFile(join(entry, FILE), createReadStream(output), { flag: 'wx', mode: 0o600 });
+      await chmod(join(entry, FILE), 0o444);
+      const envelope = signed(name, await digestFile(output));
+      await writeFile(join(entry, SIGNATURE), JSON.stringify(envelope), { flag: 'wx', mode: 0o400 });
+      await touch(name);
+      return true;
+    },
+  };
+}

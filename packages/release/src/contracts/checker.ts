@@ -1,0 +1,52 @@
+import { posix } from 'node:path';
+import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import type { Checkers } from '../fleet/checkers.ts';
+import type { ContractPort, ContractVerdict } from '../ports/contract-port.ts';
+import { orDiskRefusal } from '../service/work.ts';
+import type { Workbench } from './workbench.ts';
+
+/** What a refusal carries of a checker's output. It is stored with the transaction. */
+const WORDS = { lines: 30, characters: 300 };
+
+const unknown = (because: string, words: readonly string[] = []): Outcome<ContractVerdict> =>
+  ok({ verdict: 'unknown', because, words });
+
+/** `checkers` is asked at each comparison, so an edit of fleet.toml needs no new plan. */
+export const createContractChecker = (checkers: () => Checkers, workbench: Workbench): ContractPort => ({
+  async check({ target, old, next }, signal) {
+    const all = checkers();
+    const checker = Object.hasOwn(all, old.kind) ? all[old.kind] : undefined;
+    if (checker === undefined) return unknown(`fleet.toml has no [checker.${old.kind}]`);
+    return orDiskRefusal(`Comparing contract ${old.id}`, () =>
+      workbench(target, async (bench) => {
+        for (const [side, document] of Object.entries({ old, new: next })) {
+          for (const [path, file] of document.files) {
+            if (await bench.place(document, file, `both/${side}/${path}`)) continue;
+            return unknown(`${path} of the ${side} release is missing, or is not what was sealed`);
+          }
+        }
+        const places = { old: posix.join('both/old', old.name), new: posix.join('both/new', next.name), both: 'both' };
+        const tool = {
+          id: `checker.${old.kind}`,
+          argv: checker.argv.map((word) => word.replaceAll(/\{(old|new|both)\}/g, (_, slot: 'old') => places[slot])),
+          timeoutMs: checker.timeout_ms,
+          limits: { memoryBytes: checker.memory_bytes ?? null, processes: null, cpuMillis: null },
+          mounts: checker.mounts,
+        };
+        const words: string[] = [];
+        const ran = await bench.run(tool, signal, (line) => {
+          if (line.trim() !== '') words.push(line.slice(0, WORDS.characters));
+          if (words.length > WORDS.lines) words.shift();
+        });
+        if (ran.ok) return ok({ verdict: 'compatible', because: '', words });
+        if (ran.refusal.code === 'work-aborted') return ran;
+        if (exitOf(ran.refusal) === checker.breaking) return ok({ verdict: 'breaking', because: '', words });
+        return unknown(ran.refusal.reason.replace(/^Step /, '').replace(/\.$/, ''), words);
+      }),
+    );
+  },
+});
+
+/** Only a program that ran to its own end has an exit code: a sandbox that could not be made also ends with 1. */
+const exitOf = ({ code, detail }: Refusal): unknown =>
+  code === 'step-failed' && typeof detail === 'object' && detail !== null && 'exit' in detail ? detail['exit'] : null;

@@ -1,0 +1,85 @@
+import { posix } from 'node:path';
+import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
+import type { PlannedContract } from '../model/contract.ts';
+import type { Plan } from '../model/plan.ts';
+import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import { regularFile } from '../seal/artifact.ts';
+
+export const DOCUMENT_LIMIT_BYTES = 32 * 1_048_576;
+
+/** A contract document as a release holds it. `digest` covers its bytes, and the names inside a directory. */
+export interface ContractDocument extends PlannedContract {
+  readonly release: Digest;
+  readonly digest: Digest;
+  /** What a checker sees the document as: its file's name, or empty for a directory. */
+  readonly name: string;
+  /** By their paths below the document's directory. */
+  readonly files: readonly (readonly [string, ArtifactFile])[];
+}
+
+/** A document of the old release that the candidate does not have unchanged. `next` is `null` if it was dropped. */
+export interface ContractChange {
+  readonly old: ContractDocument;
+  readonly next: ContractDocument | null;
+}
+
+type Declaring = Pick<Plan, 'contracts' | 'artifacts'>;
+
+/** What stands at a contract's path; a text says why that is no document. Links to files are followed. */
+function documentAt(
+  { artifact, path }: PlannedContract,
+  plan: Declaring,
+  artifacts: readonly SealedArtifact[],
+): Pick<ContractDocument, 'digest' | 'name' | 'files'> | string {
+  const all = artifacts.find(({ id }) => id === artifact)?.files ?? [];
+  const one = regularFile(all, path);
+  // Checkers tell formats by a file's ending.
+  const name = one === null ? '' : posix.basename(path || (plan.artifacts.find(({ id }) => id === artifact)?.path ?? ''));
+  const prefix = path === '' ? '' : `${path}/`;
+  const files: [string, ArtifactFile][] = one === null ? [] : [[name, one]];
+  for (const entry of one === null ? all.filter((file) => file.path.startsWith(prefix)) : []) {
+    const file = entry.link === undefined ? entry : regularFile(all, entry.path);
+    if (file === null) return `holds ${entry.path}, a link that leads to no file`;
+    files.push([entry.path.slice(prefix.length), file]);
+  }
+  if (files.length === 0) return 'is missing';
+  const bytes = files.reduce((sum, [, file]) => sum + file.bytes, 0);
+  if (bytes > DOCUMENT_LIMIT_BYTES) return `has ${bytes} bytes, more than 32 MiB`;
+  return { name, files, digest: one?.digest ?? digestJson(files.map(([below, file]) => [below, file.digest])) };
+}
+
+/** A build that lacks a document of its own recipe is not sealed: no later one could be compared with it. */
+export function whyDocumentsUnfit(plan: Declaring, artifacts: readonly SealedArtifact[]): Refusal | null {
+  for (const contract of plan.contracts ?? []) {
+    const found = documentAt(contract, plan, artifacts);
+    if (typeof found !== 'string') continue;
+    const reason = `The document of contract ${contract.id}, ${posix.join(contract.artifact, contract.path)}, ${found}.`;
+    const remedy = 'Let the build leave the document there, or correct [[contract]] in the recipe.';
+    return refusal('contract-uncomparable', reason, { remedy });
+  }
+  return null;
+}
+
+function documentsOf(plan: Declaring, { release, artifacts }: SealedRelease): readonly ContractDocument[] {
+  return (plan.contracts ?? []).map((contract) => {
+    const found = documentAt(contract, plan, artifacts);
+    if (typeof found === 'string') throw new TypeError(`the sealed document ${contract.id} ${found}`);
+    return { ...contract, ...found, release };
+  });
+}
+
+/** Read from the records alone. A document that only the candidate has breaks nobody. */
+export function contractChanges(
+  old: readonly [Declaring, SealedRelease],
+  candidate: readonly [Declaring, SealedRelease],
+): readonly ContractChange[] {
+  const offered = documentsOf(...candidate);
+  return documentsOf(...old)
+    .map((one) => ({ old: one, next: offered.find(({ id }) => id === one.id) ?? null }))
+    .filter(({ old: { kind, digest }, next }) => next?.digest !== digest || next.kind !== kind)
+    .toSorted((left, right) => (left.old.id < right.old.id ? -1 : 1));
+}
+
+/** Names exactly these documents in this direction. Nothing else of the two builds is in it. */
+export const pairOf = (changes: readonly ContractChange[]): Digest =>
+  digestJson(changes.map(({ old, next }) => [old.id, old.kind, old.digest, next?.kind ?? null, next?.digest ?? null]));

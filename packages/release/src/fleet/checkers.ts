@@ -1,0 +1,26 @@
+import { z } from 'zod';
+import { absolutePath, durationMs, HOUR_MS, id, positive, word } from '../configuration/fields.ts';
+
+const names = (argv: readonly string[], slot: string): boolean => argv.some((one) => one.includes(`{${slot}}`));
+
+const checker = z.strictObject({
+  argv: z
+    .array(word)
+    .min(1)
+    .max(256)
+    .refine(([program = '']) => program.startsWith('/'), 'the first word is the absolute path of a program')
+    .refine(
+      (argv) => names(argv, 'both') || (names(argv, 'old') && names(argv, 'new')),
+      'the words hold {old} and {new}, or {both}',
+    ),
+  /** The exit code that means breaking. 0 means compatible, and every other one unknown. */
+  breaking: positive(255).default(1),
+  timeout_ms: durationMs(HOUR_MS).default(60_000),
+  memory_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
+  /** What it needs of the host beyond /usr, shown read-only at the same place. */
+  mounts: z.array(absolutePath).max(64).default([]),
+});
+
+/** By the kind of contract. */
+export const checkersTable = z.record(id, checker);
+export type Checkers = Readonly<z.infer<typeof checkersTable>>;

@@ -1,0 +1,18 @@
+import type { Outcome } from '@idunn/kernel';
+import type { ContractDocument } from '../contracts/documents.ts';
+
+export interface ContractVerdict {
+  readonly verdict: 'compatible' | 'breaking' | 'unknown';
+  /** Why it is unknown; else empty. */
+  readonly because: string;
+  /** The last lines that the checker wrote. */
+  readonly words: readonly string[];
+}
+
+/** Runs the fleet's checker over two documents of one kind. It changes nothing, so it can be repeated. */
+export interface ContractPort {
+  check(
+    pair: { readonly target: string; readonly old: ContractDocument; readonly next: ContractDocument },
+    signal: AbortSignal,
+  ): Promise<Outcome<ContractVerdict>>;
+}

@@ -1,0 +1,29 @@
+import type { Digest } from '@idunn/kernel';
+import { contractChanges, pairOf } from '@idunn/release';
+import { CALM, type Scenario } from './scenario.ts';
+import { planFor, refOf, sealedFor, type TargetShape } from './world/sources.ts';
+
+const SHAPE: TargetShape = { stores: 1, routed: true, contract: true };
+
+/** Deploys these revisions one after the other; `world/contracts.ts` says what each offers. */
+export const contracting = (...deploys: readonly (number | Partial<Scenario['deploys'][number]>)[]): Scenario => ({
+  ...CALM,
+  seed: 1,
+  shapes: { app: SHAPE },
+  deploys: deploys.map((one, index) => ({
+    target: 'app',
+    atMs: 10 + index * 600,
+    behaviour: 'good',
+    revision: 1,
+    ...(typeof one === 'number' ? { revision: one } : one),
+  })),
+});
+
+/** What a refusal from the one revision to the other names. */
+export function pairBetween([from, to]: readonly [number, number]): Digest {
+  const sideOf = (revision: number) => {
+    const plan = planFor('app', refOf('good', revision), SHAPE, 'events-v1');
+    return [plan, sealedFor(plan)] as const;
+  };
+  return pairOf(contractChanges(sideOf(from), sideOf(to)));
+}

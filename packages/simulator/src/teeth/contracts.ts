@@ -1,0 +1,29 @@
+import { decide } from '@idunn/authority';
+import { contracting, pairBetween } from '../contracting.ts';
+import type { Tooth } from './tooth.ts';
+
+export const TEETH_OF_CONTRACTS: readonly Tooth[] = [
+  {
+    name: 'takes the allowance of one pair for that of another',
+    breaks: 'contract',
+    scenario: contracting(1, { revision: 7, allows: [1, 4] }),
+    decide: (tx, e) =>
+      decide('allowBreaking' in tx.request ? { ...tx, request: { ...tx.request, allowBreaking: pairBetween([1, 7]) } } : tx, e),
+  },
+  {
+    name: 'compares nothing for a rollback',
+    breaks: 'contract',
+    scenario: contracting(1, 3, { revision: 1, rollback: true }),
+    decide: (tx, e) =>
+      decide(tx.request.kind === 'rollback' && tx.state.phase === 'sealed' ? { ...tx, request: { kind: 'restart' } } : tx, e),
+  },
+  {
+    name: 'takes a checker without a verdict for one that agrees',
+    breaks: 'contract',
+    scenario: contracting(1, 6),
+    ports: (ports) => ({
+      ...ports,
+      contracts: { check: async () => ({ ok: true, value: { verdict: 'compatible', because: '', words: [] } }) },
+    }),
+  },
+];

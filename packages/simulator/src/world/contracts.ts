@@ -1,0 +1,18 @@
+import type { Plan } from '@idunn/release';
+
+/**
+ * The contract of each revision, from 1: one letter for each operation that it offers. `null`: it has none. The
+ * simulated checker gives no verdict on a `?`.
+ */
+const OPERATIONS = ['a', 'a', 'ab', 'b', null, 'a?', 'c'] as const;
+
+export const operationsAt = (revision: number): string | null => OPERATIONS[revision - 1] ?? null;
+export const revisionOf = (ref: string): number => Number(/\/(\d+)/.exec(ref)?.[1]);
+
+export const keeps = (old: string, next: string): boolean => old.split('').every((one) => next.includes(one));
+
+/** The document's name is its content. */
+export function contractsAt(ref: string): Pick<Plan, 'contracts'> {
+  const path = operationsAt(revisionOf(ref));
+  return path === null ? {} : { contracts: [{ id: 'api', kind: 'letters', artifact: 'app', path }] };
+}
