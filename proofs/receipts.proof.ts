@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { RECEIPT_LIMIT } from '@idunn/authority';
 import type { Answer, CommandRequest, OperationReceiptAnswer } from '@idunn/client';
-import { randomIds } from '@idunn/kernel';
+import { randomIds, risingId, systemClock } from '@idunn/kernel';
 import type { Fleet } from '../tests/e2e/lib/fleet.ts';
 import { claim, type Proof, round } from './lib/proof.ts';
 import { withFleet } from './lib/stage.ts';
@@ -84,7 +84,13 @@ export const proof: Proof = {
     }),
 };
 
-const freshId = (): string => randomIds.fresh('op');
+let newestMs = 0;
+
+/** Each has a millisecond of its own, so that receipts are evicted in the order of their commands. */
+function freshId(): string {
+  newestMs = Math.max(newestMs + 1, Date.now());
+  return risingId(randomIds, { ...systemClock(), wallMs: () => newestMs }, 'op');
+}
 
 /** Requests that differ from this one in one thing, under its id. */
 function othersUnder(request: CommandRequest): CommandRequest[] {

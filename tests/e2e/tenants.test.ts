@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { createClient } from '@idunn/client';
-import { randomIds } from '@idunn/kernel';
+import { randomIds, risingId, systemClock } from '@idunn/kernel';
 import { IDUNN, makeFleet, type Ran } from './lib/fleet.ts';
 import { IS_ROOT } from './lib/users.ts';
 
@@ -14,6 +14,8 @@ import { IS_ROOT } from './lib/users.ts';
 const MEMBER = IS_ROOT ? { uid: 39, gid: 39 } : {};
 const STRANGER = { uid: 38, gid: 38 };
 const GROUP = IS_ROOT ? 'irc' : execFileSync('id', ['-gn'], { encoding: 'utf8' }).trim();
+
+const freshId = (): string => risingId(randomIds, systemClock(), 'op');
 
 const ask = (socketPath: string, method: string, path: string, body?: unknown): Promise<string> =>
   new Promise((resolve, reject) => {
@@ -48,7 +50,7 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
   const heard = Array.fromAsync(client.events({ signal: listening.signal }));
   const up = await as(MEMBER, 'up', 'ghostlight');
   assert.equal(up.code, 0, up.out + up.err);
-  const theirs = await fleet.client.command({ kind: 'restart', target: 'observer', operationId: randomIds.fresh('op') });
+  const theirs = await fleet.client.command({ kind: 'restart', target: 'observer', operationId: freshId() });
   assert.ok(theirs.ok);
   assert.equal((await stat(socket)).mode & 0o777, 0o660);
   if (IS_ROOT) assert.match((await as(STRANGER, 'status')).err, /add you to the socket’s group/);
@@ -76,7 +78,7 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
   }
   assert.deepEqual(answered.toSorted(), ['GET /v1/fleet', 'GET /v1/version']);
 
-  const own = { target: 'ghostlight', operationId: randomIds.fresh('op') };
+  const own = { target: 'ghostlight', operationId: freshId() };
   const fetched = [{ id: 'app', sha256: `sha256:${'0'.repeat(64)}`, url: fleet.url }];
   const refusals = [
     ['operator-only', { ...own, kind: 'remove', deleteState: true }],

@@ -1,18 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { refusal } from '@idunn/kernel';
 import { run } from './run.ts';
 import { refuseWith, stage } from './testing/stage.ts';
 
 const BOTH = ['--if-generation', '0', '--if-state', '7'];
-const changed = refuseWith('state-changed');
+const changed = refuseWith(refusal('state-changed', 'It is 8.'));
 
 test('every command sends its preconditions, and a change is exit 3', async (t) => {
-  const { environment, asked } = await stage(t, { 'POST /v1/commands': changed });
+  const { environment, asked } = await stage(t, {
+    'POST /v1/commands': changed,
+    'POST /v1/targets/ghostlight/rollout/advance': changed,
+  });
   const commands = [
     ...['up', 'restart', 'rollback', 'down'].map((word) => [word, 'ghostlight']),
     ['scale', 'ghostlight', '2'],
     ['takeover', 'ghostlight', '--confirm', 'other/ghostlight'],
     ['restore', 'ghostlight', '--from', 'backup.tar.gz'],
+    ['rollout', 'advance', 'ghostlight'],
     ['cancel', 'tx-1'],
     ['expire', 'tx-1'],
   ];
@@ -23,7 +28,8 @@ test('every command sends its preconditions, and a change is exit 3', async (t) 
 });
 
 test('the batch that deploys a target’s providers keeps them', async (t) => {
-  const answers = { 'POST /v1/commands': refuseWith('providers-needed'), 'POST /v1/batches': changed };
+  const lacking = refuseWith(refusal('providers-needed', 'It needs db.'));
+  const answers = { 'POST /v1/commands': lacking, 'POST /v1/batches': changed };
   const { environment, asked } = await stage(t, answers);
   assert.equal(await run(environment(['up', 'ghostlight', ...BOTH])), 3);
   assert.deepEqual(

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { targetName, wholeNumber } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
+import { withPreconditions } from './preconditions.ts';
 import { type Finish, operation, reason, withCommandOptions, withTransactionOptions } from './program-options.ts';
 
 const VERBS = [
@@ -25,7 +26,7 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
     if (verb === 'advance') one.option('--all', 'skip every stage that is left, and hand over');
     if (verb === 'abort') withTransactionOptions(one);
     else one.addOption(reason).addOption(operation);
-    one
+    withPreconditions(one)
       .option('--if-revision <n>', 'do nothing unless the rollout still has this revision', wholeNumber)
       .action(async (target: string, _options, command: Command) => {
         const { steer } = await import('./commands/rollout.ts');

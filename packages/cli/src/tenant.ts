@@ -7,6 +7,7 @@ export const TENANT_COMMANDS: ReadonlySet<string> = new Set(
     ['up', 'plan', 'rollback', 'release list', 'restart', 'scale', 'down', 'cancel', 'expire'],
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'job list', 'job run', 'certificate list'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen', 'backup'],
+    ['rollout status', 'rollout pause', 'rollout resume', 'rollout abort', 'rollout rollback'],
   ].flat(),
 );
 

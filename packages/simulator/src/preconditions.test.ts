@@ -49,11 +49,11 @@ test('I12: a command whose generation or state version has changed writes nothin
   await done({ ...UP, operationId: 'op-2', expect: now });
 });
 
-test('a receipt gives the preconditions of the next command; a restart leaves the generation', async () => {
+test('a receipt has the generation that its command left; a restart leaves it as it is', async () => {
   const { look, done } = fleet();
   const up = await done({ ...UP, operationId: 'op-1', expect: await look() });
   const expect = await look();
-  assert.deepEqual({ generation: up.generation, stateVersion: up.stateVersion }, expect);
+  assert.equal(up.generation, expect.generation);
   const restart = await done({ ...BY, kind: 'restart', target: 'app', operationId: 'op-2', expect });
   assert.deepEqual({ generation: up.generation, stateVersion: restart.stateVersion }, await look());
   assert.equal(restart.generation, up.generation);

@@ -1,4 +1,5 @@
 import type { Outcome, Refusal } from '@idunn/kernel';
+import type { Preconditions } from '../records/preconditions.ts';
 import type { Requester } from '../records/requester.ts';
 import type { RolloutDecision, RolloutRecord, SideCounts } from '../records/rollout.ts';
 import type { WaitNote } from './wait-note.ts';
@@ -40,6 +41,7 @@ export type Steering = Requester & {
   readonly all?: boolean | undefined;
   /** Taken only while the rollout has this revision; otherwise `state-changed`. */
   readonly revision?: number | undefined;
+  readonly expect?: Preconditions;
 };
 
 /** The durable answer. An `advance` takes effect once its checks pass, which `view` shows. */

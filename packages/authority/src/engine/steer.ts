@@ -3,13 +3,15 @@ import { whyNotWithdrawn } from '../decisions/operator/withdrawing.ts';
 import { changeEntry, changeNote } from '../decisions/rollout/changes.ts';
 import { steered } from '../decisions/rollout/steering.ts';
 import type { OperationRecord } from '../records/operation.ts';
+import { expectIn } from '../records/preconditions.ts';
 import { isPastKeeping, noReceipts, withReceipt } from '../records/receipts.ts';
 import { askedEntry, requesterIn } from '../records/requester.ts';
 import type { RolloutRecord, SteerRequest } from '../records/rollout.ts';
 import { isInStages, type TransactionRecord } from '../records/transaction.ts';
 import type { EngineCore } from './core.ts';
-import { INTAKE_ATTEMPTS, noReceipt, repeated } from './intake.ts';
+import { guardedBy, INTAKE_ATTEMPTS, noReceipt, repeated } from './intake.ts';
 import { put, type Versioned } from './journal.ts';
+import { guardsOf, whyChanged } from './preconditions.ts';
 import type { Steering, SteeringReceipt } from './rollouts-api.ts';
 import { isoAt } from './show.ts';
 
@@ -32,13 +34,15 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
     const tx = head === undefined ? null : await journal.read('transaction', head);
     const held = head === undefined ? null : await journal.read('rollout', head);
     const receipts = await journal.read('receipts', target);
+    const stale = asked.expect && (await whyChanged(journal, asked.expect, 'desired', target));
     // Read last, because what the others show may be this very word, sent twice at once.
     const known = await journal.read('operation', operationId);
     if (known !== null) {
-      const again = repeated(known, { ...by, target, request });
+      const again = repeated(known, { ...asked, request });
       return again.ok ? ok(receiptOf(known, verb, true)) : again;
     }
     if (receipts !== null && isPastKeeping(receipts.value, operationId)) return noReceipt(operationId);
+    if (stale) return refused(stale);
     if (tx?.value.request.kind !== 'up') return refused(refusal('no-rollout', `No rollout of ${target} is under way.`));
     const why = whyNotSteered(tx.value, held, request);
     if (why !== null) return refused(why);
@@ -51,6 +55,7 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
     const operation: OperationRecord = {
       schema: 'idunn.operation/v1',
       ...{ operation: operationId, target, ...by, request, transaction, ahead: [], at },
+      ...guardedBy(asked, false),
     };
     const withdrawal = verb === 'abort' ? { kind: 'cancel' as const, operation: operationId, ...by, at } : null;
     const kept = withReceipt(receipts?.value ?? noReceipts(target), operationId);
@@ -61,11 +66,12 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
       ...(kept.dropped === null ? [] : [put('operation', kept.dropped, null)]),
       ...(changed === null ? [] : [put('rollout', transaction, changed)]),
     ];
-    const accepted = { kind: 'command.accepted', body: { transaction, operation: operationId, request } };
+    const body = { transaction, operation: operationId, request, ...expectIn(asked) };
+    const accepted = { kind: 'command.accepted', body };
     const isNews = changed !== null && verb !== 'advance';
     const lines = [accepted, ...(isNews ? [changeEntry(changed)] : [])];
     const history = lines.map((line) => askedEntry(by, { ...line, subject: target, atMs: at.wallMs }));
-    const result = await journal.commit(mutations, history);
+    const result = await journal.commit(mutations, history, guardsOf(asked, 'desired', target));
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'conflict') continue;
     if (isNews) {

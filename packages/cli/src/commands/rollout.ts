@@ -2,6 +2,7 @@ import type { SteerVerb } from '@idunn/client';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT, exitOfOutcome } from '../exit.ts';
+import { expectOf } from '../preconditions.ts';
 import { renderRollout } from '../render/rollout.ts';
 import { followTransaction } from './follow.ts';
 import type { OperationOptions } from './restart.ts';
@@ -32,7 +33,8 @@ export async function steer(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const { all, reason, ifRevision: revision, operationId = environment.freshId('op') } = options;
-  const request = { operationId, ...(all && { all }), ...(reason && { reason }), ...(revision && { revision }) };
+  const guards = { ...expectOf(options), ...(revision && { revision }) };
+  const request = { operationId, ...(all && { all }), ...(reason && { reason }), ...guards };
   const asked = askUntilAnswered(context, operationId, () => context.client.steerRollout(target, verb, request));
   if (verb !== 'abort') {
     return show(context, asked, ({ repeated }) => [

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { operationId, reasonShape } from './command.ts';
+import { expectShape, operationId, reasonShape } from './command.ts';
 import { digest, incarnationKey, instant, refusal, waitNote } from './common.ts';
 
 const part = z.number().nullable();
@@ -83,7 +83,12 @@ export const plannedPolicy = z.object({
 export const steerVerb = z.enum(['pause', 'resume', 'advance', 'abort']);
 
 /** With `revision` it is taken only while the rollout still has that one. */
-export const steerRequest = z.strictObject({ ...reasonShape, operationId, revision: z.exactOptional(z.int().min(0)) });
+export const steerRequest = z.strictObject({
+  ...reasonShape,
+  ...expectShape,
+  operationId,
+  revision: z.exactOptional(z.int().min(0)),
+});
 
 /** `all`: past every stage, to the handover. */
 export const advanceRequest = steerRequest.extend({ all: z.exactOptional(z.boolean()) });

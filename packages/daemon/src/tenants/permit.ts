@@ -49,6 +49,11 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'POST /v1/targets/:target/artifacts': ofPath,
   'POST /v1/targets/:target/secrets': ofPath,
   'POST /v1/targets/:target/secrets/remove': ofPath,
+  // Not `advance`: it overrules the operator's policy.
+  'GET /v1/targets/:target/rollout': ofPath,
+  'POST /v1/targets/:target/rollout/pause': ofPath,
+  'POST /v1/targets/:target/rollout/resume': ofPath,
+  'POST /v1/targets/:target/rollout/abort': ofPath,
   'POST /v1/plan': unlessFetching,
   'POST /v1/plan/rollback': ofBody,
   'POST /v1/job-runs': ofBody,
