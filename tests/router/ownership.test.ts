@@ -5,10 +5,12 @@ import { readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer, type ListenOptions } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { mustSee } from '@idunn/authority/testing';
 import { systemClock } from '@idunn/kernel';
 import type { MemberProcess } from '@idunn/router';
 import { ask, contractOf, freePort, memberAt } from '@idunn/router/testing';
 import { eventually, gone, type Rig, rig, value } from './lib/rig.ts';
+import { orderFor } from './lib/share.ts';
 
 const processes = new Map<string, MemberProcess>();
 const processOf = async (activation: string) => processes.get(activation) ?? 'gone';
@@ -173,4 +175,35 @@ test('a program whose listener is another by now stays in its route', async (t) 
   await one.tell('close');
   await one.tell(one.member.backend);
   assert.deepEqual([(await ask(contract.listen.port)).body, (await fleet.counted('web')).held], ['one', 0]);
+});
+
+test('I2: a share sends nothing to a stranger on the candidate’s port', async (t) => {
+  const fleet = await rig(t, { processOf });
+  const [old, next, contract] = [await program(t, 'old'), await program(t, 'next'), await contractOf()];
+  await fleet.serve(contract, [old.member]);
+  value(await fleet.driver.share('web', orderFor(next.member)));
+  assert.equal((await ask(contract.listen.port)).body, 'next');
+  await next.kill();
+  const { heard } = await stranger(t, next.member.backend);
+  for (const _ of [1, 2]) assert.equal((await ask(contract.listen.port, { method: 'POST', body: 'x' })).body, 'old');
+  const counts = { voidBecause: null, candidate: { good: 1, failed: 2 } };
+  assert.partialDeepStrictEqual(mustSee(await fleet.driver.tally('web')), counts);
+  assert.deepEqual(heard, []);
+});
+
+test('while the incumbent restarts, the candidate takes all reads, and writes wait for the writer', async (t) => {
+  const fleet = await rig(t, { processOf });
+  const [old, next, again] = [await program(t, 'old'), await program(t, 'next'), await program(t, 'again')];
+  const contract = await contractOf({ holdMs: 30_000 });
+  const { port } = contract.listen;
+  await fleet.serve(contract, [old.member]);
+  value(await fleet.driver.share('web', orderFor(next.member, { percent: 0.01, readsOnly: true })));
+  await old.kill();
+  for (const _ of [1, 2]) assert.equal((await ask(port)).body, 'next');
+  assert.equal(mustSee(await fleet.driver.tally('web')).voidBecause, 'the incumbent took no requests');
+  const write = ask(port, { method: 'POST', body: 'x' });
+  await isHolding(fleet);
+  await fleet.serve(contract, [again.member]);
+  assert.deepEqual([(await write).body, (await ask(port)).body], ['again', 'again']);
+  assert.equal(mustSee(await fleet.driver.tally('web')).percent, 0.01);
 });

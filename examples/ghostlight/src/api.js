@@ -12,6 +12,7 @@ import { BODY_LIMIT_BYTES, PAGE_LIMIT_EVENTS } from './limits.js';
  *   page: string,
  *   version: () => object,
  *   isNotWriter: (error: unknown) => boolean,
+ *   isWarming: () => boolean,
  *   isStopping: () => boolean,
  * }} world
  * @returns {import('node:http').RequestListener}
@@ -31,6 +32,8 @@ export function createApi(world) {
       const last = Number(request.headers['last-event-id'] ?? Number.NaN);
       const from = Number.isSafeInteger(last) ? last + 1 : whole(query.get('from'), journal.head().seq + 1);
       if (from === null) refuse(response, 400, 'from is a whole number of at least 1');
+      // A stream is fed from the writer's memory: here it would miss every new event.
+      else if (world.isWarming()) rejectBeforeEffect(response, 'only the writer hears of new events');
       else if (!streams.open(response, from)) refuse(response, 503, 'too many readers');
     },
     'POST /events': (request, response) => postEvent(world, request, response),

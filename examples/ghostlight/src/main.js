@@ -20,8 +20,10 @@ const idunn = Idunn.isManaged()
     });
 
 const journal = new Journal(idunn.store('journal'));
+let isWarming = true;
 const { server, stop } = createWorld(journal, {
   epoch: () => idunn.epoch,
+  isWarming: () => isWarming,
   page: readFileSync(new URL('page.html', import.meta.url), 'utf8'),
   isNotWriter: (error) => error instanceof NotWriter,
   version: () => ({
@@ -35,6 +37,9 @@ const { server, stop } = createWorld(journal, {
 });
 
 idunn.onGrant(() => journal.create());
+idunn.onGrant(() => {
+  isWarming = false;
+});
 idunn.onStop(stop);
 const { host, port } = await idunn.listen(server);
 await rehearse({ host, port });

@@ -13,16 +13,17 @@ const KEEP_ALIVE_MS = 65_000;
  * @param {import('./journal.js').Journal} journal
  * @param {{
  *   epoch: () => number | null,
+ *   isWarming: () => boolean,
  *   version: () => object,
  *   page: string,
  *   isNotWriter: (error: unknown) => boolean,
  * }} more
  */
-export function createWorld(journal, { epoch, version, page, isNotWriter }) {
+export function createWorld(journal, { epoch, ...more }) {
   const streams = new Streams(journal);
   const commits = new GroupCommit((drafts) => journal.append(drafts, epoch() ?? 0));
   let stopping = false;
-  const api = createApi({ journal, commits, streams, page, version, isNotWriter, isStopping: () => stopping });
+  const api = createApi({ journal, commits, streams, ...more, isStopping: () => stopping });
   const server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
     response.once('close', () => {
       if (stopping) setImmediate(() => server.closeIdleConnections());

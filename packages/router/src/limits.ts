@@ -8,6 +8,10 @@ export const LIMITS = {
   contractHoldBytes: 1_073_741_824,
   /** The longest hold; it ends by itself then. */
   holdTermMs: 120_000,
+  /** The longest that a share stands without a renewal. */
+  shareTermMs: 120_000,
+  /** Distinct clients of one side of a share are counted up to this. */
+  countedClients: 10_000,
   /** The longest drain that may be asked for. */
   drainMs: 86_400_000,
   /** Before a drain ends, its streams are told for this long, or for half of a shorter drain. */

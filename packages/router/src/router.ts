@@ -1,6 +1,6 @@
 import type { Server } from 'node:net';
 import { dirname } from 'node:path';
-import type { RouteEvent, RouteMember, RouteState, Staged } from '@idunn/authority';
+import type { RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { Lanes } from './lanes.ts';
 import { LIMITS } from './limits.ts';
@@ -12,6 +12,7 @@ import { Places } from './places.ts';
 import { type MemberResponse, Observations } from './proxy/observations.ts';
 import { LiveRoute } from './proxy/route.ts';
 import type { RouteMetrics, SwitchReport } from './proxy/route-counts.ts';
+import type { ShareRequest } from './proxy/share.ts';
 import { observeStream } from './proxy/stream-observation.ts';
 import { Membership } from './region/membership.ts';
 import type { StampHeard } from './region/schema.ts';
@@ -252,9 +253,20 @@ export class Router {
 
   drain(name: string, incarnation: string, withinMs: number): number | null {
     const routes = this.#named(name);
-    return routes.length === 0
-      ? null
-      : routes.reduce((sum, route) => sum + route.leaving.drain(incarnation, withinMs), 0);
+    return routes.length === 0 ? null : routes.reduce((sum, route) => sum + route.drain(incarnation, withinMs), 0);
+  }
+
+  share(name: string, order: ShareRequest | null): Outcome<'shared'> {
+    const route = this.#routes.get(name);
+    if (order === null) route?.share.end();
+    else if (route === undefined || route.served === null) return unknownRoute(name);
+    else if (route.edge === null) route.share.set(order);
+    else return refused(refusal('route-cannot-share', `Route ${name} belongs to a region.`));
+    return ok('shared');
+  }
+
+  tally(name: string): Tally | null {
+    return this.#routes.get(name)?.share.tally() ?? null;
   }
 
   shun(name: string, activations: readonly string[]): Outcome<'shunned'> {

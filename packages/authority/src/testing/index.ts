@@ -11,4 +11,5 @@ export { type RemovalHarness, removalPortContract } from './removal-port-contrac
 export { type RestoreHarness, restorePortContract } from './restore-port-contract.ts';
 export { type RouteHarness, routePortContract } from './route-port-contract.ts';
 export { NEW as SAMPLE_BUILD, TARGET as SAMPLE_TARGET } from './samples.ts';
+export { type ShareHarness, sharePortContract } from './share-port-contract.ts';
 export { minted, type WorkloadHarness, workloadPortContract } from './workload-port-contract.ts';

@@ -168,7 +168,7 @@ const runner = z.discriminatedUnion('kind', [
 
 const anyHealth = { path: z.string().nullable(), freshnessMs: z.number() };
 const health = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('idunn'), ...anyHealth }),
+  z.object({ kind: z.literal('idunn'), ...anyHealth, readsBeforeGrant: z.exactOptional(z.literal(true)) }),
   z.object({
     kind: z.literal('attended'),
     ...anyHealth,

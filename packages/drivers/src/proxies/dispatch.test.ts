@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RouteMember } from '@idunn/authority';
+import type { RouteMember, ShareOrder } from '@idunn/authority';
 import type { RouteContract } from '@idunn/release';
 import { createRouteDispatch, type RouteDispatch } from './dispatch.ts';
 import type { ProxyName } from './port.ts';
@@ -52,4 +52,12 @@ test('I7: another driver takes a route only once it has no member, and the old o
     }
     from = to;
   }
+});
+
+test('a proxy that cannot share refuses a share, and has none to end or to count', async () => {
+  const routes = await fleet().start();
+  await serve(routes, 'nginx', [MEMBER]);
+  const shared = await routes.share('app', { candidate: MEMBER } as unknown as ShareOrder);
+  assert.equal(!shared.ok && shared.refusal.code, 'route-cannot-share');
+  assert.deepEqual([(await routes.share('app', null)).ok, (await routes.tally('app')).kind], [true, 'absent']);
 });

@@ -1,4 +1,4 @@
-import type { LinkPort, RouteEvent, RouteMember, RoutePort } from '@idunn/authority';
+import type { LinkPort, RouteEvent, RouteMember, RoutePort, ShareOrder } from '@idunn/authority';
 import {
   absent,
   type Clock,
@@ -27,6 +27,7 @@ import {
 import { hungAt } from '../helper/hung.ts';
 import { HelperKeeper, withOutdated } from '../helper/keeper.ts';
 import { ControlLink, type HelperAnswer, outcomeOf } from '../helper/link.ts';
+import { Turns } from '../turns.ts';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {
@@ -68,10 +69,10 @@ export interface RegionLink {
   subscribe(listener: (heard: StampHeard) => void): void;
 }
 
-type PortEvents = 'drain' | 'subscribe';
+type Offered = 'drain' | 'subscribe' | 'share' | 'tally';
 
 /** The route port on the built-in router. */
-export interface RouterDriver extends Omit<RoutePort, PortEvents>, Required<Pick<RoutePort, PortEvents>> {
+export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<RoutePort, Offered>> {
   /**
    * Connects to the fleet's router, starting it when none runs, and from then on keeps it running. Concurrent calls
    * share one attempt.
@@ -106,6 +107,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
   const { fleet, controlSocket, stateFile, logFile, build = 'unknown', program = routerProgram() } = options;
   const listeners = new Set<(event: RouteEvent) => void>();
   const hearers = new Set<(heard: StampHeard) => void>();
+  const shares = new Turns();
   const tell = (event: RouteEvent | StampHeard): void => {
     if (event.kind === 'heard') for (const hearer of hearers) hearer(event);
     else for (const listener of listeners) listener(event);
@@ -160,6 +162,18 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
   async function withProcess(member: RouteMember): Promise<RouteMember & { readonly process?: MemberProcess }> {
     if (processOf === undefined || (link.hello !== null && link.hello.unidentified === undefined)) return member;
     return { ...member, process: await processOf(member.activation) };
+  }
+
+  /** The running router is of another build, and has not understood what it was asked. */
+  const isUnknownTo = (answer: HelperAnswer<unknown>): boolean =>
+    answer.kind === 'refused' && answer.refusal.code === 'router-request-invalid' && link.hello?.build !== build;
+
+  async function share(route: string, given: ShareOrder | null): Promise<Outcome<'shared'>> {
+    const order = given && { ...given, candidate: await withProcess(given.candidate) };
+    const answer = await link.call('share', { route, order }, ANSWER_MS);
+    if (!isUnknownTo(answer)) return outcomeOf(answer, ROUTER);
+    if (order === null) return ok('shared');
+    return refused(refusal('router-outdated', `The running router is of another build and cannot share ${route}.`));
   }
 
   return {
@@ -236,6 +250,12 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     },
     async shun(route, activations) {
       return outcomeOf(await link.call('shun', { route, activations: [...activations] }, ANSWER_MS), ROUTER);
+    },
+    // In turn: a renewal that still looks for its process must not overtake the end of the share.
+    share: (route, order) => shares.take(route, () => share(route, order)),
+    async tally(route) {
+      const answer = await link.call('tally', { route }, ANSWER_MS);
+      return isUnknownTo(answer) ? absent : evidence(answer);
     },
     async remove(route) {
       return outcomeOf(await link.call('remove', { route }, DURABLE_ANSWER_MS), ROUTER);

@@ -297,6 +297,8 @@ interface AnyHealth {
 /** It embeds the workload protocol and signs presence itself. */
 export interface EmbeddedHealth extends AnyHealth {
   readonly kind: 'idunn';
+  /** While it warms, it answers `GET` and `HEAD` from the live state, and rejects what needs the lease. */
+  readonly readsBeforeGrant?: true;
 }
 
 /** It knows nothing of Idunn: the attendant probes it and signs its presence. */

@@ -8,7 +8,10 @@ type AskedHealth = NonNullable<Recipe['health']>;
 /** The health contract that a recipe asks for; every kind but `idunn` is the attendant's to carry out. */
 export function compileHealth(asked: AskedHealth, launch: LaunchContract, binding: Binding): HealthContract {
   const { freshness_ms: freshnessMs } = asked;
-  if (asked.kind === 'idunn') return { kind: 'idunn', path: asked.path ?? null, freshnessMs };
+  if (asked.kind === 'idunn') {
+    const reads = asked.reads_before_grant === true ? ({ readsBeforeGrant: true } as const) : {};
+    return { kind: 'idunn', path: asked.path ?? null, freshnessMs, ...reads };
+  }
   return {
     kind: 'attended',
     path: asked.route_path ?? (asked.kind === 'http' ? asked.path : null),

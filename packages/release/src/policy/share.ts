@@ -39,12 +39,15 @@ export function checkStages(plan: AnyPlan, bound: BindingDocument, named: Policy
 }
 
 const readsBeforeGrant = ({ health, route }: Plan): boolean =>
-  health.kind === 'idunn' && 'readsBeforeGrant' in health && route?.protocol === 'http';
+  health.kind === 'idunn' && health.readsBeforeGrant === true && route?.protocol === 'http';
 
 /** Both answer on one route in one protocol, from the same state. */
 function isAlike(plan: Plan, incumbent: AnyPlan): boolean {
   if (isStaticPlan(incumbent)) return false;
   const side = ({ route, state }: Plan): string =>
-    JSON.stringify([route?.name, route?.protocol, route?.serviceProtocol, route?.proxy, state?.root, state?.schema]);
+    JSON.stringify([
+      [route?.name, route?.protocol, route?.serviceProtocol, route?.proxy, route?.proxyProtocol, route?.stripPrefix],
+      [state?.root, state?.schema],
+    ]);
   return side(plan) === side(incumbent);
 }

@@ -127,7 +127,12 @@ const attended = {
 };
 const httpStatus = z.int().min(100).max(599);
 const health = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('idunn'), path: urlPath().optional(), freshness_ms: freshness }),
+  z.strictObject({
+    kind: z.literal('idunn'),
+    path: urlPath().optional(),
+    freshness_ms: freshness,
+    reads_before_grant: z.boolean().optional(),
+  }),
   z.strictObject({
     kind: z.literal('http'),
     path: urlPath(),

@@ -1,8 +1,8 @@
-import type { RouteEvent, RouteMember, RouteState, Staged } from '@idunn/authority';
+import type { RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
 import type { Refusal } from '@idunn/kernel';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
-import { contractSchema, membersSchema, processSchema } from '../model/schema.ts';
+import { contractSchema, membersSchema, processSchema, shareSchema } from '../model/schema.ts';
 import type { MemberResponse } from '../proxy/observations.ts';
 import type { SwitchReport } from '../proxy/route-counts.ts';
 import {
@@ -37,6 +37,8 @@ export const asks = {
   open: z.strictObject({ route, incarnation }),
   drain: z.strictObject({ route, incarnation, withinMs: z.int().min(0).max(LIMITS.drainMs) }),
   shun: z.strictObject({ route, activations: z.array(route).max(LIMITS.membersPerRoute) }),
+  share: z.strictObject({ route, order: shareSchema.nullable() }),
+  tally: z.strictObject({ route }),
   'switch-report': z.strictObject({ route }),
   'expect-observation': z.strictObject({ route, nonce }),
   'take-observation': z.strictObject({ nonce }),
@@ -81,6 +83,8 @@ export interface Answers {
   readonly open: number | null;
   readonly drain: number | null;
   readonly shun: 'shunned';
+  readonly share: 'shared';
+  readonly tally: Tally | null;
   readonly 'switch-report': SwitchReport | null;
   readonly 'expect-observation': 'registered';
   readonly 'take-observation': MemberResponse | null;

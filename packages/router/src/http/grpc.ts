@@ -17,3 +17,12 @@ const BY_HTTP_STATUS: Readonly<Record<number, number>> = {
 /** The field lines that end a call which the router would otherwise answer with this status. */
 export const grpcStatusLines = (httpStatus: number, message: string): string =>
   `grpc-status: ${BY_HTTP_STATUS[httpStatus] ?? INTERNAL}\r\ngrpc-message: ${encodeURI(message)}\r\n`;
+
+/** The statuses that gRPC's own mapping to HTTP makes a 5xx: UNKNOWN, UNIMPLEMENTED, DATA_LOSS and these. */
+const OF_THE_SERVER: ReadonlySet<number> = new Set([2, 12, 15, DEADLINE_EXCEEDED, INTERNAL, UNAVAILABLE]);
+
+/** How a call ended, by the field lines of its head and its trailers. */
+export function callOutcome(lines: string): 'good' | 'clientErrors' | 'serverErrors' {
+  const status = Number(/^grpc-status: *(\d+)/im.exec(lines)?.[1] ?? 0);
+  return status === 0 ? 'good' : OF_THE_SERVER.has(status) ? 'serverErrors' : 'clientErrors';
+}

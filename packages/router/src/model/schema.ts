@@ -73,10 +73,26 @@ export const processSchema: z.ZodType<MemberProcess> = z.union([
   z.strictObject({ pid: z.int().positive(), startTime: name, bootId: name, socket: file.exactOptional() }),
 ]);
 
-export const membersSchema: z.ZodType<readonly StagedMember[]> = z
-  .array(z.strictObject({ incarnation, activation: name, backend: address, process: processSchema.exactOptional() }))
-  .max(LIMITS.membersPerRoute)
-  .readonly();
+const member = z.strictObject({
+  incarnation,
+  activation: name,
+  backend: address,
+  process: processSchema.exactOptional(),
+});
+
+export const membersSchema: z.ZodType<readonly StagedMember[]> = z.array(member).max(LIMITS.membersPerRoute).readonly();
+
+export const shareSchema = z.strictObject({
+  rollout: name,
+  candidate: member,
+  percent: z.number().min(0).max(100),
+  by: name.regex(/^(?:client|request|cookie:[^\s;=]+)$/),
+  readsOnly: z.boolean(),
+  window: z.string().min(1).max(4_096),
+  counting: z.boolean(),
+  settleMs: z.int().min(0).max(LIMITS.drainMs),
+  termMs: z.int().min(1).max(LIMITS.shareTermMs),
+});
 
 /** `sequence` is the number of the last journal entry that the state includes. */
 function stateOf<Contract extends z.ZodType<RouteContract>>(contract: Contract) {

@@ -5,6 +5,7 @@ import { LIMITS } from '../limits.ts';
 import { type FaultBarrier, guardedBy } from './guard.ts';
 import { KeptBody } from './kept-body.ts';
 import { callEnd, isByLimit, isFailure, type RefusalCode, refusalIn, refuse } from './own-answer.ts';
+import type { Placement } from './placement.ts';
 import { recourse } from './recourse.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Backend, BackendEvents, BackendFailure, ClientEvents, ClientSide, Detached } from './sides.ts';
@@ -22,6 +23,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   readonly #head: RequestHead;
   readonly #body: KeptBody;
   readonly #nonce: string | null;
+  readonly #placement: Placement | null;
   readonly #begunMs: number;
   #member: Upstream | null = null;
   #backend: Backend | null = null;
@@ -47,6 +49,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#body = new KeptBody(route.budget);
     if (!head.hasBody) this.#body.trailers = '';
     this.#nonce = head.nonce !== null && route.observations.begin(route.name, head.nonce) ? head.nonce : null;
+    this.#placement = this.#nonce === null ? route.share.request(head) : null;
   }
 
   begin(): void {
@@ -88,8 +91,10 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   answered(head: AnswerHead): void {
     this.#stopTimer();
     const refusal = this.#member?.identity === null ? refusalIn(head) : null;
+    const mayRepeat = head.rejectedBeforeEffect && this.#body.replayable;
     if (refusal !== null) this.#refuse(refusal);
-    else if (head.rejectedBeforeEffect && !this.#sentAgain && this.#body.replayable) this.#rejected(head);
+    else if (mayRepeat && this.#placement?.handBack() === true) this.#redispatch();
+    else if (mayRepeat && !this.#sentAgain) this.#rejected(head);
     else this.#relay(head, this.#member);
   }
 
@@ -111,6 +116,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#stopTimer();
     this.#backend = null;
     this.#answer = head;
+    this.#placement?.answered(head.status);
     const client = this.#client.upgrade?.(head);
     if (client === undefined) throw new Error('a client that cannot upgrade has offered to');
     this.#tunnel = new Tunnel({
@@ -137,19 +143,20 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     // A service that was told that its client has closed its side may take it for gone.
     const hasLeft = this.#client.halfClosed && (failure === 'lost' || failure === 'stale');
     if (hasLeft) return this.#abort();
-    const mayMove = this.#avoided === null && this.#answer === null && member !== null && this.#route.hasOther(member);
-    const next = recourse(failure, member, {
-      head: this.#head,
-      body: this.#body,
-      triedFresh: this.#triedFresh,
-      mayMove,
-    });
+    const mayCross = member !== null && this.#placement?.mayCross(member, failure) === true;
+    const hasOther = mayCross || (member !== null && this.#route.hasOther(member));
+    const mayMove = this.#avoided === null && this.#answer === null && hasOther;
+    const sent = { head: this.#head, body: this.#body, triedFresh: this.#triedFresh, mayMove };
+    const next = recourse(failure, member, sent);
     if (next === 'fresh') {
       this.#triedFresh = true;
       return this.#forward(true);
     }
     if (next === 'elsewhere') this.#avoided = member;
-    if (next === 'elsewhere' || next === 'again') return this.#dispatch();
+    if (next === 'elsewhere' || next === 'again') {
+      if (mayCross) this.#placement?.cross();
+      return this.#dispatch();
+    }
     if (next !== 'none') return this.#refuse(next);
     const code = failure === 'unreachable' ? 'backend-unreachable' : 'backend-answer-lost';
     this.#route.log.write(code, { route: this.#route.name, error: because });
@@ -205,7 +212,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
   #dispatch(): void {
     const route = this.#route;
-    if (!route.holding && (this.#nonce !== null || !(route.saturated || route.vacant))) {
+    if (!route.holding && (this.#nonce !== null || (this.#placement?.choose() ?? !(route.saturated || route.vacant)))) {
       return this.#forward(this.#head.upgrade !== null);
     }
     if (this.#client.halfClosed) return this.#abort();
@@ -218,12 +225,12 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   get #ownWaiter(): Waiter {
-    this.#waiter ??= new Waiter(this.#route, this.#guard);
+    this.#waiter ??= new Waiter(this.#route, this.#guard, this.#placement);
     return this.#waiter;
   }
 
   #forward(fresh: boolean): void {
-    const member = this.#route.pick(this.#client.passes ?? 0, this.#avoided);
+    const member = this.#placement?.candidate ?? this.#route.pick(this.#client.passes ?? 0, this.#avoided);
     if (typeof member === 'string') return this.#refuse(member);
     this.#member = member;
     member.begin(this);
@@ -285,6 +292,10 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#sentAgain = true;
     this.#rejection?.forget();
     this.#rejection = null;
+    this.#redispatch();
+  }
+
+  #redispatch(): void {
     this.#leaveMember();
     this.#dispatch();
   }
@@ -293,6 +304,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#body.forget();
     if (head.rejectedBeforeEffect) this.#route.counts.failed();
     else this.#route.counts.answered(head.status, this.#route.clock.monotonicMs() - this.#begunMs);
+    this.#placement?.answered(head.status);
     const identity = member?.identity ?? null;
     if (this.#nonce !== null && identity !== null) {
       this.#route.observations.note(this.#nonce, { member: identity, status: head.status });
@@ -303,6 +315,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   /** The last piece comes last: with it the client goes on to its next request. */
   #finish(piece: Buffer, trailers: string): void {
+    if (this.#client.isCall === true) this.#placement?.callEnded(`${this.#answer?.lines ?? ''}${trailers}`);
     this.#close();
     this.#client.write(piece, trailers);
   }
@@ -310,6 +323,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   #refuse(code: RefusalCode): void {
     if (isByLimit(code)) this.#route.log.write(code, { route: this.#route.name });
     if (this.#over) return this.#abort();
+    this.#placement?.refused(isFailure(code) ? 'failed' : 'clientErrors');
     if (this.#answer !== null) {
       const takesTrailers = this.#client.isCall === true && typeof this.#answer.framing !== 'number';
       return takesTrailers ? this.#finish(NO_BYTES, callEnd(code)) : this.#abort();
@@ -334,6 +348,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
 
   #close(): void {
     this.#over = true;
+    this.#placement?.closed();
     this.#waiter?.leave();
     this.#leaveMember();
     this.#body.forget();

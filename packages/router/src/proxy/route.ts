@@ -24,6 +24,7 @@ import { type RefusalCode, refuse } from './own-answer.ts';
 import { RouteCounts, type RouteMetrics } from './route-counts.ts';
 import { onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
 import type { ServingRoute } from './serving-route.ts';
+import { RouteShare } from './share.ts';
 import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';
 import { type PassedStream, Stream, Streams } from './stream.ts';
@@ -55,6 +56,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly faults: Faults;
   readonly counts = new RouteCounts();
   readonly leaving: LeavingMembers;
+  readonly share: RouteShare = new RouteShare(this);
   readonly #drained: RouteSurroundings['drained'];
   readonly clock: Clock;
   #served: Snapshot | null = null;
@@ -119,6 +121,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     const before = { home: this.#home, moving: this.#edge?.moving };
     this.#edge = edge;
     this.#home = edge?.home ?? 'here';
+    if (edge !== null) this.share.end();
     this.#applyContract();
     if (this.#home === before.home && edge?.moving === before.moving) return;
     if (before.home === 'here' && this.#home !== 'here') for (const member of this.#members) member.cut();
@@ -167,6 +170,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#home === 'here' && this.#members.length > 0 && this.#members.every(({ absence }) => absence !== null);
   }
 
+  get unserved(): boolean {
+    return this.#members.every(({ absence }) => absence !== null && absence.kind !== 'busy');
+  }
+
   /** The members with what keeps each from being served, a death that no request has met yet included. */
   readMembers(): readonly RouteMember[] {
     return this.#members.map(({ address, absence, identity }) => {
@@ -175,8 +182,11 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     });
   }
 
-  absenceChanged({ absence, identity: { activation } }: Member): void {
+  absenceChanged(member: Member): void {
+    const { absence } = member;
+    const { activation } = member.identity;
     if (absence?.kind === 'busy') return;
+    if (absence !== null && this.#members.includes(member)) this.share.void('the incumbent took no requests');
     if (absence !== null) this.log.write('member-absent', { route: this.name, activation, because: absence.because });
     else if (!this.holding) this.line.letGo('released');
   }
@@ -214,7 +224,9 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   /** In a tick of its own: the exchange that ends is still at work. */
   freed(): void {
-    if (this.limits.connections === undefined || this.#reserved || !this.line.awaitsConnection) return;
+    if (this.limits.connections === undefined) return;
+    this.share.admit();
+    if (this.#reserved || !this.line.awaitsConnection) return;
     this.#reserved = true;
     process.nextTick(() => {
       this.#reserved = false;
@@ -249,7 +261,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
       this.counts.failed();
       return reset(client);
     }
-    const stream = new Stream(this, client, this.contract.proxyProtocol, passed);
+    const stream = new Stream(this, client, this.contract.proxyProtocol, this.streams.isLooking, passed);
     this.streams.enter(stream);
     stream.begin();
   }
@@ -259,6 +271,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     const before = this.#members;
     this.#served = snapshot;
     this.#members = this.#membersOf(snapshot);
+    this.share.switched(this.#members);
     this.#applyContract();
     this.#stopHolding();
     if (this.#members.length === 0) this.counts.endSwitch();
@@ -269,7 +282,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #membersOf(snapshot: Snapshot | null): readonly Member[] {
     return (snapshot?.members ?? []).map(
       (identity) =>
-        this.#members.find((member) => sameMember(member.identity, identity)) ??
+        [...this.#members, ...this.share.members].find((member) => sameMember(member.identity, identity)) ??
         new Member(this.#addressOf(identity), this),
     );
   }
@@ -329,13 +342,20 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   /** Requests open towards the incarnation, wherever it stands. */
   open(incarnation: string): number {
-    return [...this.#members, ...this.leaving.all]
+    return [...this.#members, ...this.share.members, ...this.leaving.all]
       .filter((member) => member.identity.incarnation === incarnation)
       .reduce((sum, member) => sum + member.open, 0);
   }
 
-  /** The router is about to end: everything that is open is told, towards whichever member. */
+  /** A candidate that is to drain has no share any more. */
+  drain(incarnation: string, withinMs: number): number {
+    if (this.share.members.some(({ identity }) => identity.incarnation === incarnation)) this.share.end();
+    return this.leaving.drain(incarnation, withinMs);
+  }
+
+  /** The router is about to end: its share does at once, and everything that is open is told. */
   notice(): void {
+    this.share.end();
     for (const member of [...this.#members, ...this.leaving.all]) member.notice();
   }
 

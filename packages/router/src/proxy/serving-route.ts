@@ -1,9 +1,11 @@
 import type { Clock, Timers } from '@idunn/kernel';
 import type { RouteLimits } from '@idunn/release';
+import type { RequestHead } from '../http/request-head.ts';
 import type { Log } from '../log.ts';
 import type { Budget } from './budget.ts';
 import type { Observations } from './observations.ts';
 import type { RefusalCode } from './own-answer.ts';
+import type { Placement } from './placement.ts';
 import type { RouteCounts } from './route-counts.ts';
 import type { Upstream } from './upstream.ts';
 import type { WaitingLine } from './waiting-line.ts';
@@ -18,7 +20,11 @@ export interface ServingRoute {
   readonly budget: Budget;
   readonly line: WaitingLine;
   readonly counts: RouteCounts;
+  /** `null` where no share concerns it. */
+  readonly share: { request(head: RequestHead): Placement | null; stream(address: string): Placement | null };
   readonly holding: boolean;
+  /** No member listens. */
+  readonly unserved: boolean;
   /** Every member is absent, or the service moves: requests wait for the next one as through a switch. */
   readonly vacant: boolean;
   readonly switchPending: boolean;

@@ -3,6 +3,7 @@ import type { RouteMember } from '@idunn/authority';
 import type { Code } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 import { type FaultBarrier, guardedBy } from './guard.ts';
+import type { Placement } from './placement.ts';
 import { proxyHeader } from './proxy-protocol.ts';
 import type { ServingRoute } from './serving-route.ts';
 import { reset } from './socket.ts';
@@ -15,6 +16,9 @@ export type PassedStream = StreamEnds & { readonly passes: number };
 
 /** Tells that router that the stream has reached a member. */
 const REACHED = Buffer.from('\n');
+
+/** A connection that was made counts as an upgrade does. */
+const CONNECTED = 101;
 
 /** One connection of a route of streams. It belongs to no member before it is connected, and to one from then on. */
 export class Stream implements Open {
@@ -29,18 +33,21 @@ export class Stream implements Open {
   #backend: Socket | null = null;
   #tunnel: Tunnel | null = null;
   readonly #waiter: Waiter;
+  readonly #placement: Placement | null;
   #over = false;
   index = 0;
 
-  constructor(route: ServingRoute, client: Socket, proxyProtocol: boolean, passed?: PassedStream) {
+  /** `mayBeOwn`: it may be Idunn's own observation, which no share concerns. */
+  constructor(route: ServingRoute, client: Socket, proxyProtocol: boolean, mayBeOwn: boolean, passed?: PassedStream) {
     this.#route = route;
     this.#client = client;
-    this.#waiter = new Waiter(route, this.#guard);
     const { remoteAddress, remotePort, localAddress, localPort } = client;
     this.#ends = {
       client: passed?.client ?? { address: remoteAddress ?? '0.0.0.0', port: remotePort ?? 0 },
       local: passed?.local ?? { address: localAddress ?? '0.0.0.0', port: localPort ?? 0 },
     };
+    this.#placement = mayBeOwn ? null : route.share.stream(this.#ends.client.address);
+    this.#waiter = new Waiter(route, this.#guard, this.#placement);
     this.#passes = passed?.passes ?? 0;
     this.#proxyProtocol = proxyProtocol;
     client.on('error', () => undefined); // `close` follows.
@@ -71,7 +78,9 @@ export class Stream implements Open {
   /** Idunn's own observation does not wait for a connection: a busy service must be deployable. */
   #dispatch(): void {
     const { holding, saturated, vacant } = this.#route;
-    if (!holding && (this.#reached.size > 0 || !(saturated || vacant))) return this.#forward();
+    if (!holding && (this.#reached.size > 0 || (this.#placement?.choose() ?? !(saturated || vacant)))) {
+      return this.#forward();
+    }
     this.#waiter.queue(
       LIMITS.heldStreamBytes,
       () => this.#dispatch(),
@@ -81,7 +90,7 @@ export class Stream implements Open {
 
   /** Connects to the member whose turn it is. */
   #forward(): void {
-    const member = this.#route.pick(this.#passes);
+    const member = this.#placement?.candidate ?? this.#route.pick(this.#passes);
     if (typeof member === 'string') return this.#refuse(member);
     const unreachable = this.#guard(() => this.#unreachable(member));
     const join = (): void => {
@@ -120,6 +129,7 @@ export class Stream implements Open {
       ended: this.#guard(() => this.#end()),
       faulted: (error) => this.#route.faulted(error),
     });
+    this.#placement?.answered(CONNECTED);
     this.#tell(this.#member?.identity ?? null);
   }
 
@@ -129,7 +139,9 @@ export class Stream implements Open {
     this.#member = null;
     this.#backend = null;
     if (this.#over) return;
-    if (member.absence !== null) return this.#dispatch();
+    const crosses = this.#placement?.mayCross(member, 'unreachable') === true;
+    if (crosses) this.#placement.cross();
+    if (crosses || member.absence !== null) return this.#dispatch();
     this.#route.log.write('backend-unreachable', { route: this.#route.name });
     if (!this.#route.switchPending || this.#waiter.leftMs === 0) return this.#refuse('backend-unreachable');
     const entered = this.#waiter.enter({
@@ -144,6 +156,7 @@ export class Stream implements Open {
   /** A stream has no words for a refusal: its connection is reset, and the reason is in the log. */
   #refuse(code: Code): void {
     this.#route.counts.failed();
+    this.#placement?.refused('failed');
     this.#route.log.write('stream-refused', { route: this.#route.name, code });
     reset(this.#client);
     this.#end();
@@ -160,6 +173,7 @@ export class Stream implements Open {
   #end(): void {
     if (this.#tunnel !== null && !(this.#client.destroyed && this.#backend?.destroyed === true)) return;
     this.#over = true;
+    this.#placement?.closed();
     this.#waiter.leave();
     this.#tell(null);
     this.#backend?.destroy();
@@ -183,6 +197,10 @@ export class Streams {
   /** Accepted while somebody looks for one that may have come already. */
   #recent: Map<string, Stream> | null = null;
   #lookers = 0;
+
+  get isLooking(): boolean {
+    return this.#lookers > 0;
+  }
 
   enter(stream: Stream): void {
     if (this.#lookers === 0) return;

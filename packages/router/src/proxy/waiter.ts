@@ -1,6 +1,7 @@
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import type { FaultBarrier } from './guard.ts';
+import type { Placement } from './placement.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Waiting } from './waiting-line.ts';
 
@@ -17,13 +18,15 @@ export interface WaitOptions {
 export class Waiter {
   readonly #route: ServingRoute;
   readonly #guard: FaultBarrier;
+  readonly #placement: Placement | null;
   #waiting: Waiting | null = null;
   #waitedMs = 0;
   #wasHeld = false;
 
-  constructor(route: ServingRoute, guard: FaultBarrier) {
+  constructor(route: ServingRoute, guard: FaultBarrier, placement: Placement | null) {
     this.#route = route;
     this.#guard = guard;
+    this.#placement = placement;
   }
 
   /** `null` while it is not in the line. */
@@ -58,8 +61,9 @@ export class Waiter {
   /** Waits for the switch that is under way or for a member, else for a free connection. */
   queue(bytes: number, go: () => void, refuse: (code: QueueRefusal) => void): void {
     const { holding, vacant } = this.#route;
-    const awaits = holding || vacant ? 'switch' : 'connection';
-    const { expired, full } = REFUSALS[vacant && !holding ? 'member' : awaits];
+    const isPlaced = !holding && (this.#placement?.candidate ?? null) !== null;
+    const awaits = isPlaced ? 'candidate' : holding || vacant ? 'switch' : 'connection';
+    const { expired, full } = REFUSALS[holding ? 'switch' : awaits === 'switch' ? 'member' : 'connection'];
     if (this.enter({ awaits, bytes, go, expired: () => refuse(expired) }) === 'full') refuse(full);
   }
 

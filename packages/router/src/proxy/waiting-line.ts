@@ -5,8 +5,8 @@ import type { Budget } from './budget.ts';
 export type Departure = 'switched' | 'released' | 'expired';
 
 export interface Waiting {
-  /** `connection`: a free one, where the route limits them. */
-  readonly awaits: 'switch' | 'connection';
+  /** `connection`: a free one, where the route limits them. `candidate`: one of a share's candidate. */
+  readonly awaits: 'switch' | 'connection' | 'candidate';
   readonly bytes: number;
   readonly withinMs: number;
   /** Called once, in the order of arrival for `switched` and `released`. */
@@ -26,6 +26,7 @@ export class WaitingLine {
   readonly #budget: Budget;
   readonly #places = new Map<Waiting, Place>();
   readonly #forConnection = new Set<Waiting>();
+  readonly #forCandidate = new Set<Waiting>();
   countLimit: number;
 
   constructor(clock: Clock, timers: Timers, budget: Budget, countLimit: number) {
@@ -45,6 +46,7 @@ export class WaitingLine {
     const withdrawTimer = this.#timers.after(waiting.withinMs, () => this.#depart(waiting, 'expired'));
     this.#places.set(waiting, { waiting, sinceMs: this.#clock.monotonicMs(), withdrawTimer });
     if (waiting.awaits === 'connection') this.#forConnection.add(waiting);
+    if (waiting.awaits === 'candidate') this.#forCandidate.add(waiting);
     return 'waiting';
   }
 
@@ -56,6 +58,17 @@ export class WaitingLine {
   admitOne(): void {
     const [first] = this.#forConnection;
     if (first !== undefined) this.#depart(first, 'released');
+  }
+
+  get awaitsCandidate(): boolean {
+    return this.#forCandidate.size > 0;
+  }
+
+  admitToCandidate(hasRoom: () => boolean): void {
+    for (const waiting of this.#forCandidate) {
+      if (!hasRoom()) return;
+      this.#depart(waiting, 'released');
+    }
   }
 
   /** The client has gone. */
@@ -88,6 +101,7 @@ export class WaitingLine {
     if (place === undefined) return undefined;
     this.#places.delete(waiting);
     this.#forConnection.delete(waiting);
+    this.#forCandidate.delete(waiting);
     this.#budget.give(waiting.bytes);
     place.withdrawTimer();
     return place;

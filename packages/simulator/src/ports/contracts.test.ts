@@ -16,6 +16,7 @@ import {
   removalPortContract,
   restorePortContract,
   routePortContract,
+  sharePortContract,
   workloadPortContract,
 } from '@idunn/authority/testing';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
@@ -123,6 +124,37 @@ routePortContract(NAME, async (t) => {
     },
     async sendEndless() {
       processOf(members[0]).open += 1;
+    },
+  };
+});
+
+sharePortContract(NAME, async (t) => {
+  const { world, life, until, planOf, processOf, start } = simulated(t, 0);
+  const member = async () => {
+    const { incarnation, activation, endpoint } = processOf(await start()).activation;
+    return { incarnation, activation, backend: endpoint ?? assert.fail() };
+  };
+  const members = [await member(), await member()] as const;
+  const { traffic } = world;
+  const contract = planOf('game').route ?? assert.fail();
+  traffic.everyMs = null;
+  return {
+    route: fakeRoute(world, life, new Map()),
+    contracts: [contract, contract],
+    members,
+    async send(client) {
+      const server = traffic.send('game', client) ?? assert.fail();
+      const request = traffic.requests.at(-1);
+      await until(() => request?.end !== null);
+      return server;
+    },
+    async sendEndless(client) {
+      traffic.answering.set(processOf(members[1]).ref, { hangRate: 1 });
+      traffic.send('game', client);
+      traffic.answering.clear();
+    },
+    async until(holds) {
+      while (!(await holds())) await world.time.sleep(1);
     },
   };
 });

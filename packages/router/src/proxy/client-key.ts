@@ -1,0 +1,38 @@
+import type { TrustsPeer } from './trusted-proxies.ts';
+
+const FORWARDED_FOR = '\nX-Forwarded-For: ';
+
+/**
+ * The client of a request, from the line that the router wrote for the service: the last address that is no trusted
+ * proxy. What stands before that one is the client's own word.
+ */
+export function clientAddress(lines: string, trusts: TrustsPeer): string {
+  const from = lines.lastIndexOf(FORWARDED_FOR) + FORWARDED_FOR.length;
+  const hops = lines.slice(from, lines.indexOf('\r', from)).split(',').map(bareAddress);
+  return hops.findLast((hop, index) => hop !== '' && (index === 0 || !trusts(hop))) ?? hops.at(-1) ?? '';
+}
+
+/** Without the port that some proxies add, and in one spelling whichever family the socket is of. */
+export function bareAddress(hop: string): string {
+  const text = hop.trim();
+  const [, bracketed, dotted] = /^(?:\[(.+)\]|([\d.]+))(?::\d+)?$/.exec(text) ?? [];
+  return (bracketed ?? dotted ?? text).replace(/^::ffff:(?=\d+\.)/i, '');
+}
+
+/** `null` where the request has no such cookie, or an empty one. */
+export function cookieOf(lines: string, name: string): string | null {
+  for (const [, list = ''] of lines.matchAll(/^cookie:([^\r]*)/gim)) {
+    const pair = list.split(';').find((one) => one.trimStart().startsWith(`${name}=`));
+    if (pair !== undefined) return pair.trim().slice(name.length + 1) || null;
+  }
+  return null;
+}
+
+/** FNV-1a, then the last steps of MurmurHash3, so that neighbouring addresses lie far apart. */
+export function hashOf(text: string): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  return (hash ^ (hash >>> 16)) >>> 0;
+}

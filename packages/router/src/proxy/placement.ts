@@ -1,0 +1,124 @@
+import { callOutcome } from '../http/grpc.ts';
+import type { ServingRoute } from './serving-route.ts';
+import type { BackendFailure } from './sides.ts';
+import type { Counted, Ending, ShareSide } from './tally.ts';
+import type { Upstream } from './upstream.ts';
+
+/** What a placement needs of its route's share. */
+export interface Sharer {
+  /** `null` while it gets no traffic. */
+  readonly candidate: Upstream | null;
+  /** The candidate is there, and can take no further connection now. */
+  readonly isFull: boolean;
+  gives(client: number): boolean;
+  count(side: ShareSide, client: number): Counted | null;
+}
+
+/**
+ * One request or stream under a share: the side that it goes to, and what that side is counted for. A side that
+ * cannot take it gets the failure, and the other side gets the request.
+ */
+export class Placement {
+  readonly #route: ServingRoute;
+  readonly #share: Sharer;
+  readonly #client: number;
+  readonly #isRead: boolean;
+  #side: ShareSide | null = null;
+  #counted: Counted | null = null;
+  /** The side that it has left last. Once that is the candidate, it stays with the incumbent. */
+  #left: ShareSide | null = null;
+  #counts = true;
+
+  constructor(route: ServingRoute, share: Sharer, client: number, isRead: boolean) {
+    this.#route = route;
+    this.#share = share;
+    this.#client = client;
+    this.#isRead = isRead;
+  }
+
+  /** Where it was chosen to go; `null`: to a member. */
+  get candidate(): Upstream | null {
+    return this.#side === 'candidate' ? this.#share.candidate : null;
+  }
+
+  /** Chooses the side, and answers whether that takes it now. */
+  choose(): boolean {
+    const share = this.#share;
+    const route = this.#route;
+    if (this.#isForCandidate && !this.#candidateListens) this.#failAt('candidate');
+    else if (!this.#isForCandidate && this.#mayFallBack && route.unserved) this.#failAt('incumbent');
+    this.#enter(this.#isForCandidate ? 'candidate' : 'incumbent');
+    return this.#side === 'candidate' ? !share.isFull : !(route.saturated || route.vacant);
+  }
+
+  /** Whether the other side may have what this member did not answer. */
+  mayCross(member: Upstream, failure: BackendFailure): boolean {
+    if (member.absence?.kind === 'busy') return false;
+    if (this.#side === 'candidate') return true;
+    return (failure === 'unreachable' || member.absence !== null) && this.#mayFallBack && !this.#route.hasOther(member);
+  }
+
+  cross(): void {
+    if (this.#side !== null) this.#failAt(this.#side);
+  }
+
+  /**
+   * Takes a rejection before effect, if it is the candidate's. One that may only read does right to reject; of any
+   * other it is a 5xx, though the client is spared.
+   */
+  handBack(): boolean {
+    if (this.#side !== 'candidate') return false;
+    this.#counted?.end(this.#isRead ? 'handedBack' : 'serverErrors', !this.#isRead);
+    this.#left = 'candidate';
+    this.#counts = !this.#isRead;
+    return true;
+  }
+
+  answered(status: number): void {
+    this.#counted?.end(status >= 500 ? 'serverErrors' : status >= 400 ? 'clientErrors' : 'good', true);
+  }
+
+  /** A gRPC call fails with status 200, and says so in these fields. */
+  callEnded(lines: string): void {
+    this.#counted?.revise(callOutcome(lines));
+  }
+
+  /** The router ends it in the service's place, before the head of the answer or after. */
+  refused(ending: Extract<Ending, 'failed' | 'clientErrors'>): void {
+    this.#counted?.end(ending);
+    if (ending === 'failed') this.#counted?.revise(ending);
+  }
+
+  /** It is over. If nothing else has ended it, its client has. */
+  closed(): void {
+    this.#counted?.end('clientLeft', true);
+  }
+
+  get #isForCandidate(): boolean {
+    if (this.#left === 'candidate' || this.#share.candidate === null) return false;
+    return this.#left === 'incumbent' || this.#share.gives(this.#client);
+  }
+
+  get #candidateListens(): boolean {
+    const absence = this.#share.candidate?.absence;
+    return absence === null || absence?.kind === 'busy';
+  }
+
+  get #mayFallBack(): boolean {
+    return this.#left === null && this.#candidateListens;
+  }
+
+  #failAt(side: ShareSide): void {
+    this.#enter(side);
+    this.#counted?.end('failed');
+    this.#left = side;
+  }
+
+  #enter(side: ShareSide): void {
+    if (side === this.#side) return;
+    // Open only where the share changed while it waited: that says nothing of either side.
+    this.#counted?.end('handedBack');
+    this.#side = side;
+    this.#counted = this.#counts ? this.#share.count(side, this.#client) : null;
+  }
+}

@@ -1,0 +1,112 @@
+import type { SideTally, Tally } from '@idunn/authority';
+import type { Clock, Timers } from '@idunn/kernel';
+import { LIMITS } from '../limits.ts';
+
+export type ShareSide = 'candidate' | 'incumbent';
+export type Ending = 'good' | 'clientErrors' | 'serverErrors' | 'failed' | 'clientLeft' | 'handedBack';
+
+/** Eight buckets to a doubling, from 0.1 ms to 272 s; the last takes all above too. */
+const BUCKETS = 172;
+const FIRST_MS = 0.1;
+const bucketOf = (ms: number): number => Math.min(BUCKETS - 1, Math.max(0, Math.ceil(8 * Math.log2(ms / FIRST_MS))));
+const boundOf = (bucket: number): number => Number((FIRST_MS * 2 ** (bucket / 8)).toPrecision(3));
+
+class SideCounts {
+  readonly counts = { good: 0, clientErrors: 0, serverErrors: 0, failed: 0, clientLeft: 0, handedBack: 0, open: 0 };
+  readonly clients = new Set<number>();
+  readonly buckets = new Uint32Array(BUCKETS);
+  /** How often all that was open has been counted as failed. */
+  settled = 0;
+
+  settle(): void {
+    this.counts.failed += this.counts.open;
+    this.counts.open = 0;
+    this.settled++;
+  }
+
+  read(): SideTally {
+    const begun = Object.values(this.counts).reduce((sum, count) => sum + count);
+    const buckets = [...this.buckets].map((count, bucket) => [boundOf(bucket), count] as const);
+    return { begun, ...this.counts, clients: this.clients.size, firstByte: buckets.filter(([, count]) => count > 0) };
+  }
+}
+
+/** One request in the counts of one side. */
+export class Counted {
+  readonly #side: SideCounts;
+  readonly #clock: Clock;
+  readonly #begunMs: number;
+  readonly #settled: number;
+  #ending: Ending | null = null;
+
+  constructor(side: SideCounts, clock: Clock) {
+    this.#side = side;
+    this.#clock = clock;
+    this.#begunMs = clock.monotonicMs();
+    this.#settled = side.settled;
+    side.counts.open++;
+  }
+
+  /** The first ending counts. `timed`: the wait until now is a time to the first byte. */
+  end(ending: Ending, timed = false): void {
+    const { counts, buckets, settled } = this.#side;
+    if (this.#ending !== null || settled !== this.#settled) return;
+    this.#ending = ending;
+    counts.open--;
+    counts[ending]++;
+    if (!timed) return;
+    const bucket = bucketOf(this.#clock.monotonicMs() - this.#begunMs);
+    buckets[bucket] = (buckets[bucket] ?? 0) + 1;
+  }
+
+  /** The head of the answer was good, and its end is not. */
+  revise(ending: Ending): void {
+    if (this.#ending !== 'good') return;
+    this.#ending = ending;
+    this.#side.counts.good--;
+    this.#side.counts[ending]++;
+  }
+}
+
+let runs = 0;
+
+/** The counts of one window. Nothing of them is on disk. */
+export class WindowCounts {
+  readonly #clock: Clock;
+  readonly #timers: Timers;
+  readonly #run: string;
+  readonly #sides = { candidate: new SideCounts(), incumbent: new SideCounts() };
+  /** `null` while new requests are counted. */
+  #withdrawSettling: (() => void) | null = null;
+  voidBecause: string | null = null;
+
+  constructor(clock: Clock, timers: Timers) {
+    this.#clock = clock;
+    this.#timers = timers;
+    this.#run = `${process.pid}-${clock.wallMs()}-${++runs}`;
+  }
+
+  begin(name: ShareSide, client: number): Counted | null {
+    if (this.#withdrawSettling !== null) return null;
+    const side = this.#sides[name];
+    if (side.clients.size < LIMITS.countedClients) side.clients.add(client);
+    return new Counted(side, this.#clock);
+  }
+
+  /** Counts no new request, and after `settleMs` the open ones as failed. A repeat never puts that off. */
+  stop(settleMs: number): void {
+    this.#withdrawSettling ??= this.#timers.after(settleMs, () => {
+      for (const side of Object.values(this.#sides)) side.settle();
+    });
+  }
+
+  resume(): void {
+    this.#withdrawSettling?.();
+    this.#withdrawSettling = null;
+  }
+
+  read(): Omit<Tally, 'window' | 'percent'> {
+    const state = { counting: this.#withdrawSettling === null, run: this.#run, voidBecause: this.voidBecause };
+    return { ...state, candidate: this.#sides.candidate.read(), incumbent: this.#sides.incumbent.read() };
+  }
+}
