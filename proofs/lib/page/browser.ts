@@ -9,7 +9,12 @@ const STREAMS = /\/v1\/(?:live|events)|follow|[?&]after=/;
 const SETTLE_LIMIT_MS = 60_000;
 const QUIET_FRAMES = 4;
 
-export const launchBrowser = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM });
+/**
+ * Playwright's debugger makes V8 take stack traces, for which it would parse whole scripts again on the page's thread.
+ * That lengthens the first task from 5 ms to 28 ms, and no user's browser does it.
+ */
+export const launchBrowser = (): Promise<Browser> =>
+  chromium.launch({ executablePath: CHROMIUM, args: ['--js-flags=--no-enable-lazy-source-positions'] });
 
 export interface Tab {
   readonly page: Page;
