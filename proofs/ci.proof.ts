@@ -30,7 +30,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   'secret rotate': ['notes', 'TOKEN'],
 };
 /** What the key is for, and what never connects. */
-const LEFT_OUT: ReadonlySet<string> = new Set(['up', 'completion', 'key authorizer']);
+const LEFT_OUT: ReadonlySet<string> = new Set(['up', 'completion', 'key authorizer', 'key publisher']);
 /** Each command costs a login. A quick run tries one in so many, and still every route that they could ask. */
 const QUICK_STEP = 6;
 

@@ -48,15 +48,20 @@ export function keyCommands(idunn: Command, environment: Environment, finish: Fi
       const { createKey } = await import('./commands/key.ts');
       finish(await createKey(environment, target, command.optsWithGlobals()));
     });
-  key
-    .command('authorizer')
-    .description('create a personal key that authorizes releases')
-    .argument('[file]', 'the private key file (default: ~/.config/idunn/authorizer)')
-    .option('--until <when>', 'the key expires at this time', momentName, '730d')
-    .action(async (file: string | undefined, _options, command: Command) => {
-      const { createAuthorizer } = await import('./commands/key.ts');
-      finish(await createAuthorizer(environment, file, command.optsWithGlobals()));
-    });
+  for (const [role, does] of [
+    ['authorizer', 'authorizes releases'],
+    ['publisher', 'signs packages'],
+  ] as const) {
+    key
+      .command(role)
+      .description(`create a personal key that ${does}`)
+      .argument('[file]', `the private key file (default: ~/.config/idunn/${role})`)
+      .option('--until <when>', 'the key expires at this time', momentName, '730d')
+      .action(async (file: string | undefined, _options, command: Command) => {
+        const { createPersonalKey } = await import('./commands/key.ts');
+        finish(await createPersonalKey(environment, role, file, command.optsWithGlobals()));
+      });
+  }
   withTransactionOptions(
     key
       .command('rotate')

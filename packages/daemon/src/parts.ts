@@ -3,7 +3,7 @@ import { API_VERSION, type DoctorCheck, type FleetAnswer, type TargetStatus, typ
 import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { peerOf, sharedRead } from '@idunn/kernel/ownership';
-import { type Fleet, loginOf } from '@idunn/release';
+import { builderIdOf, type Fleet, loginOf } from '@idunn/release';
 import { readHistory } from './api/history.ts';
 import { readIncidents } from './api/incidents.ts';
 import type { ApiParts } from './api/parts.ts';
@@ -185,7 +185,9 @@ export function apiParts(
     ],
     async keys() {
       const { keys, unreadable } = await keyring.list();
-      return { keys: [...keys, ...authorizerKeys(ground)], unreadable };
+      const builder = builderIdOf({ fleet: ground.fleet.last.fleet.id, machine: ground.machine.name });
+      const named = keys.map((key) => (key.name === 'authority' ? { ...key, builder } : key));
+      return { keys: [...named, ...authorizerKeys(ground)], unreadable };
     },
     async createKey(target) {
       return keyAnswer(target, await keyring.create(target));

@@ -116,8 +116,8 @@ function signed(
 const buildOf = (text: string | undefined): Digest | null => (text !== undefined && isDigest(text) ? text : null);
 
 /** The key's own file where none is named: beside the fleet's configuration of this user. */
-export const defaultKeyFile = (environment: Environment): string =>
-  join(environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config'), 'idunn', 'authorizer');
+export const defaultKeyFile = (environment: Environment, name = 'authorizer'): string =>
+  join(environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config'), 'idunn', name);
 
 async function signingKey(environment: Environment, options: AuthorizeOptions): Promise<Answer<SigningKey>> {
   const file = options.key ?? defaultKeyFile(environment);

@@ -56,13 +56,14 @@ async function showKeyFile(environment: Environment, file: string, options: Comm
     : refuse(environment, options.json ?? false, plain(record.refusal));
 }
 
-/** `idunn key authorizer [FILE]`: a key that authorizes releases. The daemon never sees its private half. */
-export async function createAuthorizer(
+/** `idunn key authorizer|publisher [FILE]`: a key that a person keeps. The daemon never sees its private half. */
+export async function createPersonalKey(
   environment: Environment,
+  role: 'authorizer' | 'publisher',
   named: string | undefined,
   options: CommonOptions & { readonly until: string },
 ): Promise<number> {
-  const file = named ?? defaultKeyFile(environment);
+  const file = named ?? defaultKeyFile(environment, role);
   const notBeforeMs = environment.nowMs();
   const notAfterMs = instantMs(options.until, notBeforeMs);
   if (notAfterMs <= notBeforeMs) {
@@ -70,10 +71,11 @@ export async function createAuthorizer(
     refuse(environment, options.json ?? false, { code: 'words-invalid', reason, remedy: 'Give a later time.' });
     return EXIT.usage;
   }
-  const made = await createKeyFile(file, { purpose: 'release-authorization', notBeforeMs, notAfterMs });
+  const purpose = role === 'publisher' ? role : 'release-authorization';
+  const made = await createKeyFile(file, { purpose, notBeforeMs, notAfterMs });
   if (!made.ok) return refuse(environment, options.json ?? false, plain(made.refusal));
   const code = printKey(environment, file, made.value.record, options);
-  if (options.json !== true) {
+  if (options.json !== true && role === 'authorizer') {
     printLines(environment.out, ['', `In the binding: authorizers = ["${made.value.record.publicKey}"]`]);
   }
   return code;
@@ -87,14 +89,17 @@ function printKey(environment: Environment, name: string, record: KeyRecord, { j
   return EXIT.done;
 }
 
-const keyLines = ({ name, purpose, keyId, publicKey, createdAt }: KeyAnswer): string[] =>
-  table([
+const keyLines = ({ name, purpose, keyId, publicKey, createdAt, builder }: KeyAnswer): string[] => [
+  ...table([
     ['name', name],
     ['purpose', purpose],
     ['key id', keyId],
     ['public key', publicKey],
     ['created', createdAt ?? 'not recorded'],
-  ]);
+  ]),
+  ...(builder === undefined ? [] : ['', `In a policy’s [trust]: builders = [{ id = "${builder}", key = "${publicKey}" }]`]),
+  ...(purpose === 'publisher' ? ['', `In a policy’s [trust]: publishers = [{ key = "${publicKey}" }]`] : []),
+];
 
 /**
  * `idunn key rotate TARGET`: a new service signer, and the deployment of what runs already that brings it into service.

@@ -13,7 +13,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['certificate list', 'certificate renew'],
     ['region init', 'region join', 'region code', 'region ended', 'region leave', 'region dismiss'],
     ['drain', 'move', 'rebalance', 'update begin'],
-    ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'completion'],
+    ['authorize', 'key list', 'key show', 'key create', 'key rotate', 'key authorizer', 'key publisher', 'completion'],
   ].flat(),
 );
 

@@ -98,6 +98,8 @@ export const key = z.object({
   /** Raw Ed25519 public key, base64. */
   publicKey: z.string(),
   createdAt: instant.nullable(),
+  /** Of the authority's key: the builder id under which it signs provenance. */
+  builder: z.string().optional(),
 });
 
 export const keys = z.object({
