@@ -13,7 +13,7 @@ import {
 } from '@idunn/authority';
 import { channelsOf, chooseObserver, createJobs, fencingJoined, openingFirst } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
-import { uidOf } from '@idunn/release';
+import { createTrustJudge, uidOf } from '@idunn/release';
 import { OpenAdoptions } from './adopt/open.ts';
 import { Rehearsed } from './adopt/rehearsed.ts';
 import { EventLog } from './api/event-log.ts';
@@ -278,6 +278,7 @@ async function engineOver(
       route: drivers.routes,
       home,
       policies,
+      trust: createTrustJudge(ground.directories.releases),
       probe: probeExternal,
       freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),

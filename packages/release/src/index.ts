@@ -133,7 +133,8 @@ export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';
 export { foldedName, unsafePath } from './source/tree-path.ts';
 export { makeReferrers, readSbomFile } from './trust/attestation.ts';
 export type { NamedTrust, PackageEvidence, PackageReferrer, TrustFacts } from './trust/facts.ts';
-export { judgeOwnBuild, judgePackage } from './trust/judge.ts';
+export { createTrustJudge } from './trust/installed.ts';
+export { judgePackage } from './trust/judge.ts';
 export type { TrustPolicy } from './trust/schema.ts';
 
 // Aliases for the names that were released.

@@ -11,6 +11,7 @@ import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
 import type { Releases } from './life/releases.ts';
+import type { TrustWatch } from './trust-watch.ts';
 
 /** What every actor shares. */
 export interface EngineCore {
@@ -26,6 +27,8 @@ export interface EngineCore {
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
   /** Without it, every build is admitted and has no record. */
   readonly releases?: Pick<Releases, 'book' | 'takeOffs'>;
+  /** Without it, no rule of trust is looked at. */
+  readonly trust?: Pick<TrustWatch, 'evidence' | 'judged' | 'whyNoneTrusts'>;
   fresh(): DeployEvidence['fresh'];
   emit(event: EngineEvent): void;
   fault(fault: unknown, target: string): void;

@@ -42,6 +42,7 @@ import { SiteWatch } from './site-watch.ts';
 import { StopBook } from './stop-book.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { portsOf } from './taken-ports.ts';
+import { TrustWatch } from './trust-watch.ts';
 import { UnrecordedWatch } from './unrecorded-watch.ts';
 import { VerdictWatch } from './verdict-watch.ts';
 import { targetView } from './views.ts';
@@ -94,6 +95,9 @@ export function createEngine(
     get releases() {
       return releases;
     },
+    get trust() {
+      return trust;
+    },
     removing: (target, actor) => stops.removing(target, actor),
     fresh: () => ({
       activation: ports.ids.fresh('act'),
@@ -122,6 +126,7 @@ export function createEngine(
       routes.lookAt(actors.get(target));
       sites.lookAt(actors.get(target));
       unrecorded.concluded(targetOf(target));
+      trust.look(target);
       links.look();
       batches.changed(target);
       // The observer's admission is what its dependents wait for.
@@ -146,6 +151,10 @@ export function createEngine(
     actors,
     submit: (command) => api.submit(command),
     hurry: () => Promise.resolve(),
+  });
+  const trust: TrustWatch = new TrustWatch(core, {
+    actorsOf: (target) => replicas.actorsOf(target),
+    takeOff: (target, wish) => releases.takeOff(target, wish),
   });
   const jobs = new JobBook(core);
   const batches = new BatchBook(core, (command) => api.submit(command), decideBatch);
@@ -220,6 +229,7 @@ export function createEngine(
       }));
       await takeUp(core, found);
       releases.start();
+      trust.start(actors.keys());
       stops.start();
       routes.start();
       for (const { actor } of found) sites.lookAt(actor);
@@ -313,6 +323,7 @@ export function createEngine(
       for (const actor of actors.values()) actor.abortAll();
       moves.stop();
       releases.stop();
+      trust.stop();
       routes.stop();
       sites.stop();
       unrecorded.stop();

@@ -27,6 +27,8 @@ export async function gather(
   const context = core.reader;
   const asked = core.graph?.evidence(run.tx, plan) ?? null;
   const graph = asked === null ? {} : { graph: await asked };
+  const judging = core.trust?.evidence(run.tx) ?? null;
+  const trust = judging === null ? null : await judging;
   const readings = freshReadings(core, run, plan) ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const { phase } = run.tx.state;
@@ -45,6 +47,7 @@ export async function gather(
     ...ofSite,
     ...rollout,
     ...graph,
+    ...(trust === null ? null : { trust }),
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
     home: core.ports.home?.standing(target.target),

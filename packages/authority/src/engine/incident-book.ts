@@ -35,6 +35,7 @@ export type IncidentSource =
   | 'releases'
   | 'route'
   | 'site'
+  | 'trust'
   | 'unrecorded'
   | 'verdicts'
   | 'links';

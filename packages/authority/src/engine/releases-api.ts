@@ -1,4 +1,5 @@
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
+import type { TrustVerdict } from '../decisions/checks/trust.ts';
 import type { BuildRole } from '../decisions/life/uses.ts';
 import type { WithPreconditions } from '../records/preconditions.ts';
 import type { BarredBuilds, ReleaseRecord } from '../records/release.ts';
@@ -12,6 +13,8 @@ export interface ReleaseUse {
   readonly plan: Digest;
   /** Where it serves the build: what `--replace` would promote. */
   readonly replacement: Digest | null;
+  /** Only from `show`, and only where the target's policy says anything of the build. */
+  readonly trust?: TrustVerdict;
 }
 
 /** The life of one build as people see it. */

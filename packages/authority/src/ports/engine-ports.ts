@@ -16,6 +16,7 @@ import type { RestorePort } from './restore-port.ts';
 import type { RevocationPort } from './revocation-port.ts';
 import type { RoutePort } from './route-port.ts';
 import type { SitePort } from './site-port.ts';
+import type { TrustPort } from './trust-port.ts';
 import type { WorkloadPort } from './workload-port.ts';
 
 /**
@@ -58,6 +59,8 @@ export interface FleetPorts {
   readonly probe?: ((probe: ExternalProbe) => Promise<string | null>) | undefined;
   /** Without it, no target has a policy. */
   readonly policies?: PolicyPort | undefined;
+  /** Without it, a policy's `[trust]` is not looked at. */
+  readonly trust?: TrustPort | undefined;
   /** The region. Without it, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**
@@ -79,10 +82,10 @@ export interface EnginePorts extends Omit<FleetPorts, 'on' | 'machineOf'>, Machi
 export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): FleetPorts {
   if ('on' in ports) return ports;
   // Named one by one, because a spread would lose the methods and getters of a class.
-  const { clock, timers, ids, store, route, freeze, home, probe, policies, revocations, links = {} } = ports;
+  const { clock, timers, ids, store, route, freeze, home, probe, policies, trust, revocations, links = {} } = ports;
   const observerFor = (target: string): ObserverPort => ports.observerFor(target);
   const machines = { on: () => ports, machineOf: () => machine };
-  return { clock, timers, ids, store, route, freeze, home, probe, policies, revocations, links, observerFor, ...machines };
+  return { clock, timers, ids, store, route, freeze, home, probe, policies, trust, revocations, links, observerFor, ...machines };
 }
 
 export const machineFor = (ports: FleetPorts, target: string): MachinePorts =>

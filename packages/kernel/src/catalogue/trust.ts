@@ -55,4 +55,22 @@ export const trustErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'policy-unreadable': {
+    reason: 'The target’s policy cannot be read, or has a fault. Idunn deploys nothing under it, and stops nothing.',
+    remedy: 'Mend the file; idunn plan TARGET shows its faults.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'trust-lapsed': {
+    reason: 'The build that a target serves no longer passes its policy.',
+    remedy: 'Deploy a build that passes, or mend the policy.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'trust-unjudged': {
+    reason: 'The trusted root or the documents of a package cannot be read, so Idunn cannot judge the build.',
+    remedy: 'Put back what the message names.',
+    blame: 'system',
+    retry: 'final',
+  },
 });

@@ -14,6 +14,7 @@ import { parseRecipe } from '../recipe/parse.ts';
 import { withCredentials } from '../source/access.ts';
 import { selectSource } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
+import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
 import { chooseProviders, declare } from './declare.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -84,7 +85,11 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
     if (unstaged.length > 0) return refusedFaults(unstaged);
     const served = (await ports.served(target))?.plan ?? null;
     const chosen = withChoices(compiled.value, bound.binding, choices, served);
-    return chosen.ok ? ok({ plan: chosen.value, fetchMs }) : chosen;
+    if (!chosen.ok) return chosen;
+    // A package was judged when it was resolved.
+    const isOwn = policy.value !== null && chosen.value.package === undefined;
+    const trusted = isOwn ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
+    return trusted.ok ? ok({ plan: chosen.value, fetchMs }) : trusted;
   }
 
   async function materialize(

@@ -93,6 +93,9 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'site-route-disagrees': 'these courses have no static release; sites/sites.test.ts reaches it',
   'site-unsupported': 'the simulated machine of a static release has a driver for it',
   'target-kind-changed': 'these courses have no static release; decide-site.test.ts reaches it',
+  'policy-unreadable': 'these courses have no policy; trust.test.ts reaches it',
+  'trust-lapsed': 'these courses have no policy; trust.test.ts reaches it',
+  'trust-unjudged': 'these courses have no policy; trust.test.ts reaches it',
   'stop-not-durable': 'the answer to those who write stops without the engine',
   'stop-not-written': 'the answer to those who write stops without the engine',
 };

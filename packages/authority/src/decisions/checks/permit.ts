@@ -2,9 +2,12 @@ import { type Digest, type Refusal, refusal } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
 import type { ReleaseRecord } from '../../records/release.ts';
 import type { Deployable } from '../../records/replica.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
+import { nextLookMs } from '../steps/deadline.ts';
+import { wait } from '../steps/decision.ts';
 import type { CommonEvidence, DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, failOn } from '../steps/steps.ts';
+import { whyNotTrusted } from './trust.ts';
 
 /** `deploy` brings a build to a target or gives it a larger share. `restart` keeps what was allowed going. */
 export type Purpose = 'deploy' | 'restart';
@@ -21,8 +24,15 @@ type Barred = Pick<CommonEvidence, 'barred'>;
  * Every decision that leads to a launch, to traffic or to the lease passes this step (I13). The engine makes each
  * commit of the transaction require the build's record as this decision saw it.
  */
-export function* passPermit({ e, subject }: PermitContext, purpose: Purpose): Fallible {
+export function* passPermit({ tx, e, subject }: PermitContext, purpose: Purpose): Fallible {
   yield* failOn(whyNotPermitted(e, subject.build, purpose));
+  if (e.trust?.plan !== subject.plan) return;
+  const { verdict } = e.trust;
+  const holds = verdict.kind === 'unknown' && purpose === 'deploy' && isInStages(tx);
+  if (!holds) return yield* failOn(whyNotTrusted(verdict, purpose));
+  // A typing error ends no rollout. One that sees its policy unreadable stands still by itself, and keeps its share.
+  if (e.rollout?.policy.kind === 'unknown') return;
+  yield wait(verdict.why.reason, verdict.why.remedy, { untilMs: null, wakeAtMs: nextLookMs(e) });
 }
 
 export const isRevoked = ({ barred }: Barred, build: Digest): boolean => barred?.[build]?.state === 'revoked';

@@ -16,6 +16,7 @@ import type { TakeoverRecord } from '../../records/operation.ts';
 import type { BarredBuilds } from '../../records/release.ts';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import type { TargetRecord } from '../../records/target.ts';
+import type { TrustEvidence } from '../checks/trust.ts';
 import {
   type Effect,
   type EffectAnswer,
@@ -104,6 +105,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly site?: SiteEvidence;
   /** Absent where the transaction can have no stages now. */
   readonly rollout?: RolloutEvidence;
+  /** Absent where no rule of trust concerns the transaction's build. Ask through `passPermit`. */
+  readonly trust?: TrustEvidence;
   /** The target's other launches that may run; read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
   /** Absent where the phase asks nothing of other targets. */

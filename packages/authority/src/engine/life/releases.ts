@@ -69,6 +69,12 @@ export class Releases implements ReleasesApi {
   }
 
   async show(named: string, withinMs = 0): Promise<Outcome<ReleaseView>> {
+    const shown = await this.#show(named, withinMs);
+    const { trust } = this.#at.core;
+    return shown.ok && trust !== undefined ? ok({ ...shown.value, uses: await trust.judged(shown.value.uses) }) : shown;
+  }
+
+  async #show(named: string, withinMs: number): Promise<Outcome<ReleaseView>> {
     await this.#work;
     const found = this.#find(named);
     if (!found.ok || withinMs === 0) return found.ok ? ok(this.#view(found.value)) : found;
@@ -96,15 +102,17 @@ export class Releases implements ReleasesApi {
   }
 
   async #tryChange(command: ReleaseCommand): Promise<Awaited<ReturnType<ReleasesApi['change']>> | null> {
-    const { journal, ports, reader } = this.#at.core;
+    const { journal, ports, reader, trust } = this.#at.core;
     const found = this.#find(command.build);
     if (!found.ok) return found;
     const { build } = found.value.value;
     const stale = command.expect ? await whyChanged(journal, command.expect, 'release', build) : null;
+    const untrusted = command.verb === 'admit' ? await trust?.whyNoneTrusts(this.#view(found.value).uses) : null;
     // Nothing is awaited from here to the commit of a revocation, so no handover begins unseen in between.
     const view = this.#view(found.value);
     const why = command.whyForbidden?.(view) ?? stale ?? whyUnchangeable(command, view, reader.options.observerTarget);
     if (why !== null) return refused(why);
+    if (untrusted) return refused(untrusted);
     const fresh = { uses: view.uses, now: moment(ports.clock), operation: risingId(ports.ids, ports.clock, 'op') };
     const next = changeLife(found.value.value, command, fresh);
     if (!next.ok) return next;
