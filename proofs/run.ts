@@ -13,6 +13,9 @@ const { values, positionals } = parseArgs({
 const DEAREST_FIRST = [
   'deploy-under-load',
   'manual',
+  'canary-good',
+  'canary-bad',
+  'rollout-crash',
   'static-flip',
   'component',
   'page',

@@ -38,7 +38,7 @@ const OWNED = /^(?:freeze|hold)\.(?:engaged|cleared)$/;
 export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly Happening[] {
   const groups = Map.groupBy(entries.toReversed(), keyOf);
   const all = [...groups.values()].flatMap(([first, ...rest]) => {
-    if (first === undefined || STEPS.test(first.kind) || ENDS.test(first.kind)) return [];
+    if (first === undefined || STEPS.test(first.kind) || ENDS.test(first.kind) || isQuiet(first)) return [];
     const { at, subject } = first;
     const who = OWNED.test(first.kind) ? whoStopped(first) : first.actor;
     const { reason, replica } = bodyOf(first);
@@ -83,7 +83,14 @@ function keyOf(entry: HistoryEntryAnswer): string {
   return typeof id === 'string' ? `${entry.subject} ${id}` : String(entry.sequence);
 }
 
-const isWithdrawal = (request: unknown): boolean => 'transaction' in objectIn(request);
+/** A request about a transaction that another request began. */
+const isWithdrawal = (request: unknown): boolean => 'transaction' in objectIn(request) || 'verb' in objectIn(request);
+
+/** Of a rollout, only Idunn's own verdicts have a line. An operator's word has one as a command. */
+function isQuiet(entry: HistoryEntryAnswer): boolean {
+  const { verdict, by } = objectIn(bodyOf(entry)['decision']);
+  return entry.kind === 'rollout.changed' && (by !== undefined || !['pass', 'broken', 'paused'].includes(text(verdict)));
+}
 
 function tell(entries: Entries): Told {
   const [first] = entries;
@@ -99,6 +106,10 @@ function tell(entries: Entries): Told {
     case 'batch.cancelled':
     case 'batch.ended':
       return { what: text(body['title']), outcome: text(body['outcome']) || first.kind.slice('batch.'.length) };
+    case 'rollout.changed': {
+      const { stage, verdict, because } = objectIn(body['decision']);
+      return { what: `rollout stage ${text(stage)}`, outcome: text(verdict), why: text(because) };
+    }
     case 'exec.started':
       return { what: commandOf(body), outcome: last === first ? 'running' : exitOf(bodyOf(last)) };
     case 'job.asked':
@@ -176,7 +187,9 @@ function transactionOf(entries: Entries): Told {
   const { request, cause, afterRestore, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
   const kind = text(objectIn(request)['kind']) || 'restart';
-  if (isWithdrawal(request)) return { what: kind, outcome: 'accepted', transaction };
+  const { verb, all } = objectIn(request);
+  const asked = words(kind, text(verb), all === true ? '--all' : '');
+  if (isWithdrawal(request)) return { what: asked, outcome: 'accepted', transaction };
   const end = bodyOf(entries.findLast((entry) => entry.kind === 'transaction.outcome'));
   const phase = text(bodyOf(entries.findLast((entry) => entry.kind === 'transaction.phase'))['phase']);
   const naming = entries.map(bodyOf).filter(({ outcome }) => !UNDONE.has(text(outcome)));

@@ -152,6 +152,14 @@ export const several: Chapter = [
     shows: /BUILD +COMMIT +RELEASE +ADMITTED +BY +ROLE[^]*previous/,
   },
   {
+    page: 'docs/rollouts.md',
+    begins: 'idunn plan web',
+    before: `mkdir /etc/idunn/policies; page_block rollouts.md idunn.policy/v1 > /etc/idunn/policies/web.toml
+      top web 'policy = "web"'; cd /srv/src/web; echo 3 > VERSION; commit`,
+    shows: /5 % for 10 min[^]*stage 1 of 3: 5 % of clients/,
+    after: `eventually 'idunn rollout status web | grep "promoted after"'; sed -i '/^policy = /d' $bindings/web.toml`,
+  },
+  {
     page: 'docs/replicas.md',
     begins: 'idunn scale',
     before: `under web endpoint 'from_port = 21_000'; under web endpoint 'to_port = 21_009'; idunn up web`,

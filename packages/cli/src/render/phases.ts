@@ -1,7 +1,7 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { printable } from './print.ts';
 import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
-import { stageLines, stageText } from './rollout.ts';
+import { isWindowWait, stageLines, stageText } from './rollout.ts';
 import { type Style, signsOf } from './style.ts';
 import { pad } from './table.ts';
 import { duration, plural, timeOf } from './words.ts';
@@ -25,7 +25,8 @@ export function renderCurrent(progress: TransactionProgress, nowMs: number, fram
   const { rollout } = progress;
   if (rollout !== undefined && current !== undefined) {
     const head = `  ${sign} ${currentText({ ...current, note: null }, nowMs, style)}  ${stageText(rollout)}`;
-    return [head, ...stageLines(rollout).map((line) => `      ${line}`), ...renderWait(progress, style)];
+    const waiting = isWindowWait(progress.wait) ? [] : renderWait(progress, style);
+    return [head, ...stageLines(rollout).map((line) => `      ${line}`), ...waiting];
   }
   const lines = [
     current === undefined ? `  ${sign} ${queuedText(progress)}` : `  ${sign} ${currentText(current, nowMs, style)}`,

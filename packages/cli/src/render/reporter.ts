@@ -4,7 +4,7 @@ import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { printable, printJson, printLines } from './print.ts';
 import { fold, noProgress, overPhases, type Reported, type TransactionProgress } from './progress.ts';
-import { stageLines, stageText } from './rollout.ts';
+import { isWindowWait, stageLines, stageText } from './rollout.ts';
 import { type Style, styleOf } from './style.ts';
 import { fit } from './table.ts';
 
@@ -99,7 +99,7 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
     if (progress.wait?.what === before.wait?.what) return;
     cancelWait();
     const { wait } = progress;
-    if (wait === null) return;
+    if (wait === null || isWindowWait(wait)) return;
     cancelWait = environment.after(WORTH_SAYING_MS, () => say(renderWait({ wait, lost: null }, style)));
   };
   say([header(start, style)]);

@@ -1,4 +1,4 @@
-import type { PlannedPolicy, StagedStatus } from '@idunn/client';
+import type { PlannedPolicy, StagedStatus, WaitNoteAnswer } from '@idunn/client';
 import { printable } from './print.ts';
 import { renderRefusal } from './refusal.ts';
 import type { Style } from './style.ts';
@@ -19,6 +19,9 @@ function unitOf(shareOf: StagedStatus['shareOf'], { by }: Rules): string {
   if (shareOf === 'none') return 'the traffic';
   return shareOf === 'clients' && by === 'request' ? 'requests' : shareOf;
 }
+
+/** The engine's note of an ordinary window says less than `stageText` and `stageLines`. */
+export const isWindowWait = (wait: WaitNoteAnswer | null): boolean => wait?.what.startsWith('the window of stage') === true;
 
 const isInStages = ({ state }: StagedStatus): boolean => ['observing', 'draining', 'paused'].includes(state);
 
@@ -107,7 +110,7 @@ export function renderRollout(rollout: StagedStatus, style: Style): string[] {
     ['builds', `${short(base.build)} (${short(base.revision)}) to ${short(candidate.build)} (${short(candidate.revision)})`],
     ['policy', `${policy.name} ${short(policy.digest)}`],
     ...ruleRows(rules, shareOf),
-    ...(waitingOn === null ? [] : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
+    ...(waitingOn === null || isWindowWait(waitingOn) ? [] : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
   ];
   const decisions = rollout.decisions.flatMap(({ at, stage, verdict, by, because, counts }) => [
     `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}${by === undefined ? '' : ` by ${by}`}: ` +

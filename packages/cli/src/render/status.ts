@@ -9,7 +9,7 @@ import { waitText } from './phases.ts';
 import { printable } from './print.ts';
 import { renderRegion } from './region.ts';
 import { replicaLines } from './replicas.ts';
-import { stageLines, stageText } from './rollout.ts';
+import { isWindowWait, stageLines, stageText } from './rollout.ts';
 import { siteHead, siteLines } from './site.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
 import { table, widthOf } from './table.ts';
@@ -164,7 +164,7 @@ function transactionLines({ transaction }: TargetStatus, style: Style): string[]
   const by = actor === undefined ? '' : `, by ${actor}`;
   const line = `${kind}  ${style.bold(phase)} since ${timeOf(since)}${by}  ${style.dim(id)}`;
   const lines = migration === undefined ? [line] : [line, `migration ${migrationText(migration)}`];
-  if (waitingOn === null) return lines;
+  if (waitingOn === null || isWindowWait(waitingOn)) return lines;
   return [...lines, `${style.note('waiting')} ${waitText(waitingOn)}`];
 }
 
