@@ -354,3 +354,10 @@ test('a container has its image by digest, and its programs are not looked for o
   assert.match(refused('kind = "container"\nimage = "node:26"'), /name it by digest/);
   assert.match(refused(`kind = "bubblewrap"\nimage = "${image}"`), /only kind "container" has an image/);
 });
+
+test('reads_before_grant is in the plan only where it is true', () => {
+  const asking = (value: boolean) => change(recipeText, 'kind = "idunn"', `kind = "idunn"\nreads_before_grant = ${value}`);
+  const { health } = valueOf(compile());
+  assert.deepEqual(valueOf(compile({ recipe: asking(true) })).health, { ...health, readsBeforeGrant: true });
+  assert.deepEqual(valueOf(compile({ recipe: asking(false) })).health, health);
+});
