@@ -51,9 +51,6 @@ export const proof: Proof = {
       const web = new Canary(fleet);
       await web.add(WINDOW_MS, 'client_errors_rise = 0.02\np95_ratio = 5');
       await bindPolicy(fleet, 'ghostlight', WINDOW_MS);
-      await fleet.edit('deployment/idunn/recipe.toml', (text) =>
-        text.replace('kind = "idunn"', '$&\nreads_before_grant = true'),
-      );
       await fleet.daemon();
       const firsts = await Promise.all([fleet.up('web'), fleet.up('ghostlight')]);
       const all: Awaited<ReturnType<typeof rollOut>>[] = [];
