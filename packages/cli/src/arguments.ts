@@ -62,6 +62,11 @@ export const retainedName = (text: string): string =>
     /^(?:(?:[a-z0-9-]{1,63}@)?sha256:)?[0-9a-f]{4,64}$/,
     'Expected at least 4 digits of a build, commit or release from idunn release list.',
   )(text.toLowerCase());
+export const buildName = (text: string): string =>
+  matching(
+    /^(?:sha256:)?[0-9a-f]{4,64}$/,
+    'Expected at least 4 digits of a build from idunn release list.',
+  )(text.toLowerCase());
 export const digestName = matching(/^sha256:[0-9a-f]{64}$/, 'Expected sha256: and 64 hexadecimal digits.');
 
 export const momentName = (text: string): string => {

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { retainedName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
+import { lifeCommands } from './program-life.ts';
 import { allowBreakingOption, type Finish, withCommandOptions } from './program-options.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -19,14 +20,6 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
     const { rollback } = await import('./commands/rollback.ts');
     finish(await rollback(environment, target, command.optsWithGlobals()));
   });
-  idunn
-    .command('release')
-    .description('show the releases that Idunn retains')
-    .command('list')
-    .description('list the releases that a target can roll back to')
-    .argument('<target>', 'a target', targetName)
-    .action(async (target: string, _options, command: Command) => {
-      const { listReleases } = await import('./commands/rollback.ts');
-      finish(await listReleases(environment, target, command.optsWithGlobals()));
-    });
+  const release = idunn.command('release').description('show builds, and revoke, retire or admit them');
+  lifeCommands(release, environment, finish);
 }

@@ -13,6 +13,9 @@ export const PAGE_RELAY = { path: '/v1/page/relay', header: 'idunn-relayed' } as
 /** File name of the operator's socket in the runtime directory. */
 export const OPERATOR_SOCKET = 'operator.sock';
 
+/** The directory beside the releases that holds a copy of each revocation. */
+export const REVOCATIONS = '.revoked';
+
 /** Linux keeps a socket's path in 108 bytes, the closing zero included. */
 export const SOCKET_PATH_LIMIT_BYTES = 107;
 

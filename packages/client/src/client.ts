@@ -35,6 +35,7 @@ import type { MaintenanceRequest } from './schemas/maintenance.ts';
 import type { AnyPlanAnswer, PlanAnswer } from './schemas/plan.ts';
 import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { RegionAnswer, RegionRequest, RegionResults } from './schemas/region.ts';
+import type { LifeAnswer, LifeList, LifeRequests } from './schemas/release.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
 import type { RolloutAnswer, RolloutReceipt, RolloutRequest, SteerVerb } from './schemas/rollout.ts';
@@ -104,6 +105,11 @@ export interface Client {
   anyRollbackPlan(target: string, to: string | null): Promise<Answer<AnyPlanAnswer>>;
   /** What a rollback can go to. Each release is verified, which takes as long as reading it. */
   releases(target: string): Promise<Answer<Releases>>;
+  /** The builds that a target uses, and all that are retired or revoked. */
+  lives(): Promise<Answer<LifeList>>;
+  /** `build` is a digest or its first digits. The answer waits at most `waitMs` for a revoked build to be gone. */
+  life(build: string, waitMs?: number): Promise<Answer<LifeAnswer>>;
+  changeLife<V extends keyof LifeRequests>(build: string, verb: V, ask: LifeRequests[V]): Promise<Answer<LifeAnswer>>;
   command(request: CommandRequest): Promise<Answer<OperationReceiptAnswer>>;
   /** The target's newest rollout, ended or not. */
   rollout(target: string): Promise<Answer<RolloutAnswer>>;
@@ -205,6 +211,9 @@ export function createClient(socket: DaemonAddress): Client {
     anyPlan: (target, ref, artifacts) => post('/v1/plan', { target, ref, artifacts }),
     anyRollbackPlan: (target, to) => post('/v1/plan/rollback', { target, to }),
     releases: (target) => get(`/v1/targets/${encodeURIComponent(target)}/releases`),
+    lives: () => get('/v1/releases'),
+    life: (build, waitMs) => get(`/v1/releases/${encodeURIComponent(build)}${query({ waitMs })}`),
+    changeLife: (build, verb, ask) => post(`/v1/releases/${encodeURIComponent(build)}/${verb}`, ask),
     command: (request) => post('/v1/commands', request),
     rollout: (target) => get(`/v1/targets/${encodeURIComponent(target)}/rollout`),
     steerRollout: (target, verb, request) => post(`/v1/targets/${encodeURIComponent(target)}/rollout/${verb}`, request),

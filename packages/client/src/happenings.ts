@@ -125,6 +125,12 @@ function tell(entries: Entries): Told {
       const what = words(body['back'] === true ? 'upgrade --back' : 'upgrade', `to ${to}`, from && `from ${from}`);
       return { what, outcome: withCode(first.kind.slice('upgrade.'.length), codeIn(body)) };
     }
+    case 'release.admitted':
+    case 'release.retired':
+    case 'release.replacing':
+    case 'release.not-replaced':
+    case 'release.revoked':
+      return { what: `build ${short(text(body['build']))}`, outcome: first.kind.slice('release.'.length) };
     case 'continuity.deferred':
       return { what: 'restart', outcome: withCode('deferred', text(body['code'])) };
     default: {

@@ -6,6 +6,7 @@ export {
   KEY_HEADER,
   OPERATOR_SOCKET,
   PAGE_RELAY,
+  REVOCATIONS,
   SOCKET_PATH_LIMIT_BYTES,
 } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';

@@ -39,6 +39,7 @@ import { RegionSlot } from './region/slot.ts';
 import { endingParts } from './removal/parts.ts';
 import { createRemoval } from './removal/port.ts';
 import { releaseIfDown } from './removal/release-state.ts';
+import { revocationFiles } from './revocations.ts';
 import { listenForRole } from './sockets.ts';
 import { composeTelemetry } from './telemetry/compose.ts';
 import { TenantSockets } from './tenants/sockets.ts';
@@ -183,6 +184,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       notifiers.stop();
       self.stop();
       const backupsEnded = Promise.all([backups.scheduler.stop(), drivers.backup.close()]);
+      engine.releases.endWaits();
       await Promise.all([server.close(), tenants.close(), telemetry.stop()]);
       adoptions.stop();
       await Promise.all([bindings.stop(), policies.stop()]);
@@ -279,6 +281,7 @@ async function engineOver(
       home,
       policies,
       trust: createTrustJudge(ground.directories.releases),
+      revocations: revocationFiles(ground.directories.releases, (text) => ground.log.warn({ part: 'engine' }, text)),
       probe: probeExternal,
       freeze: await stops(ground, unbound),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),

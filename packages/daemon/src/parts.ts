@@ -1,4 +1,4 @@
-import type { EngineApi } from '@idunn/authority';
+import { type EngineApi, whySourceRevoked } from '@idunn/authority';
 import { API_VERSION, type DoctorCheck, type FleetAnswer, type TargetStatus, type Version } from '@idunn/client';
 import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
@@ -130,7 +130,9 @@ export function apiParts(
     },
     async plan(target, ref, signal, choices = {}) {
       const planned = await drivers.release.planAny({ target, choices, ...(ref === null ? {} : { ref }) }, signal);
-      return planned.ok ? ok(planned.value.plan) : planned;
+      if (!planned.ok) return planned;
+      const revoked = whySourceRevoked(engine.releases, planned.value.plan);
+      return revoked === null ? ok(planned.value.plan) : refused(revoked);
     },
     policyOf: (plan) => plannedPolicy(ground, plan),
     async outdatedPlan(target) {
@@ -167,6 +169,7 @@ export function apiParts(
       workload: drivers.workload,
       engine,
       admitted: (target) => admittedDossier(store, target),
+      permit: (build) => engine.releases.permit(build),
       onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
     secrets: secretParts(ground),
@@ -195,7 +198,7 @@ export function apiParts(
     rotateKey: (target, requester) => rotateSigner(ground, target, requester),
     ...authorizationParts(ground, drivers.authorizations),
     ...buildParts(ground, drivers.builds),
-    ...releaseParts(ground, drivers),
+    ...releaseParts(ground, drivers, engine.releases),
     metrics: telemetry.text,
     noteRefusal: telemetry.noteRefusal,
   };

@@ -7,11 +7,13 @@ import {
   isSamePlan,
   migrationFor,
   stateIn,
+  type ReleasesApi,
   type TargetRecord,
+  whyNotPermitted,
   whyStateMovedOn,
 } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
-import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { absent, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isStaticPlan, type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/parts.ts';
 import type { Drivers } from './drivers.ts';
@@ -26,12 +28,15 @@ type Listed = DeepReadonly<Releases['releases'][number]>;
 export function releaseParts(
   { store }: Ground,
   drivers: Drivers,
+  lives: Pick<ReleasesApi, 'barred'>,
 ): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared' | 'stateChange' | 'sitePlan'> {
-  const sites = siteReleases(store, drivers);
+  const sites = siteReleases(store, drivers, lives);
 
   /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
     const { release, incarnation } = admission;
+    const barred = whyNotPermitted(lives, admission.build, 'deploy');
+    if (barred !== null) return refused(barred);
     const plan = (await dossierOf(store, incarnation))?.plan;
     if (plan === undefined) return refused(refusal('release-missing', `The plan of ${release} is not recorded.`));
     const checked = await drivers.release.plan({ target: record.target, retained: { plan, release } }, signal);
@@ -67,7 +72,11 @@ export function releaseParts(
       if (record !== null && flipsOf(record).length > 0) releases.push(...(await sites.list(record, signal)));
       else if (record !== null)
         for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
-      return { schema: 'idunn.releases/v1', target, releases };
+      const withState = releases.map((one) => {
+        const state = lives.barred?.[one.build as Digest]?.state;
+        return state === undefined ? one : { ...one, state };
+      });
+      return { schema: 'idunn.releases/v1', target, releases: withState };
     },
     async rollbackPlan(target, to, signal) {
       const record = await readRecord(store, 'target', target);

@@ -1,11 +1,13 @@
 import {
   chooseFlip,
   flipsOf,
+  type ReleasesApi,
   type SiteFlip,
   servedSite,
   type TargetRecord,
   whyLinkBarsRollback,
   whyMoved,
+  whyNotPermitted,
 } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -16,10 +18,16 @@ import { type RecordReader, readRecord, readStaticPlan } from './records.ts';
 type Listed = DeepReadonly<Releases['releases'][number]>;
 
 /** What a rollback of a static release could go to, and how a plan differs from what is served. These only read. */
-export function siteReleases(store: RecordReader, drivers: Pick<Drivers, 'release' | 'sites'>) {
+export function siteReleases(
+  store: RecordReader,
+  drivers: Pick<Drivers, 'release' | 'sites'>,
+  lives: Pick<ReleasesApi, 'barred'>,
+) {
   /** The checks of the rollback itself, so that nothing is offered that would be refused (F13). */
   async function planOf(record: TargetRecord, flip: SiteFlip, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
     const { directory: id, release } = flip;
+    const barred = whyNotPermitted(lives, flip.build, 'deploy');
+    if (barred !== null) return refused(barred);
     const [newest = flip] = flipsOf(record);
     const [plan, served] = await Promise.all([readStaticPlan(store, flip.plan), readStaticPlan(store, newest.plan)]);
     if (plan === null || served === null) {

@@ -150,7 +150,7 @@ export function createEngine(
     core,
     actors,
     submit: (command) => api.submit(command),
-    hurry: () => Promise.resolve(),
+    rollouts: () => rollouts,
   });
   const trust: TrustWatch = new TrustWatch(core, {
     actorsOf: (target) => replicas.actorsOf(target),
@@ -322,7 +322,7 @@ export function createEngine(
       stopped = true;
       for (const actor of actors.values()) actor.abortAll();
       moves.stop();
-      releases.stop();
+      releases.endWaits();
       trust.stop();
       routes.stop();
       sites.stop();

@@ -1,4 +1,4 @@
-import type { Digest, Outcome, Refusal } from '@idunn/kernel';
+import type { Digest, Outcome, Refusal, RequiredRecord } from '@idunn/kernel';
 import type { TrustVerdict } from '../decisions/checks/trust.ts';
 import type { BuildRole } from '../decisions/life/uses.ts';
 import type { WithPreconditions } from '../records/preconditions.ts';
@@ -52,6 +52,10 @@ export interface ReleasesApi {
   show(build: string, withinMs?: number): Promise<Outcome<ReleaseView>>;
   /** Answers once the change is durable. Idunn then finishes it, also after a crash. A repeat changes nothing. */
   change(command: ReleaseCommand): Promise<Outcome<ReleaseView & { readonly changed: boolean }>>;
+  /** For a grant outside a transaction: what its commit must require, unless the build is revoked. */
+  permit(build: Digest): Outcome<RequiredRecord>;
+  /** From now on `show` waits for nothing, so that a server can close. */
+  endWaits(): void;
   /** The retired and revoked builds; `undefined` while there is none. */
   readonly barred: BarredBuilds | undefined;
   /**

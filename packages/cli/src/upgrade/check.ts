@@ -1,4 +1,6 @@
-import { type Answer, answered, type FleetCheck, type RefusalAnswer } from '@idunn/client';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Answer, answered, type FleetCheck, REVOCATIONS, type RefusalAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { maintain } from '../edge/maintenance.ts';
 import { nameOf, type VersionMove } from './choose.ts';
@@ -32,6 +34,12 @@ export interface MoveCheck {
   readonly lost: readonly string[] | null;
 }
 
+/** From the copies beside the releases, which need no daemon. */
+async function revokedBuilds({ directories }: Context): Promise<readonly string[]> {
+  const names = await readdir(join(directories.releases, REVOCATIONS)).catch(() => []);
+  return names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, 12));
+}
+
 /** Everything that can refuse a move, before anything is stopped. */
 export async function checkMove(
   context: Context,
@@ -47,6 +55,11 @@ export async function checkMove(
     .filter(({ file }) => now.ok && !now.value.faults.some((fault) => fault.file === file))
     .map(({ file, line, message }) => `${file}:${line}: ${message}`);
   if (files.length > 0) return unfit(to, 'finds faults in files that the daemon accepts.', { files });
+  const revoked = check?.knowsRevocations === true ? [] : await revokedBuilds(context);
+  if (revoked.length > 0) {
+    const remedy = 'Stay on this version. To accept that these builds may run again, admit them: idunn release admit';
+    return decline('no-way-back', `${nameOf(to)} would ignore that these are revoked: ${revoked.join(', ')}.`, { remedy });
+  }
   if (check?.unreadable === null) return answered({ check, lost: null });
   if (!back)
     return check === null ? answered({ check, lost: null }) : unfit(to, `cannot read the records: ${check.unreadable}`);

@@ -20,6 +20,7 @@ export * from './new-service.ts';
 export * from './plan.ts';
 export * from './push.ts';
 export * from './region.ts';
+export * from './release.ts';
 export * from './releases.ts';
 export * from './removal.ts';
 export * from './rollout.ts';

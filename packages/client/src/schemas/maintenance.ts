@@ -86,6 +86,8 @@ export interface FleetCheck {
   readonly storeFormat: number | null;
   /** Why the version cannot read the records; `null` if it can. */
   readonly unreadable: string | null;
+  /** Absent from the answer of a version that would start a revoked build. */
+  readonly knowsRevocations?: true;
 }
 
 /** What the command has done by a program of the daemon's package, with or without a daemon. */

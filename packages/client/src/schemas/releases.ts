@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { digest, incarnationKey, instant, refusal } from './common.ts';
+import { lifeState } from './release.ts';
 
 /** The retained releases of a target, the latest admission first. */
 export const releases = z.object({
@@ -16,6 +17,8 @@ export const releases = z.object({
       directory: z.exactOptional(z.string()),
       /** A rollback that names no release goes to `previous`. `down` served until the target was taken down. */
       role: z.enum(['admitted', 'down', 'previous', 'earlier']),
+      /** Left out while the build is admitted. */
+      state: z.exactOptional(lifeState),
       /** Of its latest admission. */
       admittedAt: instant,
       actor: z.string().nullable(),

@@ -1,3 +1,4 @@
+import { RELEASE_WAIT_LIMIT_MS } from '@idunn/client/schemas';
 import { z } from 'zod';
 
 const HISTORY_LIMIT = 1_000;
@@ -32,6 +33,8 @@ export const historyQuery = z.object({
 export const statusQuery = z.object({ target: z.exactOptional(z.string()) });
 
 export const incidentsQuery = z.object({ subject, all: flag });
+
+export const releaseQuery = z.object({ waitMs: whole(0, RELEASE_WAIT_LIMIT_MS).default(0) });
 
 export const verifyQuery = z.object({ source: flag });
 

@@ -30,6 +30,7 @@ import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
 import { historyQuery, incidentsQuery, statusQuery, verifyQuery } from './queries.ts';
 import { atHome, regionRoutes, whereElse } from './region-routes.ts';
+import { releaseRoutes } from './release-routes.ts';
 import { whoAsks } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { rolloutRoutes } from './rollout-routes.ts';
@@ -225,6 +226,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   adoptionRoute(server, parts, knows);
   planRoutes(server, parts, knows);
   rolloutRoutes(server, parts, knows);
+  releaseRoutes(server, parts);
   pushRoutes(server, parts.pushes, knows);
   artifactsRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);

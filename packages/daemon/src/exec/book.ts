@@ -1,5 +1,5 @@
 import { askedEntry, type Requester } from '@idunn/authority';
-import { type Clock, type JsonObject, type RecordStore, StoreFault } from '@idunn/kernel';
+import { type Clock, type JsonObject, type RecordStore, type RequiredRecord, StoreFault } from '@idunn/kernel';
 import { EXEC_KIND, keyOfExec, type OpenExec, openExecSchema } from './record.ts';
 
 /** Enters each command in the history twice: before it starts, and once after its end, whoever sees that (I6). */
@@ -13,11 +13,17 @@ export class ExecBook {
   }
 
   /** Throws unless the entry is durable: nothing runs unrecorded. */
-  async begin(about: Pick<OpenExec, 'run' | 'subject' | 'activation'>, by: Requester, more: JsonObject): Promise<void> {
+  async begin(
+    about: Pick<OpenExec, 'run' | 'subject' | 'activation'>,
+    by: Requester,
+    more: JsonObject,
+    requires: readonly RequiredRecord[] = [],
+  ): Promise<void> {
     const { run, subject, activation } = about;
     const next: OpenExec = { schema: 'idunn.open-exec/v1', ...about, actor: by.actor, tenant: by.tenant };
     const body = { run, activation, ...more };
     const result = await this.#store.commit({
+      requires,
       mutations: [{ key: keyOfExec(run), expect: 'absent', next }],
       history: [askedEntry(by, { kind: 'exec.started', subject, atMs: this.#clock.wallMs(), body })],
     });

@@ -28,11 +28,14 @@ export interface ExecMeans {
   readonly workload: Pick<ProcessDriver, 'startExec' | 'clearExec' | 'redact'>;
   readonly engine: Pick<EngineApi, 'target'>;
   readonly admitted: (target: string) => Promise<Dossier | null>;
+  /** Without it, no build is revoked. */
+  readonly permit?: EngineApi['releases']['permit'];
   readonly onFault: (fault: unknown) => void;
 }
 
 /** `idunn exec`: runs commands beside what is admitted, and records each. */
-export function createExecService({ book, ids, workload, engine, admitted, onFault }: ExecMeans): ExecService {
+export function createExecService(means: ExecMeans): ExecService {
+  const { book, ids, workload, engine, admitted, permit, onFault } = means;
   let running = 0;
 
   async function begin(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>> {
@@ -55,7 +58,10 @@ export function createExecService({ book, ids, workload, engine, admitted, onFau
     // In one piece, so that the secrets are read once. No word holds a zero byte.
     const words = command.length === 0 ? [] : (await redact(command.join('\0'))).split('\0');
     const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
-    await book.begin({ run, subject: target, activation }, who, { command: words, withLease });
+    const permitted = permit?.(dossier.body.build);
+    if (permitted?.ok === false) return permitted;
+    const requires = permitted === undefined ? [] : [permitted.value];
+    await book.begin({ run, subject: target, activation }, who, { command: words, withLease }, requires);
     const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal };
     const started = await workload.startExec(asked).catch((fault: unknown) => {
       onFault(fault);

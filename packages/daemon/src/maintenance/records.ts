@@ -23,7 +23,7 @@ export async function checkFleet(site: Site): Promise<Outcome<FleetCheck>> {
   const { state } = fleet.directories;
   const faulty = faults.map(({ file, line, message }) => ({ file, line, message }));
   const storeFormat = formatOf(join(state, RECORDS));
-  if (storeFormat === null) return ok({ faulty, storeFormat, unreadable: null });
+  if (storeFormat === null) return ok({ faulty, storeFormat, unreadable: null, knowsRevocations: true });
   await using scratch = await scratchIn(state);
   const to = join(scratch.path, 'copy');
   const copied = await copyStores(site, {
@@ -37,7 +37,7 @@ export async function checkFleet(site: Site): Promise<Outcome<FleetCheck>> {
     if (!(error instanceof StoreFault) || !/unreadable|version-unknown/.test(error.code)) throw error;
     return error.message.replaceAll(to, state);
   });
-  return ok({ faulty, storeFormat, unreadable });
+  return ok({ faulty, storeFormat, unreadable, knowsRevocations: true });
 }
 
 /** Works on the store, and on the copy of it that a build has left. */

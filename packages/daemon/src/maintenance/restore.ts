@@ -119,7 +119,8 @@ const hasRelease = async (store: RecordStore, releases: string): Promise<boolean
 const forgetDeployments = (store: RecordStore): Promise<void> =>
   forget(
     store,
-    ALL_KINDS.filter((one) => one.space === 'journal' || RECORD_KINDS.includes(one)),
+    // What was revoked stays so on any machine.
+    ALL_KINDS.filter((one) => one.kind !== 'release' && (one.space === 'journal' || RECORD_KINDS.includes(one))),
   );
 
 async function forget(store: RecordStore, kinds: readonly RecordKind[]): Promise<void> {

@@ -39,6 +39,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/certificates': 'view',
   'GET /v1/inspect/:id': 'view',
   'GET /v1/builds/:build': 'view',
+  'GET /v1/releases': 'view',
+  'GET /v1/releases/:build': 'view',
   'GET /v1/transactions/:id': 'view',
   'GET /v1/batches/:id': 'view',
   'GET /v1/targets/:target/releases': 'view',
@@ -60,6 +62,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   // It overrules the operator's policy.
   'POST /v1/targets/:target/rollout/advance': 'operate',
   'POST /v1/targets/:target/rollout/abort': ofPath,
+  'POST /v1/releases/:build/revoke': 'operate',
+  'POST /v1/releases/:build/retire': 'operate',
+  'POST /v1/releases/:build/admit': 'operate',
   'POST /v1/job-runs': ofBody,
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
   // It is the fleet's own record: a steward who could clear or replace it would overrule the operator.

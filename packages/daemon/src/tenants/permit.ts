@@ -37,6 +37,12 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'GET /v1/transactions/:id': ofId,
   'GET /v1/inspect/:id': ofId,
   'GET /v1/verify/:target': ofPath,
+  // These routes show a tenant only its own builds.
+  'GET /v1/releases': () => ({}),
+  'GET /v1/releases/:build': () => ({}),
+  'POST /v1/releases/:build/revoke': () => ({}),
+  'POST /v1/releases/:build/retire': () => ({}),
+  'POST /v1/releases/:build/admit': () => ({}),
   'GET /v1/targets/:target/releases': ofPath,
   'GET /v1/targets/:target/certificates': ofPath,
   'GET /v1/targets/:target/backups': ofPath,

@@ -131,6 +131,17 @@ export class FakeEngine implements EngineApi {
   get moves(): never {
     throw new Error('this engine is in no region');
   }
+  readonly releases: EngineApi['releases'] = {
+    barred: undefined,
+    list: () => Promise.resolve([]),
+    show: () => Promise.reject(new Error('this engine has no build')),
+    change: () => Promise.reject(new Error('this engine has no build')),
+    permit: () => {
+      throw new Error('this engine has no build');
+    },
+    takeOff: () => undefined,
+    endWaits: () => undefined,
+  };
   readonly batches: EngineApi['batches'] = {
     holderOf: () => Promise.resolve(null),
     repeat: () => Promise.resolve(null),

@@ -66,7 +66,8 @@ export function* stopEverything(
 function servesAnotherBuild(e: DeployEvidence): boolean {
   const members = e.route.kind === 'seen' ? e.route.value.members : [];
   const own = new Set<string>(incumbentsOf(e).map(({ incarnation }) => incarnation));
-  return e.holder.issued === false && members.length > 0 && members.every(({ incarnation }) => !own.has(incarnation));
+  const running = new Set((e.others.kind === 'seen' ? e.others.value : []).map(({ activation }) => activation));
+  return members.length > 0 && members.every((one) => !own.has(one.incarnation) && running.has(one.activation));
 }
 
 /** Records that were restored from a backup may not name everything that runs (I10). */

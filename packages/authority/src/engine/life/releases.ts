@@ -1,5 +1,5 @@
 import { type Digest, moment, type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
-import { shortBuild } from '../../decisions/checks/permit.ts';
+import { shortBuild, whyNotPermitted } from '../../decisions/checks/permit.ts';
 import { changeLife } from '../../decisions/life/change.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
@@ -23,6 +23,7 @@ export class Releases implements ReleasesApi {
   readonly takeOffs: TakeOffs;
   readonly #at: LifeContext;
   readonly #started = Promise.withResolvers<void>();
+  #isEnding = false;
   /** Changes run one after the other. */
   #work: Promise<unknown> = this.#started.promise;
   /** For each build that is not seen gone: the targets whose next turn may end that, and who waits for it. */
@@ -46,12 +47,18 @@ export class Releases implements ReleasesApi {
     for (const { build, replacing } of Object.values(this.barred ?? {})) if (replacing) this.#look(build);
   }
 
-  stop(): void {
+  endWaits(): void {
+    this.#isEnding = true;
     for (const { next } of this.#watched.values()) next.resolve();
   }
 
   turned(target: string): void {
     for (const [build, { targets }] of this.#watched) if (targets.has(targetOf(target))) this.#look(build);
+  }
+
+  permit(build: Digest): ReturnType<ReleasesApi['permit']> {
+    const why = whyNotPermitted(this, build, 'restart');
+    return why === null ? ok(this.book.required(build)) : refused(why);
   }
 
   takeOff(...[target, wish]: Parameters<ReleasesApi['takeOff']>): void {
@@ -83,7 +90,7 @@ export class Releases implements ReleasesApi {
     const cancel = core.ports.timers.after(withinMs, () => over.resolve('over'));
     for (let isOver = false; ; ) {
       const view = this.#view(this.book.get(found.value.value.build) ?? found.value);
-      if (isOver || core.stopped || (view.unseen.length === 0 && !view.replacing)) {
+      if (isOver || this.#isEnding || (view.unseen.length === 0 && !view.replacing)) {
         cancel();
         return ok(view);
       }
@@ -129,8 +136,7 @@ export class Releases implements ReleasesApi {
     const builds = this.book.builds().filter((build) => build.startsWith(prefix));
     const held = builds.length === 1 && builds[0] !== undefined ? this.book.get(builds[0]) : null;
     if (held !== null) return ok(held);
-    const fitting = builds.slice(0, 4).map(shortBuild).join(', ');
-    const reason = builds.length === 0 ? `No build begins with ${named}.` : `${named} fits several builds: ${fitting}.`;
+    const reason = builds.length === 0 ? `No build begins with ${named}.` : `${named} fits several builds.`;
     return refused(refusal('release-unknown', reason));
   }
 

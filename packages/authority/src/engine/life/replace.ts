@@ -4,9 +4,11 @@ import { replacementFor } from '../../decisions/life/uses.ts';
 import { operationOf } from '../../records/batch.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { type Requester, requesterIn } from '../../records/requester.ts';
+import { isInStages } from '../../records/transaction.ts';
 import type { EngineApi } from '../api.ts';
 import type { EngineCore } from '../core.ts';
 import type { ReleaseView } from '../releases-api.ts';
+import type { RolloutsApi } from '../rollouts-api.ts';
 import type { ReleaseBook } from './release-book.ts';
 import type { Actors } from './release-views.ts';
 
@@ -15,8 +17,7 @@ export interface LifeContext {
   readonly book: ReleaseBook;
   readonly actors: Actors;
   readonly submit: EngineApi['submit'];
-  /** Sends a rollout at the head of the target's queue to its handover; does nothing without one. */
-  hurry(target: string, by: Requester & { readonly operationId: string }): Promise<void>;
+  readonly rollouts: () => RolloutsApi;
 }
 
 /** One step of `revoke --replace`. Every step follows from the records, so a crash repeats nothing (I6). */
@@ -42,7 +43,7 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
 
 /** Why the target cannot leave the build; `null` while it may still. */
 async function replaceOn(
-  { core: { journal }, book, actors, submit, hurry }: LifeContext,
+  { core: { journal }, book, actors, submit, rollouts }: LifeContext,
   target: string,
   build: Digest,
   by: Requester & { readonly operationId: string },
@@ -55,7 +56,10 @@ async function replaceOn(
   if (actor?.record == null) return null;
   // What is queued may replace the build. One that has its result is stuck, and gives way to the rollback.
   if (actor.record.value.queue.length > 0 && (actor.head?.result ?? null) === null) {
-    await hurry(target, { ...by, operationId: `${by.operationId}:${actor.head?.id}` });
+    const { head } = actor;
+    if (head !== null && isInStages(head)) {
+      await rollouts().steer({ ...by, operationId: `${by.operationId}:${head.id}`, target, verb: 'advance', all: true });
+    }
     return null;
   }
   const next = replacementFor(actor.record.value, build, book.barred);

@@ -1,0 +1,112 @@
+import type { ReleaseCommand, ReleaseView } from '@idunn/authority';
+import type { BuildLife, DeepReadonly, LifeAnswer, LifeList } from '@idunn/client';
+import { admitRequest, retireRequest, revokeRequest } from '@idunn/client/schemas';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { OBSERVER_TARGET } from '../ground.ts';
+import { readBody, readQuery, send } from './answer.ts';
+import type { ApiParts } from './parts.ts';
+import { releaseQuery } from './queries.ts';
+import { visitors, whoAsks } from './requester.ts';
+
+/** How long the answer to a revocation waits for the build to be gone, unless the request says otherwise. */
+const REVOKE_WAIT_MS = 60_000;
+
+type Named = FastifyRequest<{ Params: { build: string } }>;
+type Sees = (target: string) => boolean;
+
+/** A tenant's socket sees its own targets. Everybody else sees all. */
+const sightOf = ({ raw }: FastifyRequest): Sees => visitors.get(raw)?.sees ?? (() => true);
+const targetsOf = ({ sealedFor, uses }: ReleaseView): string[] => [sealedFor, ...uses.map(({ target }) => target)];
+const hasSourceOf = ({ source: a }: ReleaseView, { source: b }: ReleaseView): boolean =>
+  a.tree === b.tree && a.recipe === b.recipe;
+const unknownBuild = (named: string): Refusal => refusal('release-unknown', `No build begins with ${named}.`);
+
+/** The life of builds: what there is, and `revoke`, `retire` and `admit`. */
+export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
+  async function show(request: Named, waitMs: number, build = request.params.build) {
+    const { releases } = parts.engine;
+    const sees = sightOf(request);
+    const found = await releases.show(build, waitMs);
+    if (!found.ok) return found;
+    if (!targetsOf(found.value).some(sees)) return refused(unknownBuild(build));
+    // In this order, so that the version is never newer than the record.
+    const stateVersion = await parts.engine.stateVersion();
+    const all = await releases.list();
+    const view = all.find((one) => one.build === found.value.build) ?? found.value;
+    const sameSource = all
+      .filter((one) => one !== view && one.state !== 'revoked' && hasSourceOf(one, view))
+      .flatMap((one) => (one.uses.some(({ target }) => sees(target)) ? one.build : []));
+    const answer = { schema: 'idunn.release-life/v1', stateVersion, ...lifeOf(view, sees), sameSource } as const;
+    return ok<DeepReadonly<LifeAnswer>>(answer);
+  }
+
+  async function change(request: Named, asked: Outcome<Verb>, waitMs = 0): Promise<Outcome<object>> {
+    if (!asked.ok) return asked;
+    const { build } = request.params;
+    const by = await whoAsks(parts, request);
+    const sees = visitors.get(request.raw)?.sees;
+    const all = sees === undefined ? [] : await parts.engine.releases.list();
+    const whyForbidden = sees && ((view: ReleaseView) => whyNotForTenant(view, all, { build, sees, ...by }));
+    const changed = await parts.engine.releases.change({ ...asked.value, ...by, build, whyForbidden });
+    if (!changed.ok) return changed;
+    const shown = await show(request, waitMs, changed.value.build);
+    return shown.ok ? ok({ ...shown.value, changed: changed.value.changed }) : shown;
+  }
+
+  server.get('/v1/releases', async (request, reply) => {
+    const sees = sightOf(request);
+    const stateVersion = await parts.engine.stateVersion();
+    const builds = (await parts.engine.releases.list())
+      .filter((view) => view.sealedFor !== OBSERVER_TARGET && targetsOf(view).some(sees))
+      .map((view) => lifeOf(view, sees));
+    return send(reply, ok<DeepReadonly<LifeList>>({ schema: 'idunn.release-list/v1', stateVersion, builds }));
+  });
+  server.get('/v1/releases/:build', async (request: Named, reply) => {
+    const query = readQuery(releaseQuery, request.query);
+    return send(reply, query.ok ? await show(request, query.value.waitMs) : query);
+  });
+  server.post('/v1/releases/:build/revoke', async (request: Named, reply) => {
+    const body = readBody(revokeRequest, request.body);
+    if (!body.ok) return send(reply, body);
+    const { waitMs = REVOKE_WAIT_MS, ...asked } = body.value;
+    return send(reply, await change(request, ok({ ...asked, verb: 'revoke' }), waitMs));
+  });
+  server.post('/v1/releases/:build/retire', async (request: Named, reply) => {
+    const body = readBody(retireRequest, request.body ?? {});
+    return send(reply, await change(request, body.ok ? ok({ ...body.value, verb: 'retire' }) : body));
+  });
+  server.post('/v1/releases/:build/admit', async (request: Named, reply) => {
+    const body = readBody(admitRequest, request.body);
+    return send(reply, await change(request, body.ok ? ok({ ...body.value, verb: 'admit' }) : body));
+  });
+}
+
+type Verb<C = ReleaseCommand> = C extends unknown ? Omit<C, 'build' | 'actor' | 'tenant'> : never;
+
+/** A tenant changes only what concerns nobody else, and never overrules the operator. */
+function whyNotForTenant(
+  view: ReleaseView,
+  all: readonly ReleaseView[],
+  { build, sees, tenant }: { readonly build: string; readonly sees: Sees; readonly tenant: string },
+): Refusal | null {
+  if (!targetsOf(view).some(sees)) return unknownBuild(build);
+  // A revocation bars the source too.
+  const concerned = [view, ...all.filter((one) => hasSourceOf(one, view))].flatMap(targetsOf);
+  const remedy = 'Ask the operator to run this command.';
+  if (!concerned.every(sees)) return refusal('operator-only', 'Others use this build or its source too.', { remedy });
+  const isOthers = view.state !== 'admitted' && view.tenant !== tenant;
+  return isOthers ? refusal('operator-only', `${view.actor} has ${view.state} this build.`, { remedy }) : null;
+}
+
+function lifeOf(view: ReleaseView, sees: Sees): DeepReadonly<BuildLife> {
+  const { tenant: _, reason = null, sealedFor, uses, unseen, failure, ...open } = view;
+  return {
+    ...open,
+    reason,
+    sealedFor: sees(sealedFor) ? sealedFor : null,
+    failure: targetsOf(view).every(sees) ? failure : null,
+    uses: uses.filter(({ target }) => sees(target)).map(({ plan: _plan, ...use }) => use),
+    unseen: unseen.filter(({ target }) => sees(target)),
+  };
+}
