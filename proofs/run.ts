@@ -17,6 +17,7 @@ const DEAREST_FIRST = [
   'canary-bad',
   'rollout-crash',
   'static-flip',
+  'registry-roundtrip',
   'component',
   'page',
   'profile',

@@ -153,6 +153,7 @@ export const DEBIAN_PACKAGES = [
     program: '/usr/lib/nginx/modules/ngx_stream_module.so',
     because: 'nginx carries streams',
   },
+  { package: 'docker-registry', program: 'docker-registry', because: 'it carries packages', unit: 'docker-registry' },
   { package: 'haproxy', program: '/usr/sbin/haproxy', because: 'it carries routes', unit: 'haproxy' },
   { package: 'nftables', program: '/usr/sbin/nft', because: 'routes are allowed in a firewall', unit: 'nftables' },
   {

@@ -3,6 +3,7 @@ import { retainedName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { lifeCommands } from './program-life.ts';
 import { allowBreakingOption, type Finish, withCommandOptions } from './program-options.ts';
+import { packageCommands } from './program-package.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
   withCommandOptions(
@@ -20,6 +21,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
     const { rollback } = await import('./commands/rollback.ts');
     finish(await rollback(environment, target, command.optsWithGlobals()));
   });
-  const release = idunn.command('release').description('show builds, and revoke, retire or admit them');
+  const release = idunn.command('release').description('show builds, revoke, retire or admit them, and push or pull them');
   lifeCommands(release, environment, finish);
+  packageCommands(release, environment, finish);
 }

@@ -32,6 +32,7 @@ import type { History } from './schemas/history.ts';
 import type { Incidents } from './schemas/incidents.ts';
 import type { JobRun, Jobs } from './schemas/job.ts';
 import type { MaintenanceRequest } from './schemas/maintenance.ts';
+import type { PackageEvent, PackageRequest } from './schemas/package.ts';
 import type { AnyPlanAnswer, PlanAnswer } from './schemas/plan.ts';
 import type { PushAnswer, Pushes } from './schemas/push.ts';
 import type { RegionAnswer, RegionRequest, RegionResults } from './schemas/region.ts';
@@ -170,6 +171,8 @@ export interface Client {
   build(build: string): Promise<Answer<BuildAnswer>>;
   exportBuild(build: string): Promise<Answer<ExportedBuild>>;
   takeBuild(target: string, directory: string): Promise<Answer<BuildAnswer>>;
+  /** Packs, pushes or pulls while its events are read. The last is the package or a refusal, unless the daemon dies. */
+  transferPackage(request: PackageRequest): Promise<Answer<AsyncIterable<PackageEvent>>>;
   /** What a removal of the target would leave. It changes nothing. */
   removal(target: string, options: { deleteState: boolean }): Promise<Answer<Removal>>;
   /** Ends the observer, the helpers and the daemon of a fleet whose targets are all down. */
@@ -236,7 +239,7 @@ export function createClient(socket: DaemonAddress): Client {
       return lines.ok ? { ok: true, value: parsed<LogLine | LogEnd>(lines.value) } : lines;
     },
     events: (request) => follow({ ...request, socket }),
-    exec: (request) => execEvents(socket, request),
+    exec: (request) => postForEvents(socket, '/v1/execs', request),
     execInput: (run, input) => post(`/v1/execs/${encodeURIComponent(run)}`, input),
     inspect: (id) => get(`/v1/inspect/${encodeURIComponent(id)}`),
     verify: (target, { source }) => get(`/v1/verify/${encodeURIComponent(target)}?source=${source}`),
@@ -263,6 +266,7 @@ export function createClient(socket: DaemonAddress): Client {
     build: (build) => get(`/v1/builds/${encodeURIComponent(build)}`),
     exportBuild: (build) => post(`/v1/builds/${encodeURIComponent(build)}/export`, {}),
     takeBuild: (target, directory) => post('/v1/builds', { target, directory }),
+    transferPackage: (request) => postForEvents(socket, '/v1/packages', request),
     removal: (target, options) => get(`/v1/targets/${encodeURIComponent(target)}/removal${query(options)}`),
     endFleet: (request) => post('/v1/fleet/end', request),
     recordMaintenance: (request) => post('/v1/fleet/maintenance', request),
@@ -314,13 +318,13 @@ async function streamLines(
   };
 }
 
-async function execEvents(socket: DaemonAddress, body: ExecRequest): Promise<Answer<AsyncIterable<ExecEvent>>> {
-  const ask = { socket, method: 'POST', path: '/v1/execs', body } as const;
+async function postForEvents<T>(socket: DaemonAddress, path: string, body: unknown): Promise<Answer<AsyncIterable<T>>> {
+  const ask = { socket, method: 'POST', path, body } as const;
   const opened = await open(ask);
   if (!opened.ok) return opened;
   if (opened.value.statusCode !== 200) return readAnswer<never>(ask, opened.value);
-  // A connection that breaks is no fault of ours: the missing `ended` tells of it.
-  return { ok: true, value: parsed<ExecEvent>(linesOf(opened.value, AbortSignal.abort())) };
+  // A connection that breaks is no fault of ours: the missing last event tells of it.
+  return { ok: true, value: parsed<T>(linesOf(opened.value, AbortSignal.abort())) };
 }
 
 async function* linesOf(chunks: AsyncIterable<Buffer>, signal: AbortSignal): AsyncGenerator<string> {

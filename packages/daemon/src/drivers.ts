@@ -45,6 +45,7 @@ import { bindProvider } from '@idunn/readiness';
 import {
   type AuthorizationBook,
   accessTo,
+  type BindingDocument,
   type BuildShelf,
   type ContractPort,
   createAuthorizationBook,
@@ -55,6 +56,7 @@ import {
   type LocalReleaseOptions,
   loadReleaseMover,
   onlyService,
+  type PackageSource,
   plannedSecrets,
   type ReleaseMover,
   type ReleasePort,
@@ -72,6 +74,7 @@ import { type Ground, OBSERVER_TARGET } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
 import { managersOn } from './managers.ts';
 import { assembleObserver } from './observer/installed-program.ts';
+import { packagesOn } from './registry/packages.ts';
 import { barFor } from './routes/bar.ts';
 import { composeRoutes } from './routes/compose.ts';
 import type { FleetRoutes } from './routes/firewall.ts';
@@ -88,6 +91,7 @@ export interface Drivers {
   readonly source: GitSource;
   readonly authorizations: AuthorizationBook;
   readonly builds: BuildShelf;
+  readonly packages: PackageSource;
   readonly runner: RunnerPort;
   readonly contracts: ContractPort;
   /** The control group that is delegated to the fleet, if one is. */
@@ -119,7 +123,9 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   const audience = { fleet: id, machine: machine.name };
   const path = machine.account.environment['PATH'];
   const git = findProgram('git', path);
-  if (git === null) return gitMissing();
+  const lacksGit = (bound?: BindingDocument): boolean =>
+    git === null && bound !== undefined && bound.binding.source.package === undefined;
+  if ([...fleet.last.fleet.bindings.values()].some(lacksGit)) return gitMissing();
   const bubblewrap = () => findBubblewrap(path);
   const rehearsalSandbox = createSandboxFinder(bubblewrap);
   const delegated = await delegatedGroup(id, timers);
@@ -142,7 +148,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   // A daemon that died during a fetch left its key.
   await removeTree(deployKeys);
   const source = createGitSource({
-    git,
+    git: git ?? 'git',
     bubblewrap,
     cache: join(directories.cache, 'git'),
     stages,
@@ -188,7 +194,9 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     containerRunner,
   );
   const digests = createDigestMemo(clock);
+  const packages = packagesOn(ground);
   const releaseOptions: LocalReleaseOptions = {
+    packages,
     digests,
     fleet: () => fleet.last.fleet,
     machine: machine.name,
@@ -228,6 +236,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
   // The files' bytes are what counts, at the very moment of planning.
   const planAny: typeof local.planAny = async (request, signal) => {
     const admitted = await admitBindings(ground, request.target);
+    if (lacksGit(fleet.last.fleet.bindings.get(request.target))) return gitMissing();
     const planned = admitted.ok ? await local.planAny(request, signal) : admitted;
     if (!planned.ok) return planned;
     const { plan } = planned.value;
@@ -368,6 +377,7 @@ export async function createDrivers(ground: Ground): Promise<Outcome<Drivers>> {
     source,
     authorizations,
     builds,
+    packages,
     runner,
     contracts: tools.contracts,
     delegated,

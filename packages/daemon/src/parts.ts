@@ -28,6 +28,7 @@ import { logReader } from './logs/log-reader.ts';
 import { whoseLog } from './logs/whose-log.ts';
 import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
+import { packageTransfers } from './registry/transfers.ts';
 import { releaseParts } from './releases.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
@@ -198,6 +199,7 @@ export function apiParts(
     rotateKey: (target, requester) => rotateSigner(ground, target, requester),
     ...authorizationParts(ground, drivers.authorizations),
     ...buildParts(ground, drivers.builds),
+    transferPackage: packageTransfers(ground, drivers),
     ...releaseParts(ground, drivers, engine.releases),
     metrics: telemetry.text,
     noteRefusal: telemetry.noteRefusal,

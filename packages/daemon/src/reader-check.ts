@@ -23,7 +23,11 @@ export async function readerCheck(
   const cancel = timers.after(PATIENCE_MS, () => slow.abort());
   const check = 'git reader';
   const bad = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'bad', detail, remedy });
+  const sources = [...bindings.values()].map(({ binding }) => binding.source);
   try {
+    if (sources.length > 0 && sources.every((source) => source.package !== undefined)) {
+      return { check, verdict: 'good', detail: 'none is needed: every source is a package', remedy: null };
+    }
     const reader = await git.reader(slow.signal);
     if (!reader.ok) return bad(reader.refusal.reason, reader.refusal.remedy);
     const { account } = reader.value;

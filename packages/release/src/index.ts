@@ -48,6 +48,7 @@ export type { PageSettings } from './fleet/page.ts';
 export { type FleetDocument, parseFleet } from './fleet/parse.ts';
 export { readersOf } from './fleet/readers.ts';
 export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, regionSettings } from './fleet/region.ts';
+export type { RegistrySettings } from './fleet/registry.ts';
 export type { NotifierFile } from './fleet/schema.ts';
 export type { TenantSocket } from './fleet/tenants.ts';
 export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
@@ -66,7 +67,12 @@ export type * from './model/secret.ts';
 export type * from './model/site.ts';
 export { isStaticPlan } from './model/site.ts';
 export type * from './model/source-facts.ts';
-export { type HeldPackage, heldPackage } from './package/held.ts';
+export { type PackageDocuments, heldPackage } from './package/held.ts';
+export { jsonOf, OCI_MANIFEST, type OciDescriptor, ociManifest, PACKAGE_LIMITS } from './package/manifest.ts';
+export { packRelease } from './package/pack.ts';
+export { parsePackageName, REPOSITORY_FORM } from './package/reference.ts';
+export type { OpenedPackage, PackageSource } from './package/source.ts';
+export { pushPackage, type TransferProgress } from './package/transfer.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
@@ -87,6 +93,7 @@ export { type ShareKind, shareOf } from './policy/share.ts';
 export type * from './ports/contract-port.ts';
 export type * from './ports/host-port.ts';
 export type * from './ports/input-port.ts';
+export type * from './ports/registry-port.ts';
 export type * from './ports/release-port.ts';
 export type * from './ports/runner-port.ts';
 export type * from './ports/source-port.ts';
@@ -112,12 +119,13 @@ export {
   createLocalReleaseService,
   type LocalReleaseOptions,
   loadReleaseMover,
+  localPackages,
   stagesDirectory,
 } from './service/local.ts';
 export type { ReleaseServicePorts } from './service/ports.ts';
 export { removeBuilds } from './service/remove-target.ts';
 export { createReleaseService, onlyService } from './service/service.ts';
-export { createLanes } from './service/work.ts';
+export { createLanes, orDiskRefusal } from './service/work.ts';
 export { accessTo, type OriginAccess } from './source/access.ts';
 export { staysInside } from './source/links.ts';
 export {
@@ -129,6 +137,7 @@ export {
   parseOrigin,
   type SshOrigin,
 } from './source/origin.ts';
+export { sourceRequest } from './source/selection.ts';
 export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';
 export { foldedName, unsafePath } from './source/tree-path.ts';
 export { makeReferrers, readSbomFile } from './trust/attestation.ts';

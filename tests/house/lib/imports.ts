@@ -42,7 +42,11 @@ export const ROOMS: Readonly<
       'client',
     ],
   },
-  cli: { may: ['kernel', 'authority', 'client', 'ladder'], inFolder: { drivers: 'ladder-idunn' } },
+  cli: {
+    may: ['kernel', 'authority', 'client', 'ladder'],
+    // A publisher's key signs where it lies, and never reaches the daemon.
+    inFolder: { drivers: 'ladder-idunn', release: 'packages' },
+  },
   web: { may: ['client'] },
   simulator: { may: ['kernel', 'release', 'readiness', 'authority', 'region'] },
 };

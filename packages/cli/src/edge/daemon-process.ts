@@ -52,7 +52,7 @@ const SHOWN_LINES = 20;
 
 /** Where its programs and directories are, and how Node reaches the network. A shell holds tokens beside these. */
 export const KEPT_VARIABLES = [
-  ...'PATH HOME TMPDIR TZ LANG XDG_STATE_HOME XDG_RUNTIME_DIR XDG_CACHE_HOME XDG_CONFIG_HOME'.split(' '),
+  ...'PATH HOME TMPDIR TZ LANG XDG_STATE_HOME XDG_RUNTIME_DIR XDG_CACHE_HOME XDG_CONFIG_HOME DOCKER_CONFIG'.split(' '),
   ...'NODE_OPTIONS NODE_COMPILE_CACHE NODE_EXTRA_CA_CERTS NODE_USE_SYSTEM_CA NODE_USE_ENV_PROXY'.split(' '),
   ...'SSL_CERT_FILE SSL_CERT_DIR HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy'.split(' '),
 ];

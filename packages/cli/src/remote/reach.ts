@@ -10,7 +10,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
     ['scale', 'open', 'session list', 'session end', 'graph'],
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
-    ['release show', 'release revoke', 'release retire', 'release admit'],
+    ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
     ['certificate list', 'certificate renew'],
     ['region init', 'region join', 'region code', 'region ended', 'region leave', 'region dismiss'],
     ['drain', 'move', 'rebalance', 'update begin'],

@@ -22,11 +22,12 @@ export function renderDossier(dossier: DossierAnswer, style: Style): string[] {
 export const section = (name: string, rows: readonly Row[], style: Style): string[] =>
   rows.length === 0 ? [] : ['', style.bold(name), ...table(rows.map(([key, text]) => [`  ${style.dim(key)}`, text]))];
 
-function sourceRows({ source }: PlanAnswer): Row[] {
+function sourceRows({ source, package: packaged }: PlanAnswer): Row[] {
   return [
     ['origin', source.origin === PUSHED ? `pushed from a clone (${source.selection})` : source.origin],
     ...(source.origin === PUSHED ? [] : [['ref', `${source.ref} (${source.selection})`] satisfies Row]),
     ...(source.credentials ?? []).map((secret): Row => ['read with', credentialOf(secret)]),
+    ...(packaged === undefined ? [] : [['package', packaged.digest] satisfies Row]),
     ['commit', source.commit],
     ['tree', source.tree],
     ['recipe', `${source.recipePath}  ${source.recipeDigest}`],
@@ -52,7 +53,7 @@ function buildRows({ inputs, steps }: PlanAnswer, { artifacts, build }: SealedRe
 }
 
 function sealRows({ plan, release, sealedAt, transaction, directory, receipt }: DossierAnswer): Row[] {
-  const sealer = plan.prebuilt === undefined ? 'builder' : 'sealer';
+  const sealer = (plan.prebuilt ?? plan.package) === undefined ? 'builder' : 'sealer';
   return [
     ['release', release.release],
     ['installed', directory],

@@ -16,6 +16,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
   const rows: [string, string][] = [
     ['source', `${short(source.commit)}${from}`],
     ...(source.credentials ?? []).map((secret): [string, string] => ['read with', credentialOf(secret)]),
+    ...(plan.package ? [['package', `${plan.package.digest}; no step runs here`] satisfies [string, string]] : []),
     ['recipe', `${source.recipePath} ${short(source.recipeDigest)}`],
     ...plan.inputs.map((input): [string, string] => ['input', `${input.id} ${short(input.sha256)} ${input.url}`]),
     ...plan.steps.map((step): [string, string] => [

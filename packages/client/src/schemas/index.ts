@@ -17,6 +17,7 @@ export * from './ladder.ts';
 export * from './live.ts';
 export * from './maintenance.ts';
 export * from './new-service.ts';
+export * from './package.ts';
 export * from './plan.ts';
 export * from './push.ts';
 export * from './region.ts';

@@ -37,6 +37,7 @@ import type { ExecService } from '../exec/service.ts';
 import type { GraphViews } from '../graph/view.ts';
 import type { DraftMeans } from '../new-service/draft.ts';
 import type { RegionParts } from '../region/slot.ts';
+import type { PackageTransfers } from '../registry/transfers.ts';
 import type { ChangeStop } from '../stops.ts';
 import type { EndingParts } from './ending-parts.ts';
 import type { PushParts } from './push-routes.ts';
@@ -167,6 +168,7 @@ export interface ApiParts {
   exportBuild(build: string): Promise<Outcome<ExportedBuild>>;
   /** Takes a build in that a builder of the target's binding exported. */
   takeBuild(target: string, directory: string): Promise<Outcome<BuildAnswer>>;
+  readonly transferPackage: PackageTransfers;
   /** Prometheus text. */
   metrics(): Promise<string>;
   /** Counts a request that was refused. */

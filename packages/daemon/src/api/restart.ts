@@ -1,6 +1,6 @@
 import type { Command, EngineApi, OperationReceipt } from '@idunn/authority';
 import { type Code, digestJson, type Outcome, ok, type Refusal } from '@idunn/kernel';
-import { faultsOf, isStaticPlan, type Plan } from '@idunn/release';
+import { faultsOf, isStaticPlan, type Plan, pinnedRef } from '@idunn/release';
 import type { ApiParts } from './parts.ts';
 
 type Restart = Extract<Command, { kind: 'restart' }>;
@@ -38,11 +38,11 @@ export async function submitRestart(
   signal: AbortSignal,
 ): Promise<Outcome<RestartReceipt>> {
   const before = await outdatedPlan(restart.target);
-  const planned = before === null ? null : await plan(restart.target, before.source.commit, signal);
+  const planned = before === null ? null : await plan(restart.target, pinnedRef(before), signal);
   if (planned?.ok === false && isOfText(planned.refusal)) return planned;
   const next = planned?.ok === true && !isStaticPlan(planned.value) ? planned.value : null;
   const isOther = before !== null && next !== null && !runsAlike(before, next);
-  const deployment: Command | null = before === null ? null : { ...restart, kind: 'up', ref: before.source.commit };
+  const deployment: Command | null = before === null ? null : { ...restart, kind: 'up', ref: pinnedRef(before) };
   const [first, second] = isOther && deployment !== null ? [deployment, restart] : [restart, deployment];
   const taken = await engine.submit(first);
   // A repeat is what the first one was, though the settings may have been taken meanwhile.

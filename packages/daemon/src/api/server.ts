@@ -12,6 +12,7 @@ import { type FastifyBaseLogger, type FastifyInstance, type FastifyRequest, fast
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
 import { newServiceRoutes } from '../new-service/routes.ts';
+import { packagesRoute } from '../registry/route.ts';
 import { adoptionRoute } from './adoption-route.ts';
 import { invalid, readBody, readQuery, send } from './answer.ts';
 import { artifactsRoute } from './artifacts-route.ts';
@@ -229,6 +230,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   releaseRoutes(server, parts);
   pushRoutes(server, parts.pushes, knows);
   artifactsRoute(server, parts, knows);
+  packagesRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
   newServiceRoutes(server, parts);
   const knowsProcess =

@@ -1,7 +1,7 @@
 import type { BatchEntry, BatchOrder, DeploymentOrder } from '@idunn/authority';
 import type { BatchPlanRequest, BatchRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { resolveTime } from '@idunn/release';
+import { pinnedRef, resolveTime } from '@idunn/release';
 import type { ApiParts } from '../api/parts.ts';
 
 const DEFAULT_PARALLEL = 4;
@@ -82,12 +82,12 @@ export async function pinnedOrder(
     for (const { target, ref } of all.filter((one) => !commits.has(one.target))) {
       const plan = await parts.plan(target, ref, signal);
       if (!plan.ok) return refused({ ...plan.refusal, reason: `${target}: ${plan.refusal.reason}` });
-      const { commit, authorization } = plan.value.source;
+      const { authorization } = plan.value.source;
       if (authorization !== null && Date.parse(authorization.notAfter) <= dueMs) {
         const reason = `The authorization of ${target} ends before that time, at ${authorization.notAfter}.`;
         return refused(refusal('schedule-time-invalid', reason, { remedy: 'Sign one that lasts longer.' }));
       }
-      commits.set(target, commit);
+      commits.set(target, pinnedRef(plan.value));
     }
     return null;
   };

@@ -247,6 +247,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
       ),
     rollbackPlan: (target) =>
       Promise.resolve(refused(refusal('nothing-to-roll-back', `${target} has no earlier release.`))),
+    transferPackage: ({ name }) => Promise.resolve(refused(refusal('package-unknown', `There is no ${name}.`))),
     keepUpload: (target) => Promise.resolve(refused(refusal('prebuilt-not-admitted', `${target} admits no upload.`))),
     stateChange: () => Promise.resolve(null),
     sitePlan: () => Promise.resolve(null),

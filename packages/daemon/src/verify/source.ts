@@ -4,13 +4,16 @@ import { FALLBACK_RECIPE, INSTALLED_ORIGIN } from '@idunn/release';
 
 /** Reads the commit anew from its origin, and derives tree and recipe from it. */
 export async function sourceChecks(
-  { target, source }: AnyPlan,
+  { target, source, package: packaged }: AnyPlan,
   port: Pick<SourcePort, 'resolve'>,
   signal: AbortSignal,
 ): Promise<AuditCheck[]> {
   const check = 'source';
   if (source.origin === INSTALLED_ORIGIN) {
     return [{ check, verdict: 'unknown', detail: 'it was sealed from the files that are installed with Idunn' }];
+  }
+  if (packaged !== undefined) {
+    return [{ check, verdict: 'unknown', detail: `it came as the package ${packaged.digest}, without its commit` }];
   }
   // The origin cannot speak for a recipe that it never had.
   const isFallback = source.recipePath === FALLBACK_RECIPE;

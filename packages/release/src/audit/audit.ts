@@ -54,6 +54,7 @@ function auditSeal(record: SealedRelease, plan: AnyPlan): AuditCheck[] {
     same('build', record.build, buildDigest(plan, record.artifacts), 'source, recipe, inputs, steps and artifacts'),
     same('launch contract', record.launchDigest, launchDigest(plan), 'the plan on record'),
     ...auditAuthorization(plan),
+    ...(plan.package ? [same('package', record.build, plan.package.build, `the package ${plan.package.digest}`)] : []),
     ...(plan.prebuilt?.artifacts ?? []).map(({ id, sha256, broughtBy }) =>
       good(
         `prebuilt ${id}`,

@@ -47,7 +47,7 @@ export const inherited = (source: Source, entry: Entry): Access =>
 /** Origin and ref go together, and only a binding that takes pushes does without them. */
 export function checkOrigin(document: Document): readonly ConfigFault[] {
   const source = document.value['source'];
-  if (typeof source !== 'object' || source === null) return [];
+  if (typeof source !== 'object' || source === null || 'package' in source) return [];
   const missing = ['origin', 'ref'].filter((field) => !(field in source));
   const pushes = 'push' in source && source.push === true;
   if (pushes && missing.length === 2) return [];

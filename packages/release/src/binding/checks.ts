@@ -6,6 +6,7 @@ import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import { checkGraph } from './check-graph.ts';
 import { checkFirewall } from './firewall.ts';
+import { checkPackage } from './package.ts';
 import type { BindingShape } from './schema.ts';
 import { checkSecretTables } from './secrets.ts';
 import { checkStaticBinding, isStaticBinding } from './static.ts';
@@ -15,6 +16,7 @@ import { checkWorkloadGrants } from './workload-grants.ts';
 export function checkBinding(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   return [
     ...checkOrigin(document),
+    ...checkPackage(document),
     ...checkAccess(document, binding.source),
     ...checkSelection(document, binding),
     ...checkRunners(document, binding),
@@ -55,7 +57,7 @@ function checkSelection(document: Document, { source }: Sections<BindingShape>):
       : (['invalid-value', 'source.authorizers: only selection "signed-authorization" has authorizers'] as const);
     faults.push(faultAt(document, ['source', 'authorizers'], code, message, document.place(['source', 'selection'])));
   }
-  if (source.commit !== undefined && source.commit.length !== source.minimum_revision.length) {
+  if (source.commit !== undefined && ![0, source.commit.length].includes(source.minimum_revision.length)) {
     const message = 'source.commit: it is in another object format than minimum_revision';
     faults.push(
       faultAt(document, ['source', 'commit'], 'invalid-value', message, document.place(['source', 'minimum_revision'])),

@@ -25,6 +25,7 @@ import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { tenantName } from '../fleet/tenants.ts';
 import { accessShape, origin } from './access.ts';
 import { externalCapability, graphShape } from './graph.ts';
+import { packageShape } from './package.ts';
 import { prebuiltTable } from './prebuilt.ts';
 import { launchWordOrSecret, secretTable, wordOrSecret } from './secrets.ts';
 
@@ -54,11 +55,13 @@ const source = z.strictObject({
   origin: origin.optional().transform((named) => named ?? PUSHED_ORIGIN),
   ref: ref.optional().transform((named) => named ?? PUSHED_REF),
   ...accessShape,
+  ...packageShape,
   /** Whether commits may be pushed from a clone. */
   push: z.boolean().optional(),
   /** For all pushed commits of the target together. */
   push_max_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
-  minimum_revision: objectId,
+  /** Only a package does without it. */
+  minimum_revision: objectId.default(''),
   selection: z.enum(['ref-head', 'pinned-object', 'signed-authorization']).default('ref-head'),
   /** With `pinned-object`: the commit that is deployed. */
   commit: objectId.optional(),

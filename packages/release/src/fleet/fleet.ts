@@ -10,6 +10,7 @@ import type { NomadSettings } from './nomad.ts';
 import type { PageSettings } from './page.ts';
 import type { FleetDocument } from './parse.ts';
 import { type RegionSettings, regionSettings } from './region.ts';
+import type { RegistrySettings } from './registry.ts';
 import type { NotifierFile } from './schema.ts';
 import type { TelemetrySettings } from './telemetry.ts';
 import type { TenantSocket } from './tenants.ts';
@@ -42,6 +43,7 @@ export interface Fleet {
   readonly ladder?: { readonly file: string; readonly places: string | null };
   readonly checkers?: Checkers;
   readonly haproxy?: HaproxySettings;
+  readonly registry?: RegistrySettings;
   /** Absent: the machine is in no region. */
   readonly region?: RegionSettings;
   /** Absent: the usual places. */
@@ -106,6 +108,7 @@ export function assembleFleet(
       ...(fleet.checker === undefined ? {} : { checkers: fleet.checker }),
       ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
       ...(region === undefined ? {} : { region: regionSettings(region) }),
+      ...(fleet.registry === undefined ? {} : { registry: fleet.registry }),
       ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
       ...(fleet.page === undefined ? {} : { page: fleet.page }),
       ...(fleet.socket === undefined ? {} : { sockets: fleet.socket }),

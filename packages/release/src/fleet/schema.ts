@@ -6,6 +6,7 @@ import { nginxTable } from './nginx.ts';
 import { nomadTable } from './nomad.ts';
 import { pageTable } from './page.ts';
 import { regionTable } from './region.ts';
+import { registryTable } from './registry.ts';
 import { telemetryTable } from './telemetry.ts';
 import { socketTables } from './tenants.ts';
 
@@ -91,6 +92,7 @@ export const fleetShape = {
   checker: checkersTable.optional(),
   haproxy: haproxyTable.optional(),
   region: regionTable.optional(),
+  registry: registryTable.optional(),
   nginx: nginxTable.optional(),
   notify: z.array(notifier).max(16).default([]),
   nomad: nomadTable.optional(),

@@ -16,9 +16,9 @@ export const heldRecord = z.object({
 });
 
 /** The documents of a package on this machine. Each has its digest; nothing that they say is believed yet. */
-export interface HeldPackage {
+export interface PackageDocuments {
   readonly digest: Digest;
-  /** Where it was last pulled from or pushed to. */
+  /** Where it was last pulled from, or what it was packed for. */
   readonly repository: string;
   readonly manifest: Uint8Array;
   readonly layout: PackageLayout;
@@ -41,7 +41,7 @@ export function placeOf(directory: string, digest: Digest): string {
 }
 
 /** `releases` is the fleet's release directory. `null`: the package is not here. It asks no registry. */
-export async function heldPackage(releases: string, digest: Digest): Promise<Outcome<HeldPackage | null>> {
+export async function heldPackage(releases: string, digest: Digest): Promise<Outcome<PackageDocuments | null>> {
   const place = placeOf(packagesDirectory(releases), digest);
   const text = await readFile(join(place, HELD)).catch(absentAsNull);
   if (text === null) return ok(null);

@@ -3,6 +3,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import type { PackageContract } from '../model/package.ts';
 import {
   type ArtifactSpec,
   type PhaseDeadlines,
@@ -46,6 +47,7 @@ export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
   readonly recipe: RecipeDocument;
   readonly facts: SourceFacts;
   readonly hostFacts: HostFacts;
+  readonly package?: PackageContract | undefined;
 }
 
 /** The plan of a service; a static release is refused. */
@@ -65,8 +67,8 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const { fleet, machine, binding: bound, facts } = inputs;
   // A manager makes the control groups, whether or not the daemon could.
   const hostFacts = isManaged(bound.binding) ? { ...inputs.hostFacts, endsProvable: true } : inputs.hostFacts;
-  const { prebuilt } = bound.binding;
-  const asked = prebuilt === undefined ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
+  const isBuiltHere = bound.binding.prebuilt === undefined && inputs.package === undefined;
+  const asked = isBuiltHere ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
   if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
   const unlike = checkKind(asked, bound);
   if (unlike.length > 0) return refusedFaults(unlike);
@@ -122,7 +124,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
 }
 
 /** What the plan of a service and that of a static release both have. */
-function compileCommon({ fleet, machine, binding: bound, facts, hostFacts }: PlanInputs, recipe: Recipe) {
+function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...more }: PlanInputs, recipe: Recipe) {
   const { binding } = bound;
   const { prebuilt } = binding;
   if (hostFacts.signer.kind !== 'seen') throw new TypeError('an unchecked signer');
@@ -144,6 +146,7 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts }: Pla
     retainReleases: binding.retention.releases,
     signer: hostFacts.signer.value,
     ...(prebuilt === undefined ? {} : { prebuilt: { maxBytes: prebuilt.max_bytes, artifacts: [] } }),
+    ...(more.package === undefined ? {} : { package: more.package }),
   };
 }
 

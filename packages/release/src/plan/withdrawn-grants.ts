@@ -185,7 +185,7 @@ function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly
 }
 
 /** An old plan must not get round a control that the binding has gained since. */
-function controls({ source, steward, prebuilt }: AnyPlan, binding: Binding): readonly Grant[] {
+function controls({ source, steward, prebuilt, package: packaged }: AnyPlan, binding: Binding): readonly Grant[] {
   const { selection, authorizers } = binding.source;
   const signer = source.authorization?.publicKey;
   return [
@@ -194,6 +194,7 @@ function controls({ source, steward, prebuilt }: AnyPlan, binding: Binding): rea
       selection !== 'signed-authorization' || (signer !== undefined && authorizers.includes(signer)),
       'was not authorized by any of these keys',
     ],
+    [['source'], packaged?.repository === binding.source.package, `comes from ${source.origin}`],
     ...(prebuilt?.artifacts ?? []).map(
       ({ id, url }): Grant => [
         ['prebuilt'],

@@ -67,8 +67,8 @@ export function provenanceStatement(
     predicateType: 'https://slsa.dev/provenance/v1',
     predicate: {
       buildDefinition: {
-        // Of a prebuilt release Idunn vouches for the unpacking, and not that the bytes come from the commit.
-        buildType: prebuilt === undefined ? 'urn:idunn:build:v1' : 'urn:idunn:prebuilt:v1',
+        // Of what was built elsewhere Idunn vouches for the unpacking, not that the bytes come from the commit.
+        buildType: `urn:idunn:${plan.package ? 'package' : prebuilt ? 'prebuilt' : 'build'}:v1`,
         externalParameters: {
           target: plan.target,
           ref: source.ref,
@@ -106,6 +106,7 @@ export function provenanceStatement(
             ...(url === null ? {} : { uri: url }),
             digest: { sha256: hex(sha256) },
           })),
+          ...(plan.package ? [{ name: 'package', digest: { sha256: hex(plan.package.digest) } }] : []),
           ...(carried === null ? [] : [{ name: CARRIED, digest: { sha256: hex(carried) } }]),
           ...plan.steps.flatMap(({ id }) => {
             const key = Object.hasOwn(reused, id) ? reused[id] : undefined;

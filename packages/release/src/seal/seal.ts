@@ -24,7 +24,9 @@ export interface BuildContent {
   readonly artifacts: readonly Pick<SealedArtifact, 'id' | 'kind' | 'digest'>[];
 }
 
-export function buildContent({ source, inputs, steps }: AnyPlan, artifacts: readonly SealedArtifact[]): BuildContent {
+export function buildContent(plan: AnyPlan, artifacts: readonly SealedArtifact[]): BuildContent {
+  const { source } = plan;
+  const { inputs, steps }: Pick<BuildContent, 'inputs' | 'steps'> = plan.package?.made ?? plan;
   return {
     schema: 'idunn.build/v1',
     source: { objectFormat: source.objectFormat, commit: source.commit, tree: source.tree },

@@ -1,8 +1,11 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Declaration } from '../model/graph.ts';
+import { pinnedRef } from '../model/package.ts';
+import type { PackageSource } from '../package/source.ts';
 import { checkAdmission } from '../plan/admit.ts';
 import { checkCapacity } from '../plan/check-capacity.ts';
 import { checkRelations, declarationOf, externalOf } from '../plan/declaration.ts';
@@ -29,7 +32,8 @@ export async function declare(
   const isSigned = binding.source.selection === 'signed-authorization';
   const authorized = isSigned ? await ports.authorizations.current(binding) : ok(null);
   const request = authorized.ok ? selectSource(binding, ref, authorized.value) : authorized;
-  const resolved = request.ok ? await ports.source.resolve(request.value, signal) : request;
+  const ofCommit = async () => (request.ok ? ports.source.resolve(request.value, signal) : request);
+  const resolved = await (binding.source.package === undefined ? ofCommit() : resolvePackage(ports, bound, ref, signal));
   if (!resolved.ok) return resolved;
   const parsed = parseRecipe(Buffer.from(resolved.value.recipe, 'base64'), resolved.value.facts.recipePath);
   if (!parsed.ok) return parsed;
@@ -46,6 +50,17 @@ export async function declare(
     .filter(({ capability }) => externalOf(binding, capability) !== undefined)
     .map((need) => bindDependency(fleet, binding, { ...need, provider: null }));
   return ok({ ...declarationOf(fleet, recipe, binding), external });
+}
+
+/** The commit that serves stands for the package that serves, wherever its tag has gone. */
+export async function resolvePackage(
+  { packages, served }: ReleaseServicePorts,
+  bound: BindingDocument,
+  ref: string | undefined,
+  signal: AbortSignal,
+): ReturnType<PackageSource['resolve']> {
+  const last = ref === undefined ? undefined : (await served(bound.binding.target))?.plan;
+  return packages.resolve(bound, last !== undefined && last.source.commit === ref ? pinnedRef(last) : ref, signal);
 }
 
 /** The provider of each dependency that the bindings alone do not settle, by capability. */

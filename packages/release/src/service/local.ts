@@ -13,10 +13,13 @@ import type { ReleaseMover } from '../carry/mover.ts';
 import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Directories } from '../fleet/directories.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { createPackageSource, type PackageSource, type PackageSourceOptions } from '../package/source.ts';
+import type { OpenRegistry } from '../ports/registry-port.ts';
 import type { ReleasePort } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import { createPrebuiltFiles } from '../prebuilt/files.ts';
+import { judgePackage } from '../trust/judge.ts';
 import { type InstalledTarget, installedBinding, installedRecipe } from './installed-target.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { createReleaseService } from './service.ts';
@@ -35,6 +38,8 @@ export interface LocalReleaseOptions {
   /** Without it nothing has served yet. */
   readonly served?: ReleaseServicePorts['served'];
   readonly bindProvider?: ReleaseServicePorts['bindProvider'];
+  /** Without it no registry can be asked. */
+  readonly packages?: PackageSource;
   readonly key: SigningKey;
   /** The enrolled service signer of a target. */
   readonly signer: (target: string) => Promise<Evidence<{ readonly keyId: string; readonly publicKey: string }>>;
@@ -58,6 +63,21 @@ const NOTHING_CARRIED: CarriedBuilds = { place: () => Promise.resolve(ok(null)) 
 
 /** Where the stages of a cache directory are. */
 export const stagesDirectory = (cache: string): string => join(cache, 'stages');
+
+const NO_REGISTRY: OpenRegistry = () => Promise.reject(new TypeError('no driver for registries was given'));
+
+/** The packages on this machine's own disk, judged by the policy of each binding. */
+export function localPackages(
+  { fleet, directories, clock }: Pick<LocalReleaseOptions, 'fleet' | 'directories' | 'clock'>,
+  open: OpenRegistry,
+): PackageSource {
+  const judge: PackageSourceOptions['judge'] = async (bound, held) => {
+    const policy = await readPolicy(fleet().root, bound);
+    return policy.ok ? judgePackage(policy.value?.policy ?? null, held, bound.binding.tenant) : policy;
+  };
+  const { releases, cache } = directories;
+  return createPackageSource({ releases, stages: stagesDirectory(cache), clock, open, judge });
+}
 
 /** Its code is loaded at the first call, which only a machine of a region makes. */
 export async function loadReleaseMover(options: LocalReleaseOptions): Promise<ReleaseMover> {
@@ -89,6 +109,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Require
       ...(ca === undefined ? {} : { ca }),
     }),
     prebuilt: createPrebuiltFiles({ directories, stages, clock, ca }),
+    packages: options.packages ?? localPackages(options, NO_REGISTRY),
     stepCache: createStepCache({ cache: directories.cache, stages, digests, clock }),
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),

@@ -5,6 +5,7 @@ import type { CarriedBuilds } from '../carry/shelf.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { OpenDependency } from '../model/graph.ts';
 import type { AnyPlan } from '../model/site.ts';
+import type { PackageSource } from '../package/source.ts';
 import type { PolicyDocument } from '../policy/policy.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { InputPort } from '../ports/input-port.ts';
@@ -24,6 +25,7 @@ export interface ReleaseServicePorts {
   readonly runner: RunnerPort;
   readonly inputs: InputPort;
   readonly prebuilt: PrebuiltPort;
+  readonly packages: PackageSource;
   readonly stepCache: StepCachePort;
   /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
   readonly served: (target: string) => Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;

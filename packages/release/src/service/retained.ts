@@ -1,6 +1,7 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { faultsRefusal } from '../configuration/fault.ts';
+import { pinnedRef } from '../model/package.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
@@ -26,7 +27,7 @@ export async function checkRetained(
     const remedy = 'Install the version of Idunn that you want, and restart the daemon.';
     return refused(refusal('grant-withdrawn', `${target} is a part of Idunn itself.`, { remedy }));
   }
-  const rebuild = `idunn up ${target} --ref ${source.commit}`;
+  const rebuild = `idunn up ${target} --ref ${pinnedRef(plan)}`;
   const installed = await ports.releases.verify(release);
   if (!installed.ok) {
     const isGone = installed.refusal.code === 'release-missing';
@@ -44,7 +45,7 @@ export async function checkRetained(
   }
   const changed = otherInterpreter(plan, host);
   if (changed !== null) return resealing(changed);
-  if (!isProven(source, bound.binding.source)) {
+  if (plan.package === undefined && !isProven(source, bound.binding.source)) {
     const contained = await resolve(sourceRequest(bound.binding, 'pinned-object', source.commit));
     if (!contained.ok) return contained;
   }

@@ -2,12 +2,14 @@ import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { checkAuthorizedBuild, verifyAuthorization } from '../authorization/frozen.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { packageAltered } from '../package/manifest.ts';
+import { isPackagePlan } from '../package/source.ts';
 import { awaitsCarriedBuild } from '../plan/choices.ts';
 import { planDigest } from '../plan/compile.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { signedProvenance } from '../seal/provenance.ts';
-import { sealRelease } from '../seal/seal.ts';
+import { buildDigest, sealRelease } from '../seal/seal.ts';
 import type { Collector } from './collect.ts';
 import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -43,13 +45,18 @@ export async function seal(
 
   const lockfiles = await lockfilesOf(ports, plan, stage);
   if (!lockfiles.ok) return lockfiles;
-  const carried = await carriedBuild(ports, plan, stage, progress);
+  const carried = isPackagePlan(plan)
+    ? await ports.packages.place(plan, stage, signal)
+    : await carriedBuild(ports, plan, stage, progress);
   if (!carried.ok) return carried;
   const make = plan.prebuilt === undefined ? runSteps : placePrebuilt;
   const steps = carried.value === null ? await make(ports, plan, stage, signal, progress) : ok(NO_STEPS);
   if (!steps.ok) return steps;
   const artifacts = await sealArtifacts(ports, plan, stage);
   if (!artifacts.ok) return artifacts;
+  if (isPackagePlan(plan) && buildDigest(plan, artifacts.value) !== plan.package.build) {
+    return packageAltered(`The archives of ${plan.package.digest} do not hold the files that it lists.`);
+  }
   const interpreter = await sameInterpreter(ports, plan);
   if (!interpreter.ok) return interpreter;
 

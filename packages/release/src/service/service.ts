@@ -2,6 +2,7 @@ import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@id
 import { refusedFaults } from '../configuration/fault.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { isPackagePlan, type ResolvedPackage } from '../package/source.ts';
 import { withPortsFreed } from '../plan/check-holding.ts';
 import { checkHost } from '../plan/check-host.ts';
 import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
@@ -16,7 +17,7 @@ import { selectSource } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
-import { chooseProviders, declare } from './declare.ts';
+import { chooseProviders, declare, resolvePackage } from './declare.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { fetchPrebuilt } from './prebuilt.ts';
 import { checkRetained } from './retained.ts';
@@ -62,14 +63,17 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
         ? await ports.authorizations.current(bound.binding)
         : ok(null);
     if (!authorized.ok) return authorized;
-    const request = selectSource(bound.binding, ref, authorized.value);
+    const isPackage = bound.binding.source.package !== undefined;
+    const request = isPackage ? ok(null) : selectSource(bound.binding, ref, authorized.value);
     if (!request.ok) return request;
     const seen = await ports.host.look(hostQuestions(fleet, bound));
     const hostFacts = portsTaken === true ? withPortsFreed(seen) : seen;
     const faults = checkHost(fleet, bound, ports.machine, hostFacts);
     if (faults.length > 0) return refusedFaults(faults);
 
-    const resolved = await sourceOf(target).resolve(request.value, signal);
+    const resolved: Outcome<ResolvedPackage> = await (request.value === null
+      ? resolvePackage(ports, bound, ref, signal)
+      : sourceOf(target).resolve(request.value, signal));
     if (!resolved.ok) return resolved;
     const { recipe: bytes, fetchMs } = resolved.value;
     const facts = withCredentials(bound.binding, resolved.value.facts);
@@ -79,8 +83,10 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
     if (!providers.ok) return providers;
     const machine = ports.machine;
     const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts };
-    const compiled = compileAnyPlan({ ...inputs, providers: providers.value });
+    const compiled = compileAnyPlan({ ...inputs, providers: providers.value, package: resolved.value.package });
     if (!compiled.ok) return compiled;
+    const fits = isPackagePlan(compiled.value) ? await ports.packages.fits(compiled.value) : ok(null);
+    if (!fits.ok) return fits;
     const unstaged = checkStages(compiled.value, bound, policy.value);
     if (unstaged.length > 0) return refusedFaults(unstaged);
     const served = (await ports.served(target))?.plan ?? null;
@@ -100,6 +106,14 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
   ): Promise<Outcome<{ readonly stage: Digest; readonly fetchMs: number }>> {
     if (planned.prebuilt !== undefined) return materializePrebuilt(planned, stage, signal, progress);
     const { target, source: facts } = planned;
+    if (isPackagePlan(planned)) {
+      const bound = ports.fleet().bindings.get(target);
+      if (bound === undefined) return refused(refusal('target-unknown', `${target} has no valid binding any more.`));
+      await collector.endLeftBehind(target, stage);
+      await ports.stages.begin(target, stage, collector.busyStages());
+      const fetched = await ports.packages.fetch(planned, bound, signal, progress);
+      return fetched.ok ? ok({ stage: planned.package.digest, fetchMs: fetched.value }) : fetched;
+    }
     const before = await ports.stages.verified(stage, facts);
     let digest = before;
     if (digest === null) {
@@ -177,6 +191,7 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
         const context = { ...ports, collector, materialize: () => materialize(planned, stage, signal, progress) };
         const sealed = await seal(context, planned, stage, signal, progress);
         if (!sealed.ok) collector.letGo(planned.target);
+        else if (isPackagePlan(planned)) await ports.packages.store.usedBy(planned.package.digest, sealed.value.release);
         return sealed;
       }),
 
@@ -189,6 +204,7 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
     async collect(keep, before) {
       await collector.collect(keep, before);
       await ports.prebuilt.sweep();
+      await ports.packages.store.sweep();
     },
   };
 }

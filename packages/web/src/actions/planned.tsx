@@ -50,7 +50,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
     plan?.schema === 'idunn.plan/v1' && plan.graph?.dependencies.some(({ provider }) => provider !== null) === true;
   const ordered = usePlan<BatchPlan>(
     '/v1/batches/plan',
-    isTied && { targets: [{ target, ref: plan.source.commit }] },
+    isTied && { targets: [{ target, ref: plan.package?.digest ?? plan.source.commit }] },
     turn,
   );
   const batch = ordered?.ok ? ordered.value : null;
@@ -58,7 +58,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const needsFiles = plan?.prebuilt !== undefined && !plan.source.authorization?.build;
   const isShown = plan !== null && (!isTied || batch !== null);
   const order =
-    isShown && !needsFiles && typed.trim() === ref ? upOrder(target, plan.source.commit, batch, noCache) : null;
+    isShown && !needsFiles && typed.trim() === ref ? upOrder(target, plan.package?.digest ?? plan.source.commit, batch, noCache) : null;
   return (
     <Dialog action={action} order={order} onClose={onClose}>
       <form

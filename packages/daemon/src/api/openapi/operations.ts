@@ -125,6 +125,9 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
     admitBuild: post('/v1/releases/:build/admit', 'Allow a build again', s.admitRequest, s.lifeAnswer),
     exportBuild: post('/v1/builds/:build/export', 'Copy a build out', null, s.exportedBuild),
     takeBuild: post('/v1/builds', 'Take an exported build in', s.takeBuildRequest, s.build),
+    transferPackage: post('/v1/packages', 'Pack, push or pull a package', s.packageRequest, s.packageEvent, {
+      as: 'application/x-ndjson',
+    }),
     listAuthorizations: get('/v1/targets/:target/authorizations', 'Signed release authorizations', s.authorizations),
     authorize: post(
       '/v1/authorizations',

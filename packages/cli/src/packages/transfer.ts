@@ -1,0 +1,88 @@
+import { readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { type Answer, answered, declined, type PackageAnswer, type PackageRequest } from '@idunn/client';
+import { type Digest, loadKeyFile, ok } from '@idunn/kernel';
+import { makeReferrers, readSbomFile } from '@idunn/release';
+import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { table } from '../render/table.ts';
+import { bytes } from '../render/words.ts';
+
+export interface PackagePushOptions extends CommonOptions {
+  readonly signWith?: string;
+  readonly sbom?: string;
+  readonly forTenant?: string;
+}
+
+/** Where standard error is no terminal, progress takes a line each time. */
+const LINE_EVERY_MS = 5_000;
+
+/** `idunn release push TARGET REPOSITORY[:TAG]`. */
+export async function pushRelease(environment: Environment, target: string, name: string, options: PackagePushOptions) {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  return show(opened.value, push(opened.value, target, name, options), (done) => render('Pushed', 'sent', done));
+}
+
+/** `idunn release pull REPOSITORY@DIGEST`. */
+export async function pullRelease(environment: Environment, name: string, options: CommonOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  return show(opened.value, follow(opened.value, { action: 'pull', name }), (done) => [
+    ...render('Pulled', 'fetched', done),
+    'Nothing is admitted, and no signature is checked yet. Name the package in a binding and run idunn up.',
+  ]);
+}
+
+/** The publisher's key stays on this side: the daemon packs, and is then given the signatures. */
+async function push(context: Context, target: string, name: string, options: PackagePushOptions) {
+  const { environment } = context;
+  const at = (path: string): string => resolve(environment.directory, path);
+  const want = { purpose: 'publisher', wallMs: environment.nowMs() } as const;
+  const key = options.signWith === undefined ? ok(null) : await loadKeyFile(at(options.signWith), want);
+  if (!key.ok) return key;
+  const sbom = options.sbom === undefined ? undefined : await readFile(at(options.sbom)).catch((error: Error) => error);
+  if (sbom instanceof Error) return declined('sbom-unreadable', sbom.message, 'Name a CycloneDX file that you may read.');
+  const usable = sbom === undefined ? ok(null) : readSbomFile(sbom);
+  if (!usable.ok) return usable;
+  if (!context.json) environment.err.write(`Packing ${target}.\n`);
+  const packed = await follow(context, { action: 'pack', name, target, tenant: options.forTenant });
+  if (!packed.ok) return packed;
+  const { digest } = packed.value;
+  const signed = key.value === null ? ok([]) : makeReferrers(digest as Digest, key.value.signingKey, sbom);
+  if (!signed.ok) return signed;
+  const referrers = signed.value.map((one) => ({ ...one, bytes: Buffer.from(one.bytes).toString('base64') }));
+  const unsigned = key.value === null ? sbom?.toString('base64') : undefined;
+  return follow(context, { action: 'push', name, digest, referrers, sbom: unsigned });
+}
+
+async function follow({ client, environment, json }: Context, request: PackageRequest): Promise<Answer<PackageAnswer>> {
+  const events = await client.transferPackage(request);
+  if (!events.ok) return events;
+  const { err } = environment;
+  const clear = err.terminal && !json ? '\r\u001b[K' : '';
+  let toldMs = environment.nowMs();
+  try {
+    for await (const event of events.value) {
+      if (event.schema === 'idunn.package/v1') return answered(event);
+      if (event.schema === 'idunn.refusal/v1') return { ok: false, refusal: event.refusal };
+      if (json || (!err.terminal && environment.nowMs() - toldMs < LINE_EVERY_MS)) continue;
+      toldMs = environment.nowMs();
+      err.write(`${clear}${bytes(event.doneBytes)} of ${bytes(event.totalBytes)}${err.terminal ? '' : '\n'}`);
+    }
+  } finally {
+    err.write(clear);
+  }
+  return declined('daemon-unreachable', 'the daemon ended during the transfer', 'Repeat the command; it resumes.');
+}
+
+const render = (did: string, moved: string, done: PackageAnswer): string[] => [
+  `${did} ${done.repository}${done.tag === null ? '' : `:${done.tag}`}`,
+  ...table([
+    ['  digest', done.digest],
+    ['  build', `${done.build}, of commit ${done.commit}`],
+    ...(done.tenant === null ? [] : [['  tenant', done.tenant]]),
+    ['  size', `${bytes(done.bytes)} of artifacts; ${bytes(done.movedBytes)} ${moved} now`],
+    ['  referrers', String(done.referrers)],
+  ]),
+];

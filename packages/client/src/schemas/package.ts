@@ -1,0 +1,47 @@
+import { z } from 'zod';
+import { digest, problem } from './common.ts';
+
+/** `REPOSITORY[:TAG][@DIGEST]`. */
+const name = z.string().min(1).max(512);
+const id = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/);
+
+/** `pack` makes the package of what a target serves, so that the caller can sign its digest before `push`. */
+export const packageRequest = z.discriminatedUnion('action', [
+  z.strictObject({ action: z.literal('pack'), name, target: id, tenant: id.optional() }),
+  z.strictObject({
+    action: z.literal('push'),
+    name,
+    digest,
+    referrers: z.array(z.strictObject({ artifactType: z.string().min(1).max(255), bytes: z.base64() })).max(8),
+    /** An SBOM for the fleet's authority to sign. */
+    sbom: z.base64().optional(),
+  }),
+  z.strictObject({ action: z.literal('pull'), name }),
+]);
+
+export const packageAnswer = z.object({
+  schema: z.literal('idunn.package/v1'),
+  repository: z.string(),
+  tag: z.string().nullable(),
+  digest,
+  /** What the package says of itself. Only a deployment checks who signed that. */
+  build: digest,
+  commit: z.string(),
+  tenant: z.string().nullable(),
+  referrers: z.int(),
+  /** Of the packed artifacts. */
+  bytes: z.int(),
+  /** What crossed the network for this request. */
+  movedBytes: z.int(),
+});
+
+/** A line of the answer. The last one is the package or a refusal. */
+export const packageEvent = z.discriminatedUnion('schema', [
+  z.object({ schema: z.literal('idunn.package-progress/v1'), doneBytes: z.int(), totalBytes: z.int() }),
+  packageAnswer,
+  problem,
+]);
+
+export type PackageRequest = z.infer<typeof packageRequest>;
+export type PackageAnswer = z.infer<typeof packageAnswer>;
+export type PackageEvent = z.infer<typeof packageEvent>;

@@ -1,0 +1,12 @@
+import { join } from 'node:path';
+import { localPackages, type PackageSource } from '@idunn/release';
+import type { Ground } from '../ground.ts';
+
+/** The driver is loaded when a registry is first asked. Its settings and logins are read anew for each transfer. */
+export function packagesOn({ machine: { account, clock, timers }, fleet, directories }: Ground): PackageSource {
+  const dockerConfig = join(account.environment['DOCKER_CONFIG'] || join(account.home, '.docker'), 'config.json');
+  return localPackages({ fleet: () => fleet.last.fleet, directories, clock }, async (repository, access, signal) => {
+    const { openRegistry } = await import('@idunn/drivers/registry');
+    return openRegistry({ repository, access, signal, dockerConfig, settings: fleet.last.fleet.registry ?? {} }, timers);
+  });
+}

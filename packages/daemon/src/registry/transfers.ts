@@ -1,0 +1,117 @@
+import type { PackageAnswer, PackageRequest } from '@idunn/client';
+import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import {
+  type AnyPlan,
+  FALLBACK_RECIPE,
+  makeReferrers,
+  type OpenedPackage,
+  orDiskRefusal,
+  packRelease,
+  parsePackageName,
+  pushPackage,
+  REPOSITORY_FORM,
+  releaseDirectory,
+  sourceRequest,
+  type TransferProgress,
+} from '@idunn/release';
+import type { Drivers } from '../drivers.ts';
+import { admitBindings } from '../fleet/admit-bindings.ts';
+import type { Ground } from '../ground.ts';
+import { builtLast } from '../verify/dossier.ts';
+
+export type PackageTransfers = ReturnType<typeof packageTransfers>;
+
+const invalid = (reason: string): Outcome<never> => refused(refusal('request-invalid', reason));
+
+/** Packs, pushes and pulls. None of them writes a record, so none admits anything. */
+export function packageTransfers(ground: Ground, { packages, release, source }: Drivers) {
+  const key = ground.authority.signingKey;
+
+  /** A release does not keep its recipe, so that is read from the commit again. */
+  async function recipeOf({ target, source: facts }: AnyPlan, signal: AbortSignal): Promise<Outcome<Buffer>> {
+    const bound = ground.fleet.last.fleet.bindings.get(target);
+    if (bound === undefined) return refused(refusal('target-unknown', `${target} has no valid binding.`));
+    const asked = sourceRequest(bound.binding, 'pinned-object', facts.commit);
+    const recipePath = facts.recipePath === FALLBACK_RECIPE ? asked.recipePath : facts.recipePath;
+    const resolved = await source.resolve({ ...asked, recipePath }, signal);
+    if (!resolved.ok) return resolved;
+    const bytes = Buffer.from(resolved.value.recipe, 'base64');
+    if (digestBytes(bytes) === facts.recipeDigest) return ok(bytes);
+    const remedy = `Run idunn up ${target}, and push that release.`;
+    return refused(refusal('package-mismatch', `The recipe of ${target} has changed since it was built.`, { remedy }));
+  }
+
+  async function pack(target: string, repository: string, tenant: string | undefined, signal: AbortSignal) {
+    const last = await builtLast(ground.store, target);
+    if (last === null) return refused(refusal('nothing-admitted', `${target} has no release that could be pushed.`));
+    const { plan } = last;
+    if (plan.package !== undefined) {
+      const held = await packages.read(plan.package.digest);
+      const isOther = held.ok && tenant !== undefined && tenant !== held.value.held.tenant;
+      return isOther ? invalid(`${target} runs a package, which is pushed as it is: its tenant cannot change`) : held;
+    }
+    const sealed = await release.installed(last.release);
+    if (!sealed.ok) return sealed;
+    const recipe = await recipeOf(plan, signal);
+    if (!recipe.ok) return recipe;
+    const root = releaseDirectory(ground.directories.releases, last.release);
+    const order = { plan, release: sealed.value, root, recipe: recipe.value, key, repository, tenant };
+    const packed = await packRelease(packages.store, order, signal);
+    return packed.ok ? packages.read(packed.value) : packed;
+  }
+
+  async function act(asked: PackageRequest, signal: AbortSignal, tell: TransferProgress): Promise<Outcome<PackageAnswer>> {
+    const name = parsePackageName(asked.name);
+    if (name === null) return invalid(`${asked.name} names no repository, which is ${REPOSITORY_FORM}`);
+    const { repository, tag, digest } = name;
+    const reference = digest ?? tag;
+    if (asked.action !== 'pull' && digest !== null) return invalid('a push takes a tag, and makes the digest itself');
+    let movedBytes = 0;
+    const progress: TransferProgress = (now) => {
+      movedBytes += now.movedBytes;
+      tell(now);
+    };
+    const answer = ({ held, statement }: OpenedPackage, referrers = held.referrers.length) =>
+      ok<PackageAnswer>({
+        schema: 'idunn.package/v1',
+        repository,
+        tag: digest === null ? tag : null,
+        digest: held.digest,
+        build: statement.build,
+        commit: statement.content.source.commit,
+        tenant: held.tenant ?? null,
+        referrers,
+        bytes: held.layout.artifacts.reduce((sum, { size }) => sum + size, 0),
+        movedBytes,
+      });
+    // The settings of [registry] count as they are now.
+    const reading = await admitBindings(ground, asked.action === 'pack' ? asked.target : undefined);
+    if (!reading.ok) return reading;
+    if (asked.action === 'pack') {
+      await packages.store.sweep();
+      const packed = await pack(asked.target, repository, asked.tenant, signal);
+      return packed.ok ? answer(packed.value) : packed;
+    }
+    if (asked.action === 'pull') {
+      if (reference === null) return invalid('a pull needs REPOSITORY@DIGEST or REPOSITORY:TAG');
+      const opened = await packages.documents(repository, reference, signal, progress);
+      if (!opened.ok) return opened;
+      const pulled = await packages.layers(repository, opened.value.held, signal, progress);
+      await packages.store.sweep();
+      return pulled.ok ? answer(opened.value) : pulled;
+    }
+    const opened = await packages.read(asked.digest as Digest);
+    if (!opened.ok) return opened;
+    const { held } = opened.value;
+    const own = makeReferrers(held.digest, key, asked.sbom === undefined ? undefined : Buffer.from(asked.sbom, 'base64'));
+    if (!own.ok) return own;
+    const given = asked.referrers.map((one) => ({ ...one, bytes: Buffer.from(one.bytes, 'base64') }));
+    const all = [...held.referrers, ...own.value, ...given];
+    const referrers = [...new Map(all.map((one) => [digestBytes(one.bytes), one])).values()];
+    const means = { store: packages.store, registry: await packages.open(repository, 'push', signal), progress };
+    const pushed = await pushPackage(means, held, { tag, referrers });
+    return pushed.ok ? answer(opened.value, referrers.length) : pushed;
+  }
+
+  return (...asked: Parameters<typeof act>) => orDiskRefusal('Keeping the package', () => act(...asked));
+}

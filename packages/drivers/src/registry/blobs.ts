@@ -1,0 +1,100 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { digestBytes } from '@idunn/kernel';
+import type { BlobTransfer } from '@idunn/release';
+import type { RegistryConnection, RegistryRequest } from './connection.ts';
+import { RegistryFault } from './fault.ts';
+
+/** GHCR takes no chunk above 4 MiB. */
+const CHUNK_BYTES = 4_000_000;
+
+/** Goes on where `FILE.part` ends, and digests the bytes while it writes them. */
+export async function download({ ask, expect, repository }: RegistryConnection, { blob, file, at }: BlobTransfer) {
+  const part = `${file}.part`;
+  await using handle = await open(part, 'a+', 0o600);
+  let hash = createHash('sha256');
+  let bytes = 0;
+  for await (const chunk of createReadStream(part) as AsyncIterable<Buffer>) {
+    hash.update(chunk);
+    bytes += chunk.length;
+  }
+  if (bytes < blob.size) {
+    const headers = bytes === 0 ? {} : { range: `bytes=${bytes}-` };
+    const answer = await expect(await ask(`blobs/${blob.digest}`, { method: 'GET', headers }), blob.digest, 200, 206, 416);
+    // A registry may ignore the range.
+    if (answer.statusCode !== 206) {
+      await handle.truncate();
+      [hash, bytes] = [createHash('sha256'), 0];
+    }
+    for await (const chunk of answer as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      if (bytes > blob.size) break;
+      hash.update(chunk);
+      await handle.appendFile(chunk);
+      at(bytes, chunk.length);
+    }
+  }
+  if (bytes !== blob.size || `sha256:${hash.digest('hex')}` !== blob.digest) {
+    await rm(part);
+    throw new RegistryFault('package-altered', `The bytes that ${repository} gave for ${blob.digest} have another digest.`);
+  }
+  await handle.sync();
+  await rename(part, file);
+}
+
+/** Where an upload goes on, and how many bytes the registry has. `0-0` is also what it says of none. */
+function positionOf(answer: IncomingMessage, before?: string): { readonly url: string; readonly bytes: number } {
+  answer.resume();
+  const { location = before, range = '' } = answer.headers;
+  if (location === undefined) throw new RegistryFault('registry-unusable', 'The registry named no place for an upload.');
+  const last = Number(/0-(\d+)$/.exec(range)?.[1] ?? 0);
+  return { url: new URL(location, answer.url).href, bytes: last === 0 ? 0 : last + 1 };
+}
+
+/** Sends in chunks. A file beside the blob keeps the upload's URL, so that even another daemon can go on. */
+export async function upload({ ask, expect, repository, signal }: RegistryConnection, { blob, file, at }: BlobTransfer) {
+  const there = await expect(await ask(`blobs/${blob.digest}`, { method: 'HEAD' }), blob.digest, 200, 404);
+  if (there.resume().statusCode === 200) return;
+  const note = `${file}.upload-${digestBytes(repository).slice(-16)}`;
+  let chunkBytes = CHUNK_BYTES;
+  const begin = async () => {
+    const asked = await ask('blobs/uploads/', { method: 'POST', headers: { 'content-length': 0 } });
+    chunkBytes = Math.max(chunkBytes, Number(asked.headers['oci-chunk-min-length']) || 0);
+    return positionOf(await expect(asked, 'an upload', 202));
+  };
+  const piece = (method: 'PATCH' | 'PUT', start: number, end: number): RegistryRequest => ({
+    method,
+    headers: {
+      'content-type': 'application/octet-stream',
+      'content-length': end - start,
+      ...(method === 'PATCH' && { 'content-range': `${start}-${end - 1}` }),
+    },
+    ...(end > start && { body: () => createReadStream(file, { start, end: end - 1 }) }),
+  });
+
+  const noted = await readFile(note, 'utf8').catch(() => '');
+  const status = URL.canParse(noted) ? (await ask(noted, { method: 'GET' })).resume() : null;
+  if (status !== null && (status.statusCode ?? 0) >= 500) await expect(status, 'an upload', 204);
+  let now = status?.statusCode === 204 ? positionOf(status, noted) : await begin();
+  while (blob.size > chunkBytes && now.bytes < blob.size) {
+    await writeFile(note, now.url, { mode: 0o600 });
+    signal.throwIfAborted();
+    const end = Math.min(now.bytes + chunkBytes, blob.size);
+    const answer = await ask(now.url, piece('PATCH', now.bytes, end));
+    const isRefused = [400, 405, 416].includes(answer.statusCode ?? 0);
+    const next = positionOf(isRefused ? answer : await expect(answer, 'a chunk', 201, 202, 204), now.url);
+    if (isRefused || next.bytes !== end) {
+      // Some registries take a blob only in one piece.
+      now = await begin();
+      break;
+    }
+    at(end, end - now.bytes);
+    now = next;
+  }
+  await rm(note, { force: true });
+  const last = `${now.url}${now.url.includes('?') ? '&' : '?'}digest=${blob.digest}`;
+  (await expect(await ask(last, piece('PUT', now.bytes, blob.size)), blob.digest, 201)).resume();
+  at(blob.size, blob.size - now.bytes);
+}

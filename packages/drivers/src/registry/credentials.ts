@@ -1,0 +1,41 @@
+import { readFile } from 'node:fs/promises';
+import { jsonOf } from '@idunn/release';
+import { z } from 'zod';
+import { isErrno, messageOf } from '../errors.ts';
+import { RegistryFault } from './fault.ts';
+
+const text = z.string().optional();
+const dockerConfig = z.object({
+  auths: z.record(z.string(), z.object({ auth: text, username: text, password: text })).default({}),
+  credsStore: text,
+  credHelpers: z.record(z.string(), z.string()).default({}),
+});
+
+/** Docker Hub has three names, and `docker login` keeps its entry under a URL. */
+export const apiHost = (name: string): string =>
+  name.replace(/^https?:\/\/|\/.*$/g, '').replace(/^(?:index\.)?docker\.io$/, 'registry-1.docker.io');
+
+export interface RegistryLogin {
+  /** The value of an Authorization header; `null`: there is no login. */
+  readonly basic: string | null;
+  /** For a refusal. It holds no secret (F30). */
+  readonly described: string;
+}
+
+/** The login for a host from a file in the format of Docker's config.json. Only a file that was named must exist. */
+export async function loginFor(host: string, file: string, isNamed: boolean): Promise<RegistryLogin> {
+  const bytes = await readFile(file).catch((error: unknown) => {
+    if (!isNamed && isErrno(error, 'ENOENT', 'ENOTDIR')) return Buffer.from('{}');
+    throw new RegistryFault('registry-denied', `The logins cannot be read: ${messageOf(error)}.`);
+  });
+  // A parser's message would quote the file.
+  const config = dockerConfig.safeParse(jsonOf(bytes)).data;
+  if (config === undefined) throw new RegistryFault('registry-denied', `${file} is not in the format of config.json.`);
+  const of = <T>(all: Record<string, T>): T | undefined => Object.entries(all).find(([key]) => apiHost(key) === host)?.[1];
+  const { auth, username, password } = of(config.auths) ?? {};
+  const pair = auth ? Buffer.from(auth, 'base64') : username && password ? Buffer.from(`${username}:${password}`) : null;
+  if (pair !== null) return { basic: `Basic ${pair.toString('base64')}`, described: `with the login in ${file}` };
+  const helper = of(config.credHelpers) ?? config.credsStore;
+  const why = helper ? `leaves it to docker-credential-${helper}, which Idunn does not run` : `has none for ${host}`;
+  return { basic: null, described: `without a login: ${file} ${why}` };
+}

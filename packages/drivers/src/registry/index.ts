@@ -1,0 +1,47 @@
+import { type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
+import type { BlobTransfer, RegistryPort } from '@idunn/release';
+import { download, upload } from './blobs.ts';
+import { connect, faultOf, type RegistryAccess } from './connection.ts';
+import { getManifest, listReferrers, putManifest } from './manifests.ts';
+
+/** Before each further attempt. A transfer that gets further than before begins the list again. */
+const WAITS_MS = [250, 500, 1_000, 2_000];
+
+/** A client of the OCI distribution specification 1.1, for one repository. */
+export function openRegistry(access: RegistryAccess, timers: Timers): RegistryPort {
+  const connection = connect(access);
+  const { repository, signal } = access;
+
+  async function attempts<T>(work: () => Promise<T>, reached = () => 0): Promise<Outcome<T>> {
+    for (let failures = 0; ; failures += 1) {
+      const before = reached();
+      try {
+        return ok(await work());
+      } catch (error) {
+        if (signal.aborted) return refused(refusal('work-aborted', `The transfer with ${repository} was withdrawn.`));
+        const { code, message } = faultOf(error, repository);
+        if (reached() > before) failures = 0;
+        const waitMs = WAITS_MS[failures];
+        if (code !== 'registry-unreachable' || waitMs === undefined) return refused(refusal(code, message));
+        await pause(timers, waitMs, signal);
+      }
+    }
+  }
+
+  const transfer = (way: typeof upload) => (asked: BlobTransfer) => {
+    let furthest = 0;
+    const at: BlobTransfer['at'] = (arrivedBytes, movedBytes) => {
+      furthest = Math.max(furthest, arrivedBytes);
+      asked.at(arrivedBytes, movedBytes);
+    };
+    return attempts(() => way(connection, { ...asked, at }), () => furthest);
+  };
+
+  return {
+    manifest: (reference) => attempts(() => getManifest(connection, reference)),
+    referrers: (subject) => attempts(() => listReferrers(connection, subject)),
+    putManifest: (reference, bytes) => attempts(() => putManifest(connection, reference, bytes)),
+    download: transfer(download),
+    upload: transfer(upload),
+  };
+}

@@ -1,0 +1,39 @@
+import { DIGEST_PATTERN } from '@idunn/kernel';
+import { z } from 'zod';
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import { isRepository, REPOSITORY_FORM, TAG_PATTERN } from '../package/reference.ts';
+
+/** The fields of a `[source]` that is a package. */
+export const packageShape = {
+  package: z.string().refine(isRepository, `${REPOSITORY_FORM}; a tag or digest has its own field`).optional(),
+  tag: z.string().regex(TAG_PATTERN, 'up to 128 letters, digits and "_.-"').optional(),
+  digest: z.string().regex(DIGEST_PATTERN, 'sha256: and 64 hexadecimal digits').optional(),
+} as const;
+
+const UNUSABLE = {
+  prebuilt: 'a package brings the artifacts',
+  region: 'a service from a package cannot move between the machines of a region',
+};
+
+/** A source is a package or commits, and has the fields of only one. */
+export function checkPackage(document: Document): readonly ConfigFault[] {
+  const source = document.value['source'];
+  if (typeof source !== 'object' || source === null) return [];
+  const not = (path: readonly string[], why: string): ConfigFault =>
+    faultAt(document, path, 'invalid-value', `${path.join('.')}: ${why}`);
+  const missing = (field: string, why = ''): ConfigFault =>
+    faultAt(document, ['source', field], 'missing-field', `source.${field} is missing${why}`);
+  const isOwn = (field: string): boolean => Object.hasOwn(packageShape, field);
+  const fields = Object.keys(source);
+  if (!('package' in source)) {
+    const idle = fields.filter(isOwn).map((field) => not(['source', field], 'there is no source.package'));
+    return 'minimum_revision' in source ? idle : [...idle, missing('minimum_revision')];
+  }
+  return [
+    ...fields.flatMap((field) => (isOwn(field) ? [] : not(['source', field], 'it is for commits, not for a package'))),
+    ...('tag' in source || 'digest' in source ? [] : [missing('tag', ': a package needs a tag or a digest')]),
+    ...('tag' in source && 'digest' in source ? [not(['source', 'tag'], 'there is a digest; name only one')] : []),
+    ...Object.entries(UNUSABLE).flatMap(([table, why]) => (table in document.value ? not([table], why) : [])),
+  ];
+}

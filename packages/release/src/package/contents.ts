@@ -1,0 +1,61 @@
+import { posix } from 'node:path';
+import { canonicalJson, digestJson, type Outcome, ok } from '@idunn/kernel';
+import { ENTRIES_LIMIT } from '../adapters/walk.ts';
+import { artifactsOf } from '../carry/shelf.ts';
+import { type BuildExport, statementOf } from '../carry/statement.ts';
+import type { SealedArtifact } from '../model/sealed-release.ts';
+import { staysInside } from '../source/links.ts';
+import type { PackageDocuments } from './held.ts';
+import { excessOf, jsonOf, PACKAGE_LIMITS, packageAltered } from './manifest.ts';
+
+export interface PackageContents {
+  readonly statement: BuildExport;
+  readonly artifacts: readonly SealedArtifact[];
+}
+
+/** Holds the documents against each other, and the file list against the limits. It looks at no signature. */
+export function contentsOf(held: PackageDocuments): Outcome<PackageContents> {
+  const altered = (why: string) => packageAltered(`The package ${held.digest} contradicts itself: ${why}.`);
+  const statement = statementOf(jsonOf(held.statement));
+  if (statement === null || digestJson(statement.content) !== statement.build) return altered('it states no build');
+  const { content } = statement;
+  if (held.layout.provenance.digest !== statement.provenance) return altered('it states another provenance');
+  if (held.layout.recipe.digest !== content.recipe.digest) return altered('it states another recipe');
+  const artifacts = artifactsOf(new TextDecoder().decode(held.files)) ?? [];
+  const named = artifacts.map(({ id, kind, digest }) => ({ id, kind, digest }));
+  const isListed = canonicalJson(named) === canonicalJson(content.artifacts);
+  if (!isListed || artifacts.length !== held.layout.artifacts.length) return altered('it states other artifacts');
+  const excess = excessOfFiles(artifacts);
+  if (excess !== null) return excess;
+  for (const artifact of artifacts) {
+    const path = unsafePathOf(artifact);
+    if (path !== null) return altered(`${artifact.id} cannot hold ${JSON.stringify(path.slice(0, 200))}`);
+  }
+  return ok({ statement, artifacts });
+}
+
+export function excessOfFiles(artifacts: readonly SealedArtifact[]): Outcome<never> | null {
+  const all = artifacts.flatMap(({ files }) => files);
+  return excessOf([
+    ['files', all.length, PACKAGE_LIMITS.files],
+    ['bytes unpacked', all.reduce((sum, { bytes }) => sum + bytes, 0), PACKAGE_LIMITS.bytes],
+  ]);
+}
+
+const isName = (name: string): boolean => !/^\.{0,2}$|\0/.test(name) && Buffer.byteLength(name) <= 255;
+
+/** The first path that is no plain name, comes twice, lies beneath a file or link, or links to the outside. */
+function unsafePathOf({ kind, files }: SealedArtifact): string | null {
+  if (kind === 'file') return files.length === 1 && files[0]?.path === '' && files[0].link === undefined ? null : '';
+  const links = new Map(files.flatMap(({ path, link }) => (link === undefined ? [] : [[path, link] as const])));
+  const paths = new Set<string>();
+  const directories = new Set(['.']);
+  for (const { path, link } of files) {
+    if (paths.has(path) || !path.split('/').every(isName) || link === '' || link?.includes('\0')) return path;
+    if (link !== undefined && !staysInside(links, path)) return path;
+    paths.add(path);
+    for (let above = posix.dirname(path); !directories.has(above); above = posix.dirname(above)) directories.add(above);
+    if (paths.size + directories.size > ENTRIES_LIMIT) return path;
+  }
+  return files.find(({ path }) => directories.has(path))?.path ?? null;
+}

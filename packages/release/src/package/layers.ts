@@ -1,0 +1,71 @@
+import { createReadStream, createWriteStream } from 'node:fs';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join, posix } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createZstdCompress } from 'node:zlib';
+import { type Outcome, ok } from '@idunn/kernel';
+import { extract, pack } from 'tar-stream';
+import { isErrno } from '../adapters/files.ts';
+import type { SealedArtifact } from '../model/sealed-release.ts';
+import { contentOf } from '../prebuilt/decompress.ts';
+import { packageAltered } from './manifest.ts';
+
+/** What tar adds to one file at most: two headers, a long name, a link's target and padding. */
+const ENTRY_BYTES = 12_288;
+
+/** Writes `root/ID` as tar+zstd, in the order of its file list and without times or owners: always the same bytes. */
+export async function packLayer(root: string, of: SealedArtifact, to: string, signal: AbortSignal): Promise<void> {
+  const tar = pack();
+  const fill = async (): Promise<void> => {
+    for (const { path, bytes, executable, link } of of.files) {
+      const header = { name: posix.join(of.id, path), mode: executable ? 0o755 : 0o644, mtime: new Date(0) };
+      if (link !== undefined) tar.entry({ ...header, type: 'symlink', linkname: link });
+      else await pipeline(createReadStream(join(root, of.id, path)), tar.entry({ ...header, size: bytes }), { signal });
+    }
+    tar.finalize();
+  };
+  fill().catch((error: Error) => tar.destroy(error));
+  await pipeline(tar, createZstdCompress(), createWriteStream(to, { mode: 0o600 }), { signal });
+}
+
+/**
+ * Makes `root/ID`. Every name, size and link comes from the file list, which `contentsOf` has checked, and the archive
+ * must say the same in the same order. The bytes are digested when they are sealed.
+ */
+export async function unpackLayer(
+  file: string,
+  { id, kind, files }: SealedArtifact,
+  root: string,
+  signal: AbortSignal,
+): Promise<Outcome<void>> {
+  const limitBytes = files.reduce((sum, { bytes }) => sum + bytes + ENTRY_BYTES, ENTRY_BYTES);
+  const tar = extract();
+  const reading = pipeline(contentOf(file, 'zstd', limitBytes), tar, { signal });
+  // The loop below hears of a failure too.
+  reading.catch(() => {});
+  let count = 0;
+  try {
+    if (kind === 'directory') await mkdir(join(root, id), { mode: 0o700 });
+    for await (const entry of tar) {
+      const { name, type, size } = entry.header;
+      const listed = files[count++];
+      const isListed = listed !== undefined && name === posix.join(id, listed.path);
+      if (!isListed || !(listed.link === undefined ? type === 'file' && size === listed.bytes : type === 'symlink')) {
+        throw new Error(`${JSON.stringify(name.slice(0, 200))} is not as the file list says`);
+      }
+      const to = join(root, name);
+      await mkdir(dirname(to), { recursive: true, mode: 0o700 });
+      if (listed.link !== undefined) await symlink(listed.link, to);
+      else await writeFile(to, entry as AsyncIterable<Buffer>, { flag: 'wx', mode: listed.executable ? 0o700 : 0o600 });
+      entry.resume();
+    }
+    await reading;
+    if (count < files.length) throw new Error('it ends early');
+    return ok(undefined);
+  } catch (error) {
+    if (!(error instanceof Error) || isErrno(error) || signal.aborted) throw error;
+    return packageAltered(`The archive of artifact ${id} cannot be unpacked: ${error.message}.`);
+  } finally {
+    tar.destroy();
+  }
+}

@@ -1,0 +1,72 @@
+import { readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { canonicalJson, type Digest, digestBytes, type Outcome, ok, type SigningKey } from '@idunn/kernel';
+import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
+import { PROVENANCE } from '../adapters/release-store.ts';
+import { signBuildExport } from '../carry/statement.ts';
+import type { SealedRelease } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
+import { buildContent } from '../seal/seal.ts';
+import { excessOfFiles } from './contents.ts';
+import { HELD } from './held.ts';
+import { descriptorOf, LAYER_TYPES, type OciDescriptor, packageManifest, readLayout } from './manifest.ts';
+import type { BlobStore } from './store.ts';
+
+export interface PackOrder {
+  readonly plan: AnyPlan;
+  /** It was compared with the files in `root`, its directory. */
+  readonly release: SealedRelease;
+  readonly root: string;
+  readonly recipe: Uint8Array;
+  readonly key: SigningKey;
+  readonly repository: string;
+  readonly tenant?: string | undefined;
+}
+
+/** Makes the package of a release in the store. The same release, key and tenant give the same digest. */
+export async function packRelease(
+  store: BlobStore,
+  { plan, release, root, recipe, key, repository, tenant }: PackOrder,
+  signal: AbortSignal,
+): Promise<Outcome<Digest>> {
+  const excess = excessOfFiles(release.artifacts);
+  if (excess !== null) return excess;
+  // Most fleets never need tar in the daemon's memory.
+  const { packLayer } = await import('./layers.ts');
+  const provenance = await readFile(join(root, PROVENANCE));
+  const content = buildContent(plan, release.artifacts);
+  const signed = signBuildExport({ target: release.target, content, provenance: digestBytes(provenance) }, key);
+  const statement = Buffer.from(canonicalJson(signed));
+  const files = Buffer.from(canonicalJson(release.artifacts));
+  return store.inTurn(root, async () => {
+    const draft = await store.open({ draft: `draft-${release.release.slice(-64)}` });
+    try {
+      const artifacts: (OciDescriptor & { readonly file: string })[] = [];
+      for (const artifact of release.artifacts) {
+        const file = join(draft, artifact.id);
+        await packLayer(root, artifact, file, signal);
+        const [digest, { size }] = await Promise.all([digestFile(file), stat(file)]);
+        artifacts.push({ mediaType: LAYER_TYPES.artifact, digest, size, file });
+      }
+      const layout = {
+        statement: descriptorOf(LAYER_TYPES.statement, statement),
+        files: descriptorOf(LAYER_TYPES.files, files),
+        provenance: descriptorOf(LAYER_TYPES.provenance, provenance),
+        recipe: descriptorOf(LAYER_TYPES.recipe, recipe),
+        artifacts: artifacts.map(({ mediaType, digest, size }) => ({ mediaType, digest, size })),
+        tenant,
+      };
+      const manifest = packageManifest(layout, release.revision);
+      const read = readLayout(manifest);
+      if (!read.ok) return read;
+      const place = await store.open(digestBytes(manifest));
+      for (const { file, digest } of artifacts) await store.move(file, place, digest);
+      for (const bytes of [statement, files, provenance, recipe, manifest]) await store.put(place, bytes);
+      // This fleet may run the package too, and then holds its signatures.
+      if ((await stat(join(place, HELD)).catch(absentAsNull)) === null) await store.hold(place, repository, []);
+      return ok(digestBytes(manifest));
+    } finally {
+      await removeTree(draft);
+    }
+  });
+}

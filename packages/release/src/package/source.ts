@@ -1,0 +1,171 @@
+import { type Clock, type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { objectId } from '../adapters/tree-id.ts';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { PackageContract } from '../model/package.ts';
+import type { AnyPlan } from '../model/site.ts';
+import type { SourceFacts } from '../model/source-facts.ts';
+import type { OpenRegistry } from '../ports/registry-port.ts';
+import type { ReleaseProgress } from '../ports/release-port.ts';
+import type { ResolvedSource, StageId } from '../ports/source-port.ts';
+import { aborted } from '../service/work.ts';
+import { stagePaths } from '../source/stage-paths.ts';
+import { contentsOf, type PackageContents } from './contents.ts';
+import { heldPackage, type PackageDocuments, placeOf } from './held.ts';
+import { packageAltered } from './manifest.ts';
+import { createBlobStore } from './store.ts';
+import { moveBlobs, pullDocuments, type TransferProgress } from './transfer.ts';
+
+export interface PackageSourceOptions {
+  readonly releases: string;
+  readonly stages: string;
+  readonly clock: Clock;
+  readonly open: OpenRegistry;
+  /** Trust's verdict by today's policy of the binding. */
+  readonly judge: (bound: BindingDocument, held: PackageDocuments) => Promise<Outcome<unknown>>;
+}
+
+export type PackageSource = ReturnType<typeof createPackageSource>;
+export type ResolvedPackage = ResolvedSource & { readonly package?: PackageContract };
+export type OpenedPackage = PackageContents & { readonly held: PackageDocuments };
+type PackagePlan = AnyPlan & { readonly package: PackageContract };
+
+export const isPackagePlan = (plan: AnyPlan): plan is PackagePlan => plan.package !== undefined;
+
+/** Takes the place of Git and of the steps for a binding that names a package. */
+export function createPackageSource({ releases, stages, clock, open, judge }: PackageSourceOptions) {
+  const store = createBlobStore(releases, clock);
+
+  async function read(digest: Digest): Promise<Outcome<OpenedPackage>> {
+    const held = await heldPackage(releases, digest);
+    if (!held.ok) return held;
+    if (held.value === null) return refused(refusal('package-unknown', `${digest} is not on this machine.`));
+    const contents = contentsOf(held.value);
+    return contents.ok ? ok({ ...contents.value, held: held.value }) : contents;
+  }
+
+  async function documents(repository: string, reference: string, signal: AbortSignal, progress: TransferProgress) {
+    const means = { store, registry: await open(repository, 'pull', signal), progress };
+    const pulled = await pullDocuments(means, { repository, reference }, async (digest) => {
+      const before = await heldPackage(releases, digest);
+      return (before.ok ? before.value?.referrers : undefined) ?? [];
+    });
+    return pulled.ok ? read(pulled.value) : pulled;
+  }
+
+  async function layers(repository: string, held: PackageDocuments, signal: AbortSignal, progress: TransferProgress) {
+    const means = { store, registry: await open(repository, 'pull', signal), progress };
+    return moveBlobs(means, 'download', await store.open(held.digest), held.layout.artifacts);
+  }
+
+  /** A digest that is here and passes needs no registry. One that does not pass may have been signed since. */
+  async function trusted(bound: BindingDocument, repository: string, reference: string, signal: AbortSignal) {
+    const judged = async (opened: Outcome<OpenedPackage>): Promise<Outcome<OpenedPackage>> => {
+      const verdict = opened.ok ? await judge(bound, opened.value.held) : opened;
+      return verdict.ok ? opened : verdict;
+    };
+    const before = isDigest(reference) ? await read(reference) : null;
+    const here = before?.ok === true ? await judged(before) : null;
+    if (here?.ok === true) return here;
+    const pulled = await documents(repository, reference, signal, () => {});
+    return pulled.ok ? judged(pulled) : (here ?? pulled);
+  }
+
+  return {
+    store,
+    read,
+    documents,
+    layers,
+    open,
+
+    /** `wanted` is the binding's own tag, the commit that this must hold, or with a tag any digest of the repository. */
+    async resolve(
+      bound: BindingDocument,
+      wanted: string | undefined,
+      signal: AbortSignal,
+    ): Promise<Outcome<ResolvedPackage>> {
+      const { target, source } = bound.binding;
+      const { package: repository = '', tag, digest = '' } = source;
+      const ref = tag ?? digest;
+      const isCommit = wanted !== ref && /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/.test(wanted ?? '');
+      const reference = wanted === undefined || isCommit ? ref : wanted;
+      const notAdmitted = (reason: string) =>
+        refused(refusal('ref-not-admitted', reason, { remedy: 'Leave --ref out, or change [source] in the binding.' }));
+      if (reference !== ref && (tag === undefined || !isDigest(reference))) {
+        const admitted = tag === undefined ? digest : `the tag ${tag} and the digests of ${repository}`;
+        return notAdmitted(`The binding of ${target} admits ${admitted}, not ${reference.slice(0, 200)}.`);
+      }
+      const askedMs = clock.monotonicMs();
+      const opened = await trusted(bound, repository, reference, signal);
+      if (!opened.ok) return opened;
+      const { held, statement } = opened.value;
+      const { source: from, recipe, inputs, steps } = statement.content;
+      const { commit, tree } = from;
+      if (isCommit && commit !== wanted) return notAdmitted(`${ref} of ${repository} holds the commit ${commit}.`);
+      const objectFormat = from.objectFormat === 'sha1' ? 'sha1' : 'sha256';
+      const facts: SourceFacts = {
+        origin: `oci://${repository}`,
+        ref,
+        selection: isDigest(reference) ? 'pinned-object' : 'ref-head',
+        objectFormat,
+        commit,
+        tree,
+        recipePath: recipe.path,
+        recipeBlob: objectId(objectFormat, 'blob', Buffer.from(held.recipe)).toString('hex'),
+        recipeDigest: recipe.digest,
+        gitlinks: [],
+        lfsPointers: 'refuse',
+        authorization: null,
+        minimumRevision: commit,
+      };
+      const contract = { repository, digest: held.digest, build: statement.build, made: { inputs, steps } };
+      const fetchMs = clock.monotonicMs() - askedMs;
+      return ok({ facts, recipe: Buffer.from(held.recipe).toString('base64'), fetchMs, package: contract });
+    },
+
+    /** Whether the plan, with this machine's binding, has the artifacts that the builder's had. */
+    async fits({ target, artifacts, package: { digest } }: PackagePlan): Promise<Outcome<void>> {
+      const opened = await read(digest);
+      if (!opened.ok) return opened;
+      const [asked, found] = [artifacts, opened.value.artifacts].map((all) => all.map(({ id }) => id).join(', '));
+      if (asked === found) return ok(undefined);
+      return refused(refusal('package-mismatch', `${target} needs the artifacts ${asked}, and the package has ${found}.`));
+    },
+
+    /** Brings the layers of the frozen digest here. Answers how long that took. */
+    async fetch(plan: PackagePlan, bound: BindingDocument, signal: AbortSignal, progress: ReleaseProgress) {
+      const { repository, digest } = plan.package;
+      const askedMs = clock.monotonicMs();
+      const opened = await trusted(bound, repository, digest, signal);
+      if (!opened.ok) return opened;
+      let told = -1;
+      const fetched = await layers(repository, opened.value.held, signal, ({ doneBytes, totalBytes, movedBytes }) => {
+        const tenths = Math.floor((10 * doneBytes) / totalBytes);
+        if (movedBytes === 0 || tenths === told) return;
+        told = tenths;
+        progress({ step: 'package', text: `${tenths * 10} % of ${totalBytes} bytes from ${repository}` });
+      });
+      return fetched.ok ? ok(clock.monotonicMs() - askedMs) : fetched;
+    },
+
+    /** Unpacks what `fetch` brought into an empty stage. Answers the digest of the builder's provenance. */
+    async place(plan: PackagePlan, stage: StageId, signal: AbortSignal): Promise<Outcome<Digest>> {
+      const opened = await read(plan.package.digest);
+      if (!opened.ok) return opened;
+      const { held, artifacts, statement } = opened.value;
+      const { unpackLayer } = await import('./layers.ts');
+      const [place, { tree }] = [await store.open(held.digest), stagePaths(stages, stage)];
+      try {
+        for (const [at, artifact] of artifacts.entries()) {
+          const layer = held.layout.artifacts[at];
+          if (layer === undefined) return packageAltered(`The package lacks the artifact ${artifact.id}.`);
+          const unpacked = await unpackLayer(placeOf(place, layer.digest), artifact, tree, signal);
+          if (!unpacked.ok) return unpacked;
+        }
+      } catch (error) {
+        if (signal.aborted) return aborted(`Unpacking ${held.digest}`);
+        throw error;
+      }
+      return ok(statement.provenance);
+    },
+  };
+}

@@ -1,0 +1,71 @@
+import { link, mkdir, readdir, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Clock, canonicalJson, type Digest, digestBytes } from '@idunn/kernel';
+import { absentAsNull, digestFile, removeTree, writeDurably } from '../adapters/files.ts';
+import { createLanes } from '../service/work.ts';
+import { HELD, packagesDirectory, placeOf } from './held.ts';
+import type { OciDescriptor } from './manifest.ts';
+
+const HOUR_MS = 3_600_000;
+/** How long after its last use a package stays without a release: one that was only pulled waits for its deployment. */
+const KEEP_MS = { used: HOUR_MS, waiting: 24 * HOUR_MS };
+/** An empty file of this name, followed by that of a release's directory. */
+const USED_BY = 'used-by-';
+
+export type BlobStore = ReturnType<typeof createBlobStore>;
+
+/** One directory for each package, in which each blob is a file named by its digest. */
+export function createBlobStore(releases: string, clock: Clock) {
+  const directory = packagesDirectory(releases);
+  const names = async (of: string): Promise<string[]> => (await readdir(of).catch(absentAsNull)) ?? [];
+  const inTurn = createLanes();
+  const write = (file: string, bytes: Uint8Array | string) => inTurn(file, () => writeDurably(file, bytes, 0o600));
+
+  return {
+    inTurn,
+
+    /** Makes a package's directory, or a draft's, and counts as its use. */
+    async open(name: Digest | { readonly draft: string }): Promise<string> {
+      const place = typeof name === 'string' ? placeOf(directory, name) : join(directory, name.draft);
+      await mkdir(place, { recursive: true, mode: 0o700 });
+      await utimes(place, clock.wallMs() / 1_000, clock.wallMs() / 1_000);
+      return place;
+    },
+
+    put: (place: string, bytes: Uint8Array): Promise<void> => write(placeOf(place, digestBytes(bytes)), bytes),
+
+    move: (from: string, place: string, digest: Digest): Promise<void> => rename(from, placeOf(place, digest)),
+
+    hold: (place: string, repository: string, referrers: readonly OciDescriptor[]): Promise<void> =>
+      write(join(place, HELD), canonicalJson({ schema: 'idunn.held-package/v1', repository, referrers })),
+
+    /** Whether the blob is here with its digest. One that another package has is linked, so it is not fetched again. */
+    async has(place: string, { digest }: OciDescriptor): Promise<boolean> {
+      const file = placeOf(place, digest);
+      const isIntact = async (): Promise<boolean> => (await digestFile(file).catch(absentAsNull)) === digest;
+      if (await isIntact()) return true;
+      await rm(file, { force: true });
+      for (const other of await names(directory)) {
+        if ((await link(placeOf(join(directory, other), digest), file).catch(absentAsNull)) === null) continue;
+        if (await isIntact()) return true;
+        await rm(file);
+      }
+      return false;
+    },
+
+    /** The package stays for as long as this release does. */
+    usedBy: (digest: Digest, release: Digest | 'push'): Promise<void> =>
+      writeFile(join(placeOf(directory, digest), USED_BY + release.replace('sha256:', '')), ''),
+
+    async sweep(): Promise<void> {
+      const held = await names(directory);
+      const installed = new Set(held.length === 0 ? [] : await names(releases));
+      for (const place of held.map((name) => join(directory, name))) {
+        const users = (await names(place)).filter((name) => name.startsWith(USED_BY));
+        if (users.some((name) => installed.has(name.slice(USED_BY.length)))) continue;
+        const usedMs = (await stat(place).catch(absentAsNull))?.mtimeMs ?? 0;
+        if (clock.wallMs() - usedMs > (users.length > 0 ? KEEP_MS.used : KEEP_MS.waiting)) await removeTree(place);
+      }
+    },
+  };
+}

@@ -1,0 +1,119 @@
+import { canonicalJson, type Digest, digestBytes, type Outcome, ok } from '@idunn/kernel';
+import type { RegistryPort } from '../ports/registry-port.ts';
+import type { PackageReferrer } from '../trust/facts.ts';
+import { type PackageDocuments, placeOf } from './held.ts';
+import {
+  descriptorOf,
+  documentsOf,
+  excessOf,
+  jsonOf,
+  OCI_MANIFEST,
+  type OciDescriptor,
+  ociManifest,
+  PACKAGE_LIMITS,
+  readLayout,
+} from './manifest.ts';
+import type { BlobStore } from './store.ts';
+
+/** `movedBytes` have crossed the network since the last call; the rest of `doneBytes` was there before. */
+export type TransferProgress = (now: { doneBytes: number; totalBytes: number; movedBytes: number }) => void;
+
+export interface TransferMeans {
+  readonly store: BlobStore;
+  readonly registry: RegistryPort;
+  readonly progress: TransferProgress;
+}
+
+/** One blob after the other. What the other side has already is not sent. */
+export async function moveBlobs(
+  { store, registry, progress }: TransferMeans,
+  way: 'download' | 'upload',
+  place: string,
+  blobs: readonly OciDescriptor[],
+): Promise<Outcome<void>> {
+  const totalBytes = blobs.reduce((sum, { size }) => sum + size, 0);
+  let before = 0;
+  const at = (bytes: number, movedBytes: number) => progress({ doneBytes: before + bytes, totalBytes, movedBytes });
+  for (const blob of blobs) {
+    const file = placeOf(place, blob.digest);
+    const moved = await store.inTurn(file, async () =>
+      way === 'download' && (await store.has(place, blob)) ? ok(undefined) : registry[way]({ blob, file, at }),
+    );
+    if (!moved.ok) return moved;
+    at(blob.size, 0);
+    before += blob.size;
+  }
+  return ok(undefined);
+}
+
+/** Fetches all but the artifacts, and the referrers of the moment. Answers the package's digest. */
+export async function pullDocuments(
+  means: TransferMeans,
+  { repository, reference }: { readonly repository: string; readonly reference: string },
+  heldBefore: (digest: Digest) => Promise<readonly PackageReferrer[]>,
+): Promise<Outcome<Digest>> {
+  const { store, registry } = means;
+  const manifest = await registry.manifest(reference);
+  if (!manifest.ok) return manifest;
+  const layout = readLayout(manifest.value);
+  if (!layout.ok) return layout;
+  const digest = digestBytes(manifest.value);
+  const listed = await referrersOf(registry, digest);
+  if (!listed.ok) return listed;
+  const place = await store.open(digest);
+  const fetched = await moveBlobs(means, 'download', place, [...documentsOf(layout.value), ...listed.value]);
+  if (!fetched.ok) return fetched;
+  return store.inTurn(place, async () => {
+    await store.put(place, manifest.value);
+    // A signature that the registry loses must not make a running build lapse.
+    const before = (await heldBefore(digest)).map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
+    const referrers = [...new Map([...before, ...listed.value].map((one) => [one.digest, one])).values()];
+    const excess = excessOf([['referrers', referrers.length, PACKAGE_LIMITS.referrers]]);
+    if (excess === null) await store.hold(place, repository, referrers);
+    return excess ?? ok(digest);
+  });
+}
+
+/** The document of each referrer that is one document within the limit. What else others attach is left alone. */
+async function referrersOf(registry: RegistryPort, subject: Digest): Promise<Outcome<OciDescriptor[]>> {
+  const listed = await registry.referrers(subject);
+  if (!listed.ok) return listed;
+  const excess = excessOf([['referrers', listed.value.length, PACKAGE_LIMITS.referrers]]);
+  if (excess !== null) return excess;
+  const found: OciDescriptor[] = [];
+  for (const digest of listed.value) {
+    const bytes = await registry.manifest(digest);
+    if (!bytes.ok && bytes.refusal.code !== 'package-unknown') return bytes;
+    const read = bytes.ok ? ociManifest.safeParse(jsonOf(bytes.value)).data : undefined;
+    const [layer, ...more] = read?.subject?.digest === subject ? read.layers : [];
+    if (layer === undefined || more.length > 0 || layer.size > PACKAGE_LIMITS.documentBytes) continue;
+    found.push({ ...layer, mediaType: read?.artifactType ?? layer.mediaType });
+  }
+  return ok(found);
+}
+
+const EMPTY = Buffer.from('{}');
+
+/** The tag is set last, so whoever resolves it finds the signatures too. */
+export async function pushPackage(
+  means: TransferMeans,
+  { digest, manifest, layout }: PackageDocuments,
+  { tag, referrers }: { readonly tag: string | null; readonly referrers: readonly PackageReferrer[] },
+): Promise<Outcome<void>> {
+  const { store, registry } = means;
+  const place = await store.open(digest);
+  for (const bytes of [EMPTY, ...referrers.map((one) => one.bytes)]) await store.put(place, bytes);
+  const config = descriptorOf('application/vnd.oci.empty.v1+json', EMPTY);
+  const attached = referrers.map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
+  const blobs = [...documentsOf(layout), ...layout.artifacts, config, ...attached];
+  const subject = descriptorOf(OCI_MANIFEST, manifest);
+  const referring = attached.map((layer) => {
+    const about = { artifactType: layer.mediaType, config, layers: [layer], subject };
+    return Buffer.from(canonicalJson({ schemaVersion: 2, mediaType: OCI_MANIFEST, ...about }));
+  });
+  let done = await moveBlobs(means, 'upload', place, blobs);
+  for (const bytes of [manifest, ...referring]) if (done.ok) done = await registry.putManifest(digestBytes(bytes), bytes);
+  if (done.ok && tag !== null) done = await registry.putManifest(tag, manifest);
+  if (done.ok) await store.usedBy(digest, 'push');
+  return done;
+}
