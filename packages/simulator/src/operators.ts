@@ -2,7 +2,7 @@ import type { EngineApi, Preconditions, TransactionResult } from '@idunn/authori
 import { type Refusal, StoreFault } from '@idunn/kernel';
 import { pairBetween } from './contracting.ts';
 import { BACKUPS } from './ports/restore.ts';
-import type { Scenario } from './scenario.ts';
+import type { RolloutVerb, Scenario } from './scenario.ts';
 import type { Strike } from './strikes.ts';
 import type { VirtualTime } from './virtual-time.ts';
 import { commitOf, OTHER_KIND, refOf } from './world/sources.ts';
@@ -23,6 +23,19 @@ const rejected = (refusal: Refusal): TransactionResult => ({
   refusal,
 });
 
+const isVerb = (kind: string): kind is RolloutVerb =>
+  ['pause', 'resume', 'advance', 'advance-all', 'abort'].includes(kind);
+
+/** `null`: the store could not be written, and nobody can say more than that; it is asked again. */
+async function unlessFaulty<T>(asked: Promise<T>): Promise<T | null> {
+  try {
+    return await asked;
+  } catch (fault) {
+    if (fault instanceof StoreFault) return null;
+    throw fault;
+  }
+}
+
 /** Those who order deployments, restarts, cancels and expiries of a scenario, and what has come of each. */
 export class Operators {
   readonly #scenario: Scenario;
@@ -35,6 +48,8 @@ export class Operators {
   readonly #alsoAwaited = new Map<string, TransactionResult | null>();
   readonly #receipts: (string | null)[];
   readonly results: (TransactionResult | null)[];
+  /** By the index of its order: the code with which a word about a rollout was refused, or `null`. */
+  readonly steered = new Map<number, string | null>();
 
   constructor(scenario: Scenario, time: VirtualTime, engine: () => EngineApi | null) {
     this.#scenario = scenario;
@@ -105,6 +120,12 @@ export class Operators {
       const transaction = this.#orderedAbout.get(index) ?? view?.transaction?.id ?? 'none';
       this.#orderedAbout.set(index, transaction);
       if ((await this.#asked(engine, { ...about, kind: order.kind, transaction })) === null) return;
+    } else if (isVerb(order.kind)) {
+      const verb = order.kind === 'advance-all' ? 'advance' : order.kind;
+      const steering = { ...about, target: order.target, verb, all: order.kind === 'advance-all' } as const;
+      const taken = await unlessFaulty(engine.rollouts.steer(steering));
+      if (taken === null || (!taken.ok && taken.refusal.code === 'intake-uncertain')) return;
+      this.steered.set(index, taken.ok ? null : taken.refusal.code);
     } else {
       const requests = {
         restart: { kind: 'restart' },
@@ -126,14 +147,8 @@ export class Operators {
     if (!this.#seen.has(index)) this.#seen.set(index, { expect: { generation, stateVersion }, atMs: this.#time.nowMs });
   }
 
-  /** `null`: the store could not be written, and nobody can say more than that; it is asked again. */
-  async #asked(engine: EngineApi, command: Parameters<EngineApi['submit']>[0]): Promise<Taken | null> {
-    try {
-      return await engine.submit(command);
-    } catch (fault) {
-      if (fault instanceof StoreFault) return null;
-      throw fault;
-    }
+  #asked(engine: EngineApi, command: Parameters<EngineApi['submit']>[0]): Promise<Taken | null> {
+    return unlessFaulty(engine.submit(command));
   }
 
   /** Orders again what records that were put back know nothing of. */

@@ -6,6 +6,7 @@ import type { FaultName, Strike } from './strikes.ts';
 import type { Behaviour } from './world/behaviour.ts';
 import { BEHAVIOURS } from './world/behaviour.ts';
 import type { TargetShape } from './world/sources.ts';
+import type { Answering } from './world/traffic.ts';
 import type { Unreadable } from './world/world.ts';
 
 /**
@@ -13,6 +14,8 @@ import type { Unreadable } from './world/world.ts';
  * goes, and comes back when every deadline of a deployment has passed.
  */
 export type Misfortune = 'death' | 'reboot' | 'incumbent' | 'candidate' | 'observer';
+
+export type RolloutVerb = 'pause' | 'resume' | 'advance' | 'advance-all' | 'abort';
 
 /** What is done to the world, and when; everything else follows from the seed. */
 export interface Scenario {
@@ -71,7 +74,7 @@ export interface Scenario {
   /** What operators ask for beside deployments. */
   readonly orders: readonly {
     readonly atMs: number;
-    readonly kind: 'cancel' | 'expire' | 'restart' | 'rollback' | 'restore' | 'down' | 'remove';
+    readonly kind: 'cancel' | 'expire' | 'restart' | 'rollback' | 'restore' | 'down' | 'remove' | RolloutVerb;
     readonly target: string;
     /** What a restore reads; a good backup by default. */
     readonly file?: string;
@@ -90,6 +93,10 @@ export interface Scenario {
   readonly restored?: Restoration;
   /** What a region does with the target whose shape has `region`. */
   readonly home?: HomeScenario;
+  /** How builds answer their share, by ref; good ones where it is left out. */
+  readonly answering?: Readonly<Record<string, Answering>>;
+  /** The proxy starts anew, and forgets every share. */
+  readonly proxyRestarts?: readonly { readonly atMs: number }[];
   readonly wallSteps: readonly { readonly atMs: number; readonly byMs: number }[];
 }
 
@@ -117,6 +124,7 @@ export const lastFaultMs = (scenario: Scenario): number =>
       ...scenario.reboots,
       ...scenario.orders,
       ...scenario.wallSteps,
+      ...(scenario.proxyRestarts ?? []),
       ...(scenario.home?.moves ?? []),
       ...(scenario.oddities ?? []),
     ].map(({ atMs }) => atMs),

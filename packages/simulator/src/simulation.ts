@@ -54,6 +54,8 @@ export interface Report {
   readonly begun: readonly number[];
   /** The phase that was last told of when the scenario’s misfortune struck. */
   readonly struckIn: string | null;
+  /** By the index of its order: the code with which a word about a rollout was refused, or `null`. */
+  readonly steered: ReadonlyMap<number, string | null>;
   readonly crashes: number;
   readonly acked: number;
   /** What befell the run: all that its scenario did to the world, and what effects and durable writes met. */
@@ -210,6 +212,7 @@ export class Simulation implements Struck {
       begun: this.#begun,
       struckIn,
       results,
+      steered: this.#operators.steered,
       world: this.world,
       crashes,
       acked: this.world.ledger.of('acked').length,

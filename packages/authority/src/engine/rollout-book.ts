@@ -57,12 +57,14 @@ export class RolloutBook implements RolloutsApi {
   }
 
   async steer(steering: Steering): Promise<Outcome<SteeringReceipt>> {
-    try {
-      return await steer(this.#core, steering);
-    } finally {
-      // A word whose answer was lost may have been taken.
-      this.#actors.get(steering.target)?.invalidate();
-    }
+    const reload = (): void => this.#actors.get(steering.target)?.invalidate();
+    // A word whose answer was lost may have been taken.
+    const taken = await steer(this.#core, steering).catch((fault: unknown) => {
+      reload();
+      throw fault;
+    });
+    if (taken.ok ? !taken.value.repeated : taken.refusal.code === 'intake-uncertain') reload();
+    return taken;
   }
 
   /** What a command waits for that is queued behind a rollout, which may take days. */

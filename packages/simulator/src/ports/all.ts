@@ -13,6 +13,7 @@ import { fakeLease } from './lease.ts';
 import type { Life } from './life.ts';
 import { fakeMigration } from './migration.ts';
 import { fakeObserver } from './observer.ts';
+import { fakePolicies } from './policy.ts';
 import { fakeRelease } from './release.ts';
 import { fakeRemoval } from './removal.ts';
 import { fakeRestore } from './restore.ts';
@@ -58,6 +59,7 @@ export function fakePorts(
       ...fakeJobs(world, life, shapes, fakeLease(world, life)),
       route: fakeRoute(world, life, clients),
       freeze: fakeFreeze(world, life),
+      ...fakePolicies(world, shapes),
       observerFor: () => observer,
     }),
   );

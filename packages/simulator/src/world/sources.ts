@@ -1,6 +1,6 @@
 import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Companion, Plan, PlannedJob, SealedRelease } from '@idunn/release';
+import type { Companion, Plan, PlannedJob, RolloutPolicy, SealedRelease } from '@idunn/release';
 import type { Behaviour } from './behaviour.ts';
 import { contractsAt } from './contracts.ts';
 import { type SimulatedMigration, withMigration } from './migrations.ts';
@@ -38,6 +38,10 @@ export interface TargetShape {
   /** How many replicas its binding asks for. */
   readonly replicas?: number;
   readonly migration?: SimulatedMigration;
+  /** Its binding names a policy with these stages. */
+  readonly rollout?: RolloutPolicy;
+  /** Its one writer answers reads before its grant. */
+  readonly reads?: true;
   /** It belongs to a region, and runs only under its claim. */
   readonly region?: true;
   /** It provides `events`, in the schema of its state. */
@@ -214,7 +218,8 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
 function healthOf(shape: TargetShape): Plan['health'] {
   const path = shape.routed ? '/version' : null;
   const freshnessMs = 600_000;
-  if (shape.attended !== true) return { kind: 'idunn', path, freshnessMs };
+  const reads = shape.reads === undefined ? {} : { readsBeforeGrant: true as const };
+  if (shape.attended !== true) return { kind: 'idunn', path, freshnessMs, ...reads };
   const counts = { intervalMs: 50, timeoutMs: 50, successes: 1, failures: 3 };
   return { kind: 'attended', path, freshnessMs, probe: { kind: 'tcp' }, ...counts };
 }

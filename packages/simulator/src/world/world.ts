@@ -48,8 +48,8 @@ export interface Projection {
 /** How often a driver looks at what it watches without being told of anything. */
 const SWEEP_MS = 5_000;
 
-/** What cannot be looked at for a while: no process of a target, its lease row and claim, or its route. */
-export type Unreadable = 'process' | 'lease' | 'route';
+/** What cannot be looked at for a while: no process of a target, its lease row and claim, its route or policy. */
+export type Unreadable = 'process' | 'lease' | 'route' | 'policy';
 
 export interface StagedRoute {
   readonly stage: string;

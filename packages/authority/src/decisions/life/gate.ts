@@ -1,6 +1,6 @@
 import { refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import { type PermitContext, passPermit, whyNotPermitted, whySourceRevoked } from '../checks/permit.ts';
 import { type HandoverContext, mayAbort, mayBeTorn } from '../handover/progress.ts';
 import { abandon } from '../recovery/abandon.ts';
@@ -26,7 +26,8 @@ export function barredBeforeFence(tx: TransactionRecord, e: DeployEvidence): Dec
   if (state.phase === 'scaling') return endScaling(tx, e);
   if (!isPhase(state.phase) || !phaseRow(state.phase).cancellable) return null;
   const next = decideBy(permitted(tx, e));
-  if (next === undefined) return null;
+  // A rollout waits by itself, because it keeps its share and judges it meanwhile.
+  if (next === undefined || (next.kind === 'wait' && state.phase === 'warming' && isInStages(tx))) return null;
   return next.kind === 'failure' ? giveUp(tx, e, next.why) : next;
 }
 

@@ -1,6 +1,7 @@
 import type { RolloutRecord } from '../../records/rollout.ts';
 import { awaitObserver, type CandidateContext, lookAgain } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
+import { passPermit } from '../checks/permit.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import type { Persist } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
@@ -23,6 +24,7 @@ export function* passChecks(at: RolloutContext, shareOf: RolloutRecord['shareOf'
     awaitObserver(at),
     checkCandidate(at),
     awaitPolicy(at),
+    passPermit(at, 'deploy'),
     passPromotionGate(at),
     awaitReady(at, shareOf),
   ]);

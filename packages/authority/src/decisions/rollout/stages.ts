@@ -1,10 +1,11 @@
 import { refusal } from '@idunn/kernel';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import { lookAgain } from '../candidate/intent.ts';
+import { isRevoked } from '../checks/permit.ts';
 import { abort } from '../recovery/failing.ts';
 import { isPast, nextLookMs } from '../steps/deadline.ts';
 import { act, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
-import type { Fallible, Steps } from '../steps/steps.ts';
+import { type Fallible, fail, type Steps } from '../steps/steps.ts';
 import { beginRollout } from './begin.ts';
 import { atStage, countsIn, decided, paused, type Said, stageNote } from './changes.ts';
 import { type Clearance, incumbentState, passChecks, type RolloutContext, readiness } from './checks.ts';
@@ -39,7 +40,10 @@ export function* passStages(at: RolloutContext): Fallible {
 }
 
 function* stay(at: Stage): Fallible {
-  const { record, poll } = at;
+  const { e, record, poll } = at;
+  if (e.target.admitted === null || isRevoked(e, record.base.build)) {
+    yield fail(refusal('rollout-aborted', 'Its incumbent was taken off the target.', { remedy: 'Run idunn up again.' }));
+  }
   const verdict = poll === null ? null : verdictOn(at, poll);
   if (verdict?.verdict === 'broken') yield* giveUp(at, verdict.because);
   const checked = passChecks(at, record.shareOf).next();
