@@ -1,6 +1,7 @@
 import { withAdversity } from './adversity.ts';
 import type { HomeScenario } from './home.ts';
 import { type Restoration, type RivalScenario, withRarer } from './rarer.ts';
+import { type LifeOrder, withLives } from './revoking.ts';
 import { type Dice, dice } from './seed.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import type { Behaviour } from './world/behaviour.ts';
@@ -81,6 +82,7 @@ export interface Scenario {
     /** The operator reads the status, waits so long, and gives what it showed as preconditions. */
     readonly thinksMs?: number;
   }[];
+  readonly lives?: readonly LifeOrder[];
   readonly observerDown: readonly { readonly fromMs: number; readonly untilMs: number }[];
   /** Another authority, with records of its own, over the same state root. */
   readonly rival?: RivalScenario;
@@ -123,6 +125,7 @@ export const lastFaultMs = (scenario: Scenario): number =>
       ...scenario.kills,
       ...scenario.reboots,
       ...scenario.orders,
+      ...(scenario.lives ?? []),
       ...scenario.wallSteps,
       ...(scenario.proxyRestarts ?? []),
       ...(scenario.home?.moves ?? []),
@@ -185,7 +188,9 @@ const someGuarded = (roll: Dice, orders: readonly Order[]): Order[] =>
   orders.map((order) => (roll.hits(0.3) ? { ...order, thinksMs: roll.between(0, 800) } : order));
 
 /** A scenario that a seed stands for: a few targets and deployments, with whatever can go wrong. */
-export function scenarioOf(seed: number): Scenario {
+export const scenarioOf = (seed: number): Scenario => withLives(drawn(seed));
+
+function drawn(seed: number): Scenario {
   const roll = dice(seed);
   const shapes: Record<string, TargetShape> = { ...ONE };
   if (roll.hits(0.6)) shapes['app'] = { ...kindOf(roll), stores: roll.between(0, 3), routed: roll.hits(0.8) };

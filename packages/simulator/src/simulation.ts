@@ -21,6 +21,7 @@ import { StandInHome } from './home.ts';
 import { Operators } from './operators.ts';
 import { fakePorts } from './ports/all.ts';
 import { Life } from './ports/life.ts';
+import { Revoker } from './revoking.ts';
 import { Rival } from './rival.ts';
 import { lastFaultMs, type Scenario } from './scenario.ts';
 import { done, schedule } from './schedule.ts';
@@ -83,6 +84,7 @@ export class Simulation implements Struck {
   readonly world: World;
   readonly #fortune: Fortune;
   readonly #operators: Operators;
+  readonly #revoker: Revoker;
   readonly #store: FakeStore;
   readonly #rival: Rival | null;
   readonly #home: StandInHome | null;
@@ -109,6 +111,7 @@ export class Simulation implements Struck {
     this.world = new World(this.time, roll);
     this.#fortune = new Fortune(scenario, roll, this);
     this.#operators = new Operators(scenario, this.time, () => this.engine);
+    this.#revoker = new Revoker(this.world, () => this.engine);
     this.#rival = this.#rivalOf(scenario);
     const { home, shapes } = scenario;
     const shape = shapes[home?.target ?? ''];
@@ -180,13 +183,14 @@ export class Simulation implements Struck {
 
   async run(): Promise<Report> {
     schedule(this.#scenario, this, this.#operators);
+    for (const order of this.#scenario.lives ?? []) this.time.after(order.atMs, () => this.#revoker.order(order));
     for (const clients of this.#clients.values()) clients.begin();
     this.begin();
     this.#rival?.begin();
     // Every fault of the scenario has its turn before the world is judged.
     await this.time.run(() => false, lastFaultMs(this.#scenario));
     const isOver = (): boolean =>
-      this.#operators.answered && this.#rival?.answered !== false && this.#home?.isIdle !== false;
+      this.#operators.answered && this.#revoker.answered && this.#rival?.answered !== false && this.#home?.isIdle !== false;
     const ended = await this.time.run(isOver, RUN_LIMIT_MS);
     for (const clients of this.#clients.values()) clients.stop();
     await this.time.run(() => false, this.time.nowMs + 20_000);

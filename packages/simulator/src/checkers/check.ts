@@ -18,6 +18,7 @@ import { gated } from './gated.ts';
 import { grants } from './grants.ts';
 import { incumbent } from './incumbent.ts';
 import type { Judged, Violation } from './judged.ts';
+import { lives } from './lives.ts';
 import { migrations } from './migrations.ts';
 import { noReplay } from './no-replay.ts';
 import { nothingLost } from './nothing-lost.ts';
@@ -31,7 +32,7 @@ import { restored } from './restored.ts';
 import { sealed } from './sealed.ts';
 import { twoAuthorities } from './two-authorities.ts';
 
-const ASKED_AGAIN: ReadonlySet<string> = new Set(['collect', 'start-job', 'stop-job']);
+const ASKED_AGAIN: ReadonlySet<string> = new Set(['collect', 'start-job', 'stop-job', 'keep-revocation']);
 
 /** Every checker over one run. None of them looks at a record of Idunn's. */
 export const check = (judged: Judged): readonly Violation[] => [
@@ -61,6 +62,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...batches(judged.world),
   ...endings(judged),
   ...staysDown(judged),
+  ...lives(judged),
   ...claimed(judged),
   ...related(judged),
   ...contracts(judged),

@@ -23,7 +23,9 @@ function downSince({ ledger }: World): ReadonlyMap<string, number> {
   const since = new Map<string, number>();
   for (const [index, entry] of ledger.entries.entries()) {
     const stopped = stopIntent(entry);
-    if (stopped !== null) since.set(stopped.target, index);
+    // The `down` of a revoked build stands beside the queue, whose deployment goes on afterwards.
+    const isFollowed = stopped !== null && stopped.restart !== null && stopped.queue.length > 0;
+    if (stopped !== null && !isFollowed) since.set(stopped.target, index);
     if (entry.kind !== 'durable') continue;
     for (const { key, next } of entry.mutations) {
       const tx = key.kind === 'transaction' ? (next as unknown as TransactionRecord | null) : null;

@@ -2,6 +2,7 @@ import type { OutcomeName, TargetRecord } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { mayLie } from './calm.ts';
+import { stopIntent } from './down.ts';
 import { Announced } from './intents.ts';
 import type { Judged, Violation } from './judged.ts';
 import { forgottenDeeds } from './restored.ts';
@@ -89,6 +90,7 @@ class Served {
         return;
       }
       case 'durable':
+        for (const begun of this.#begun.values()) if (begun.target === stopIntent(entry)?.target) begun.alone = false;
         for (const { key, next } of entry.mutations) {
           if (key.kind !== 'target' || next === null) continue;
           this.#owner.set(key.id, (next as unknown as TargetRecord).takenBy ?? '');

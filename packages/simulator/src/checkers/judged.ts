@@ -16,6 +16,7 @@ export type Checked =
   | 'I10'
   | 'I11'
   | 'I12'
+  | 'I13'
   | 'R1'
   | 'apart'
   | 'replicas'

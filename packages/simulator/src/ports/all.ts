@@ -17,6 +17,7 @@ import { fakePolicies } from './policy.ts';
 import { fakeRelease } from './release.ts';
 import { fakeRemoval } from './removal.ts';
 import { fakeRestore } from './restore.ts';
+import { fakeRevocations } from './revocations.ts';
 import { fakeRoute } from './route.ts';
 import { withUnreadable } from './unreadable.ts';
 import { fakeWorkload } from './workload.ts';
@@ -55,6 +56,7 @@ export function fakePorts(
       restore: fakeRestore(world, life),
       migration: fakeMigration(world, life, shapes),
       contracts: fakeContracts(life),
+      revocations: fakeRevocations(world, life),
       removal: fakeRemoval(world, life),
       ...fakeJobs(world, life, shapes, fakeLease(world, life)),
       route: fakeRoute(world, life, clients),

@@ -9,6 +9,7 @@ import { TEETH_OF_FLEETS } from './fleets.ts';
 import { TEETH_OF_GRANTS } from './grants.ts';
 import { TEETH_OF_INCUMBENTS } from './incumbents.ts';
 import { TEETH_OF_KINDS } from './kinds.ts';
+import { TEETH_OF_LIVES } from './lives.ts';
 import { TEETH_OF_MIGRATIONS } from './migrations.ts';
 import { TEETH_OF_PROMOTION } from './promotion.ts';
 import { TEETH_OF_RELATIONS } from './relations.ts';
@@ -34,6 +35,7 @@ export const TEETH: readonly Tooth[] = [
   ...TEETH_OF_ABSENCE,
   ...TEETH_OF_GRANTS,
   ...TEETH_OF_COMMANDS,
+  ...TEETH_OF_LIVES,
   ...TEETH_OF_CLAIMS,
   ...TEETH_OF_MIGRATIONS,
   ...TEETH_OF_RELATIONS,

@@ -2,6 +2,7 @@ import type { Command, HomeStanding, OutcomeName, Withdrawal } from '@idunn/auth
 import type { Batch } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
+import type { LifeDeed } from '../revoking.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { MigrationDeed } from './migrations.ts';
 import type { Pace } from './pace.ts';
@@ -9,6 +10,7 @@ import type { Pace } from './pace.ts';
 /** What really happened in the simulated world. Checkers read this, never Idunn's records. */
 export type Deed =
   | MigrationDeed
+  | LifeDeed
   | { readonly kind: 'write'; readonly request: number; readonly activation: string; readonly epoch: number }
   | { readonly kind: 'row'; readonly store: string; readonly epoch: number; readonly activation: string | null }
   /** A restore begins to exchange the stores of a target, or has made them whole. */

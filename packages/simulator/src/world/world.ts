@@ -1,4 +1,4 @@
-import type { LeaseRow, MigrationEnd, OwnerClaim, RouteMember } from '@idunn/authority';
+import type { LeaseRow, MigrationEnd, OwnerClaim, ReleaseRecord, RouteMember } from '@idunn/authority';
 import type { Activation, Expected, IncarnationKey } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
 import type { Dice } from '../seed.ts';
@@ -68,6 +68,7 @@ export class World {
   readonly refs = new Map<string, string>();
   /** The sealed releases that are installed. */
   readonly releases = new Map<string, SealedRelease>();
+  readonly revocations = new Map<string, ReleaseRecord>();
   readonly collected: (readonly string[])[] = [];
   readonly states = new Map<string, StateRoot>();
   /** The migration driver's book, by grant. `bootId`: it was spent in that boot. */

@@ -47,6 +47,10 @@ export const DEEDS: Record<Deed, (run: SiteRun) => void> = {
     run.time.reboot();
     run.life?.die('reboot');
   },
+  'revoke the newest build': (run) => {
+    const build = [...run.world.releases.values()].at(-1)?.build ?? '';
+    void run.engine?.releases.change({ build, verb: 'revoke', inUse: 'stop', actor: 'bob', tenant: 'local' });
+  },
   cancel: withdrawing('cancel'),
   expire: withdrawing('expire'),
 };
@@ -54,7 +58,8 @@ type Deed =
   | `${'edit' | 'delete'} the site file`
   | `${'replace' | 'clear'} the link`
   | `${'replace the link' | 'freeze'} for a while`
-  | ('stall the route' | 'set the clock back' | 'reboot' | 'cancel' | 'expire');
+  | ('stall the route' | 'set the clock back' | 'reboot' | 'cancel' | 'expire')
+  | 'revoke the newest build';
 
 export interface SiteScenario {
   readonly seed: number;
@@ -179,7 +184,7 @@ export class SiteRun {
       seal: (plan: AnyPlan) =>
         life.effect('seal', () => {
           const like = sealedFor(planFor(TARGET, refOf('good', 0), SHAPE, 'events-v1'));
-          const sealed = { ...like, release: digestJson([plan]), revision: plan.source.commit };
+          const sealed = { ...like, release: digestJson([plan]), build: digestJson(plan), revision: plan.source.commit };
           releases.set(sealed.release, sealed);
           return ok({ ...sealed, stepsMs: 1 });
         }),

@@ -1,0 +1,101 @@
+import type { RecordOf } from '@idunn/authority';
+import type { Entry } from '../world/ledger.ts';
+import type { World } from '../world/world.ts';
+import { mayLie, mayOvertake } from './calm.ts';
+import type { Judged, Violation } from './judged.ts';
+import { forgotten } from './restored.ts';
+
+/**
+ * I13: once `revoke` has answered, the build has no process, and gets no launch, lease, route or request on any target
+ * that the answer did not name. In the end it is gone from those too. No commit after the revocation admits it, and no
+ * deployment that was asked for after a retirement does.
+ */
+export function lives({ world, scenario, ended }: Pick<Judged, 'world' | 'scenario' | 'ended'>): readonly Violation[] {
+  if (world.ledger.of('life').length === 0) return [];
+  // What a driver falsely calls gone or published, Idunn cannot know.
+  const isTrue = !mayLie(scenario) && !mayOvertake(scenario);
+  const builds = new Builds(world);
+  const found = isTrue ? afterAnswer(world, builds, ended) : [];
+  return [...found, ...admittedAllTheSame(world, builds)].map((one) => ({ of: 'I13', ...one }));
+}
+
+type Found = Omit<Violation, 'of'>;
+
+/** Whose code each launch runs. */
+class Builds {
+  readonly #world: World;
+  readonly #byIncarnation = new Map<string, string>();
+
+  constructor(world: World) {
+    this.#world = world;
+    for (const { key, next } of world.ledger.of('durable').flatMap(({ mutations }) => mutations)) {
+      const sealed = key.kind === 'incarnation' ? (next as unknown as RecordOf<'incarnation'> | null) : null;
+      if (sealed !== null) this.#byIncarnation.set(key.id, sealed.release.build);
+    }
+  }
+
+  ofIncarnation = (incarnation: string | null): string => this.#byIncarnation.get(incarnation ?? '') ?? '';
+  of = (activation: string): string => this.ofIncarnation(this.#world.activations.get(activation)?.incarnation ?? null);
+  targetOf = (activation: string): string => this.#world.activations.get(activation)?.target ?? '';
+}
+
+/** The launches that an entry gives something, or that show by it that they have something. */
+function concerned(entry: Entry): readonly string[] {
+  if (entry.kind === 'routed') return entry.activations;
+  const isGrant = ['started', 'ran', 'granted', 'row', 'write', 'acked'].includes(entry.kind);
+  return isGrant && 'activation' in entry && entry.activation !== null ? [entry.activation] : [];
+}
+
+function afterAnswer(world: World, builds: Builds, ended: boolean): readonly Found[] {
+  const found: Found[] = [];
+  /** Each revoked build, with the targets that are excused. */
+  const revoked = new Map<string, readonly string[]>();
+  const living = new Set<string>();
+  // Only an operator ends what records from a backup do not know.
+  const unknown = forgotten(world);
+  const isBarred = (id: string): boolean =>
+    !unknown.has(id) && revoked.get(builds.of(id))?.includes(builds.targetOf(id)) === false;
+  for (const entry of world.ledger.entries) {
+    const tell = (detail: string): void => void found.push({ atMs: entry.atMs, detail });
+    if (entry.kind === 'started') living.add(entry.activation);
+    if (entry.kind === 'ended') living.delete(entry.activation);
+    if (entry.kind === 'life' && entry.said === 'admitting') revoked.delete(entry.build);
+    if (entry.kind === 'life' && entry.said === 'revoked') {
+      revoked.set(entry.build, entry.unseen);
+      for (const id of living) if (isBarred(id)) tell(`${id} lives, and the revocation of its build was answered`);
+    }
+    for (const id of concerned(entry).filter(isBarred)) tell(`${entry.kind}: ${id}, of a revoked build`);
+  }
+  const routed = [...world.routes.values()].flatMap(({ members }) => members.map(({ activation }) => activation));
+  const left = [...living, ...routed].filter((id) => !unknown.has(id) && revoked.has(builds.of(id)));
+  const atMs = world.time.nowMs;
+  return [...found, ...(ended ? left : []).map((id) => ({ atMs, detail: `${id}, of a revoked build, is left` }))];
+}
+
+function admittedAllTheSame(world: World, builds: Builds): readonly Found[] {
+  const found: Found[] = [];
+  const onDisk = new Map<string, string>();
+  const admitted = new Set<string>();
+  /** Each retired build, with the deployments that were asked for since. */
+  const retired = new Map<string, Set<string>>();
+  for (const entry of world.ledger.entries) {
+    const tell = (detail: string): void => void found.push({ atMs: entry.atMs, detail });
+    if (entry.kind === 'restored') for (const all of [onDisk, retired]) all.clear();
+    if (entry.kind === 'life' && entry.said === 'retired') retired.set(entry.build, new Set());
+    if (entry.kind === 'life' && entry.said === 'admitting') retired.delete(entry.build);
+    if (entry.kind === 'answered' && !entry.repeated && ['up', 'rollback'].includes(entry.command.kind)) {
+      for (const since of retired.values()) since.add(entry.transaction ?? '');
+    }
+    if (entry.kind === 'told-admitted' && retired.get(builds.ofIncarnation(entry.incarnation))?.has(entry.transaction)) {
+      tell(`${entry.transaction} deployed a retired build`);
+    }
+    for (const { key, next } of entry.kind === 'durable' ? entry.mutations : []) {
+      if (key.kind === 'release') onDisk.set(key.id, (next as unknown as RecordOf<'release'>).state);
+      const replica = key.kind === 'target' ? ((next as unknown as RecordOf<'target'> | null)?.admitted ?? null) : null;
+      if (replica === null || admitted.has(replica.document.activation)) continue;
+      admitted.add(replica.document.activation);
+      if (onDisk.get(replica.build) === 'revoked') tell(`${replica.document.activation} was admitted, though revoked`);
+    }
+  }
+  return found;
+}

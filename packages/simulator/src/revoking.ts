@@ -1,0 +1,118 @@
+import type { EngineApi, ReleaseView } from '@idunn/authority';
+import { type Digest, digestJson, type Outcome, StoreFault } from '@idunn/kernel';
+import { LostAnswer } from './ports/life.ts';
+import type { Scenario } from './scenario.ts';
+import { dice } from './seed.ts';
+import { commitOf, refOf } from './world/sources.ts';
+import type { World } from './world/world.ts';
+
+/** An operator's word about the build of one ref. `stop` and `replace` are `revoke` with that option. */
+export interface LifeOrder {
+  readonly atMs: number;
+  readonly kind: 'revoke' | 'stop' | 'replace' | 'retire' | 'admit';
+  readonly target: string;
+  readonly ref: string;
+  /** How long the answer of a revocation may wait; `WAITS_MS` by default. */
+  readonly waitsMs?: number;
+}
+
+/** What the operator was told, or is about to ask for. */
+export interface LifeDeed {
+  readonly kind: 'life';
+  readonly build: Digest;
+  /** `admitting` is noted before the command, which may take effect without an answer. */
+  readonly said: 'revoked' | 'retired' | 'admitting' | 'refused';
+  readonly code: string | null;
+  /** The targets that the answer named as unseen. */
+  readonly unseen: readonly string[];
+}
+
+const WAITS_MS = 30_000;
+const AGAIN_MS = 40;
+const BY = { actor: 'security', tenant: 'local', reason: 'a CVE' } as const;
+
+export const buildOf = (target: string, ref: string): Digest => digestJson({ build: commitOf(target, ref) });
+
+/** One operator gives the orders, each after the answer to the last. If the engine dies, she asks the next one. */
+export class Revoker {
+  readonly #world: World;
+  readonly #engine: () => EngineApi | null;
+  readonly #due: LifeOrder[] = [];
+  #asking: EngineApi | null = null;
+
+  constructor(world: World, engine: () => EngineApi | null) {
+    this.#world = world;
+    this.#engine = engine;
+  }
+
+  get answered(): boolean {
+    return this.#due.length === 0;
+  }
+
+  order(order: LifeOrder): void {
+    if (this.#due.push(order) === 1) this.#look();
+  }
+
+  #look(): void {
+    const [order] = this.#due;
+    if (order === undefined) return;
+    this.#world.time.after(AGAIN_MS, () => this.#look());
+    const engine = this.#engine();
+    if (engine === null || engine === this.#asking) return;
+    this.#asking = engine;
+    void this.#give(engine, order).then((isAnswered) => {
+      if (engine !== this.#engine()) return;
+      this.#asking = null;
+      if (isAnswered) this.#due.shift();
+    });
+  }
+
+  async #give(engine: EngineApi, order: LifeOrder): Promise<boolean> {
+    const build = buildOf(order.target, order.ref);
+    const note = (said: LifeDeed['said'], code: string | null = null, unseen: readonly string[] = []): void => {
+      if (engine === this.#engine()) this.#world.ledger.note({ kind: 'life', build, said, code, unseen });
+    };
+    if (order.kind === 'admit') note('admitting');
+    try {
+      const answer = await ask(engine, order, build);
+      if (!answer.ok) note('refused', answer.refusal.code);
+      else if (answer.value.state !== 'admitted') {
+        const { state, failure, unseen } = answer.value;
+        const targets = unseen.map(({ target }) => target);
+        note(state, failure?.code ?? null, targets);
+      }
+      return answer.ok || answer.refusal.code !== 'intake-uncertain';
+    } catch (fault) {
+      if (fault instanceof StoreFault || fault instanceof LostAnswer) return false;
+      throw fault;
+    }
+  }
+}
+
+async function ask({ releases }: EngineApi, order: LifeOrder, build: Digest): Promise<Outcome<ReleaseView>> {
+  const { kind, waitsMs = WAITS_MS } = order;
+  if (kind === 'retire') return releases.change({ ...BY, build, verb: 'retire' });
+  if (kind === 'admit') {
+    const seen = await releases.show(build);
+    return seen.ok ? releases.change({ ...BY, build, verb: 'admit', generation: seen.value.generation }) : seen;
+  }
+  const taken = await releases.change({ ...BY, build, verb: 'revoke', inUse: kind === 'revoke' ? undefined : kind });
+  return taken.ok ? releases.show(build, waitsMs) : taken;
+}
+
+/** Keeps this roll apart from the others, so that a seed's scenario is otherwise the same. */
+const APART = 0x11fe;
+const KINDS: readonly LifeOrder['kind'][] = ['revoke', 'stop', 'stop', 'replace', 'replace', 'retire', 'admit'];
+
+/** Orders about the builds that the scenario deploys, many of them while that is under way. */
+export function withLives(scenario: Scenario, chance = 0.15): Scenario {
+  const roll = dice(scenario.seed ^ APART);
+  if (!roll.hits(chance)) return scenario;
+  const lives = Array.from({ length: roll.between(1, 3) }, (): LifeOrder => {
+    const { target, behaviour, revision, newSchema, otherKind } = roll.pick(scenario.deploys);
+    const ref = `${refOf(behaviour, revision)}${newSchema === true ? '!' : ''}${otherKind === true ? '~' : ''}`;
+    const atMs = roll.pick(scenario.deploys).atMs + (roll.hits(0.5) ? roll.between(0, 250) : roll.between(0, 4_000));
+    return { atMs, kind: roll.pick(KINDS), target, ref, ...(roll.hits(0.2) ? { waitsMs: roll.between(0, 50) } : {}) };
+  });
+  return { ...scenario, lives };
+}

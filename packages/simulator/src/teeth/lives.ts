@@ -1,0 +1,84 @@
+import { type DeployEvidence, decide, decideContinuity, type EnginePorts } from '@idunn/authority';
+import { pause } from '@idunn/kernel';
+import type { LifeOrder } from '../revoking.ts';
+import { type Scenario, twoDeploys } from '../scenario.ts';
+import type { Tooth } from './tooth.ts';
+
+export const about = (revision: number, kind: LifeOrder['kind'], atMs: number): LifeOrder => ({
+  atMs,
+  kind,
+  target: 'app',
+  ref: `good/${revision}`,
+});
+
+const blind = <E extends Pick<DeployEvidence, 'barred'>>(e: E): E => ({ ...e, barred: undefined });
+
+/** The observer is away from the candidate's launch until 900 ms, so the revocation finds it before its handover. */
+export const REVOKED_ON_THE_WAY: Scenario = {
+  ...twoDeploys('good'),
+  strikes: [{ kind: 'deploy', phase: 'activation-issued', fault: 'observer-gone', lastsMs: 700 }],
+  lives: [about(2, 'stop', 500)],
+};
+
+/** The answer to a revocation's commit comes late. Unless it `keeps` them, no commit requires a build's record. */
+export const slowToHear =
+  (keeps: boolean) =>
+  (ports: EnginePorts): EnginePorts => ({
+    ...ports,
+    store: {
+      ...ports.store,
+      async commit(batch) {
+        const result = await ports.store.commit(keeps ? batch : { ...batch, requires: [] });
+        if (batch.mutations[0]?.key.kind === 'release') await pause(ports.timers, 1_500);
+        return result;
+      },
+    },
+  });
+
+const third = { target: 'app', atMs: 1_500, behaviour: 'good', revision: 1, rollback: true } as const;
+
+/** The life of builds. */
+export const TEETH_OF_LIVES: readonly Tooth[] = [
+  {
+    name: 'checks life too early',
+    breaks: 'I13',
+    scenario: REVOKED_ON_THE_WAY,
+    decide: (tx, e) => decide(tx, tx.state.phase === 'planned' || tx.state.phase === 'sealed' ? e : blind(e)),
+  },
+  {
+    name: 'reads a build’s life, and does not require it in the commit',
+    breaks: 'I13',
+    scenario: REVOKED_ON_THE_WAY,
+    ports: slowToHear(false),
+  },
+  {
+    name: 'returns to a revoked incumbent',
+    breaks: 'I13',
+    scenario: { ...twoDeploys('never-active'), lives: [about(1, 'stop', 700)] },
+    decide: (tx, e) => decide(tx, tx.state.phase === 'returning' ? blind(e) : e),
+  },
+  {
+    name: 'restarts a revoked build',
+    breaks: 'I13',
+    scenario: {
+      ...twoDeploys('good'),
+      kills: [{ target: 'app', atMs: 900 }],
+      holds: [{ target: 'app', fromMs: 800, untilMs: 1_000, unreadable: false }],
+      lives: [about(2, 'stop', 1_001)],
+    },
+    decide: (tx, e) => decide(tx, tx.request.kind === 'continuity' ? blind(e) : e),
+    decideContinuity: (e) => decideContinuity(blind(e)),
+  },
+  {
+    name: 'rolls back to a retired build',
+    breaks: 'I13',
+    scenario: { ...twoDeploys('good'), deploys: [...twoDeploys('good').deploys, third], lives: [about(1, 'retire', 900)] },
+    decide: (tx, e) => decide(tx, tx.request.kind === 'rollback' ? blind(e) : e),
+  },
+  {
+    name: 'forgets a revocation with the records',
+    breaks: 'I13',
+    scenario: { ...twoDeploys('good'), restored: { takenAtMs: 800, atMs: 2_000 }, lives: [about(2, 'stop', 1_000)] },
+    ports: (ports) => ({ ...ports, revocations: undefined }),
+  },
+];
