@@ -26,6 +26,10 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   backup: ['notes'],
   'certificate renew': ['notes.test'],
   takeover: ['notes', '--confirm', 'other/notes'],
+  'release show': ['9f02c4'],
+  'release retire': ['9f02c4'],
+  'release revoke': ['9f02c4', '--reason', 'none'],
+  'release admit': ['9f02c4', '--reason', 'none'],
   'session end': ['--all'],
   'secret rotate': ['notes', 'TOKEN'],
 };

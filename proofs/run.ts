@@ -32,6 +32,7 @@ const DEAREST_FIRST = [
   'systemd-crash',
   'bad-candidates',
   'migrations',
+  'revoke-live',
   'rollback',
   'receipts',
   'bucket-race',

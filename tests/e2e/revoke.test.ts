@@ -32,7 +32,7 @@ test('I13: a revocation is shown everywhere, outlasts a restore of the fleet, an
     () => existsSync(`/proc/${daemon}/fd/1`),
     (lives) => !lives,
   );
-  await run(0, 'restore', '--fleet', backup, '--confirm', fleet.id);
+  await run(0, 'restore', '--fleet', '--from', backup, '--confirm', fleet.id);
   await fleet.daemon();
   const life: LifeAnswer = lifeAnswer.parse(JSON.parse(await run(0, ...revoke, '--json')));
   assert.deepEqual([life.state, life.changed, life.unseen], ['revoked', false, []]);

@@ -152,6 +152,14 @@ export const several: Chapter = [
     shows: /BUILD +COMMIT +RELEASE +ADMITTED +BY +ROLE[^]*previous/,
   },
   {
+    page: 'docs/releases.md',
+    begins: 'idunn release list',
+    before: `idunn release list web | awk 'NR == 2 { print $1 }' > /tmp/build`,
+    fill: { '9f02c4': '$(cat /tmp/build)' },
+    shows: /goes on serving web[^]*is revoked\. It has no route[^]*is admitted/,
+    after: 'idunn up web',
+  },
+  {
     page: 'docs/rollouts.md',
     begins: 'idunn plan web',
     before: `mkdir /etc/idunn/policies; page_block rollouts.md idunn.policy/v1 > /etc/idunn/policies/web.toml
