@@ -6,6 +6,7 @@ import type { Browser } from 'playwright-core';
 import type { Scope } from '../tests/e2e/lib/fleet.ts';
 import { CHROMIUM, launchBrowser, openTab } from './lib/page/browser.ts';
 import { demoFleet } from './lib/page/demo.ts';
+import { steerAndRevoke } from './lib/page/stages.ts';
 import { SERVICES, thousand } from './lib/page/thousand.ts';
 import {
   type AxeReport,
@@ -143,6 +144,12 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   await rowOf(page, 'storefront').getByText('healthy', { exact: true }).waitFor();
   const resumed = (await shop.ask('orders')).version === 2;
 
+  const status = await fleet.client.status();
+  if (!status.ok) throw new Error(status.refusal.reason);
+
+  note('a rollout and a revocation, steered in the page');
+  const steered = await steerAndRevoke(page, fleet, shop, look);
+
   // The browser itself reports each try to reach a daemon that is away.
   const errors = [...beforeLoss, ...complaints.filter((one) => !/^Failed to load resource.*\/v1\/live\)$/.test(one))];
   const violations = Object.entries(report).flatMap(([name, found]) =>
@@ -150,8 +157,6 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   );
   for (const fault of [...violations, ...errors]) note(fault);
   if (directory !== undefined) await writeFile(join(directory, 'axe.json'), `${JSON.stringify(report, null, 2)}\n`);
-  const status = await fleet.client.status();
-  if (!status.ok) throw new Error(status.refusal.reason);
   await page.context().close();
   await fleet.end();
   return {
@@ -182,6 +187,10 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
         silent.saysSo && killed.saysSo,
       ),
       claim('without a reload the page resumes, and clearing the freeze in it ends the wait', resumed),
+      claim(
+        'a rollout shows what the clients counted; an advance serves version 3, and its revocation version 1',
+        steered.met > 0 && steered.versions.join() === '3,1',
+      ),
     ],
   };
 }

@@ -1,3 +1,5 @@
+import type { StagedStatus } from './schemas/rollout.ts';
+
 /** A duration for people: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
 export function duration(ms: number): string {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
@@ -80,3 +82,42 @@ export function runEnd(run: { outcome: string; durationMs: number | null; detail
 
 /** A text with its digests and commits cut short. The id of an activation stays whole: commands take it. */
 export const abridged = (text: string): string => text.replaceAll(/([0-9a-f]{8})[0-9a-f]{32,}/g, '$1…');
+
+type Rules = StagedStatus['rules'];
+
+/** Whole seconds, without what is zero: `10 min`, `6 min 10 s`. */
+export const span = (ms: number): string =>
+  ms < 60_000 ? `${Math.floor(ms / 1_000)} s` : duration(ms).replace(/ 00 s$/, '');
+
+/** Rounded down, so that one bad answer never reads as 100 %. */
+export const percent = (part: number): string => `${Math.floor(part * 10_000 + 1e-6) / 100} %`;
+
+export function unitOf(shareOf: StagedStatus['shareOf'], { by }: Rules): string {
+  if (shareOf === 'none') return 'the traffic';
+  return shareOf === 'clients' && by === 'request' ? 'requests' : shareOf;
+}
+
+export const isInStages = ({ state }: StagedStatus): boolean => ['observing', 'draining', 'paused'].includes(state);
+
+/** `stage 2 of 3: 25 % of clients, 6 min 10 s of 10 min`. */
+export function stageText(rollout: StagedStatus): string {
+  const { state, stage, share, rules, shareOf, window } = rollout;
+  const where = `stage ${stage} of ${rules.stages.length}`;
+  if (!isInStages(rollout)) return `${state} ${state.startsWith('promot') ? 'after' : 'in'} ${where}`;
+  const time = window === null ? '' : `, ${span(window.elapsedMs)} of ${span(window.lengthMs)}`;
+  return `${where}: ${share} % of ${unitOf(shareOf, rules)}${state === 'observing' ? time : `, ${state}`}`;
+}
+
+/** What lets a stage pass. */
+export function passRules({ minRequests, pass }: Rules, shareOf: StagedStatus['shareOf']): string {
+  if (pass === null || shareOf === 'connections' || shareOf === 'none') return 'idunn rollout advance';
+  const rule = (value: number | null, text: (value: number) => string): string[] =>
+    typeof value === 'number' ? [text(value)] : [];
+  return [
+    `${minRequests} requests on each side`,
+    ...rule(pass.success, (part) => `at least ${percent(part)} good`),
+    ...rule(pass.successDrop, (part) => `good at most ${percent(part)} below the incumbent`),
+    ...rule(pass.clientErrorsRise, (part) => `4xx at most ${percent(part)} above the incumbent`),
+    ...rule(pass.p95Ratio, (ratio) => `p95 at most ${ratio} times the incumbent’s`),
+  ].join(', ');
+}

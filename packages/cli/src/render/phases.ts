@@ -1,10 +1,10 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { printable } from './print.ts';
 import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
-import { isWindowWait, stageLines, stageText } from './rollout.ts';
+import { isWindowWait, stageLines } from './rollout.ts';
 import { type Style, signsOf } from './style.ts';
 import { pad } from './table.ts';
-import { duration, plural, timeOf } from './words.ts';
+import { duration, plural, timeOf, stageText } from './words.ts';
 
 const NAME_WIDTH = 'write-lease-granted'.length;
 const TIME_WIDTH = 10;

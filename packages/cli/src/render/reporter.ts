@@ -4,7 +4,8 @@ import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { printable, printJson, printLines } from './print.ts';
 import { fold, noProgress, overPhases, type Reported, type TransactionProgress } from './progress.ts';
-import { isWindowWait, stageLines, stageText } from './rollout.ts';
+import { isWindowWait, stageLines } from './rollout.ts';
+import { stageText } from './words.ts';
 import { type Style, styleOf } from './style.ts';
 import { fit } from './table.ts';
 

@@ -1,4 +1,5 @@
 import type { PlannedPolicy, StagedStatus, WaitNoteAnswer } from '@idunn/client';
+import { isInStages, passRules, percent, span, stageText, unitOf } from '@idunn/client/words';
 import { printable } from './print.ts';
 import { renderRefusal } from './refusal.ts';
 import type { Style } from './style.ts';
@@ -8,31 +9,8 @@ import { duration, short, timeOf } from './words.ts';
 type Rules = StagedStatus['rules'];
 type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;
 
-/** Whole seconds, without what is zero: `10 min`, `6 min 10 s`. */
-const span = (ms: number): string =>
-  ms < 60_000 ? `${Math.floor(ms / 1_000)} s` : duration(ms).replace(/ 00 s$/, '');
-
-/** Rounded down, so that one bad answer never reads as 100 %. */
-const percent = (part: number): string => `${Math.floor(part * 10_000 + 1e-6) / 100} %`;
-
-function unitOf(shareOf: StagedStatus['shareOf'], { by }: Rules): string {
-  if (shareOf === 'none') return 'the traffic';
-  return shareOf === 'clients' && by === 'request' ? 'requests' : shareOf;
-}
-
 /** The engine's note of an ordinary window says less than `stageText` and `stageLines`. */
 export const isWindowWait = (wait: WaitNoteAnswer | null): boolean => wait?.what.startsWith('the window of stage') === true;
-
-const isInStages = ({ state }: StagedStatus): boolean => ['observing', 'draining', 'paused'].includes(state);
-
-/** `stage 2 of 3: 25 % of clients, 6 min 10 s of 10 min`. */
-export function stageText(rollout: StagedStatus): string {
-  const { state, stage, share, rules, shareOf, window } = rollout;
-  const where = `stage ${stage} of ${rules.stages.length}`;
-  if (!isInStages(rollout)) return `${state} ${state.startsWith('promot') ? 'after' : 'in'} ${where}`;
-  const time = window === null ? '' : `, ${span(window.elapsedMs)} of ${span(window.lengthMs)}`;
-  return `${where}: ${share} % of ${unitOf(shareOf, rules)}${state === 'observing' ? time : `, ${state}`}`;
-}
 
 function sideLines({ base, candidate }: StagedStatus, sides: Sides): string[] {
   return table(
@@ -73,23 +51,14 @@ export function stageLines(rollout: StagedStatus): string[] {
 }
 
 function ruleRows(rules: Rules, shareOf: StagedStatus['shareOf']): [string, string][] {
-  const { by, stages, minRequests, pass } = rules;
-  const rule = (value: number | null | undefined, text: (value: number) => string): string[] =>
-    typeof value === 'number' ? [text(value)] : [];
-  const passes = [
-    `${minRequests} requests on each side`,
-    ...rule(pass?.success, (part) => `at least ${percent(part)} good`),
-    ...rule(pass?.successDrop, (part) => `good at most ${percent(part)} below the incumbent`),
-    ...rule(pass?.clientErrorsRise, (part) => `4xx at most ${percent(part)} above the incumbent`),
-    ...rule(pass?.p95Ratio, (ratio) => `p95 at most ${ratio} times the incumbent’s`),
-  ];
+  const { by, stages } = rules;
   if (shareOf === 'none') {
     return [['stages', 'no share, because its route or state differs from what serves; it waits for an operator']];
   }
   const shares = stages.map(({ share, windowMs }) => `${share} % for ${span(windowMs)}`).join(', ');
   return [
     ['stages', `${shares}; of ${unitOf(shareOf, rules)}, by ${by}`],
-    ['to pass', pass === null || shareOf === 'connections' ? 'idunn rollout advance' : passes.join(', ')],
+    ['to pass', passRules(rules, shareOf)],
   ];
 }
 

@@ -3,6 +3,8 @@ export type Action =
   /** `to` is a release; without it, the previous one. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
   | { readonly kind: 'cancel' | 'expire'; readonly target: string; readonly transaction: string }
+  | { readonly kind: 'pause' | 'resume' | 'advance' | 'abort'; readonly target: string }
+  | { readonly kind: 'revoke' | 'retire' | 'admit'; readonly build: string; readonly target?: undefined }
   | { readonly kind: 'cancel-batch'; readonly batch: string; readonly target?: undefined }
   /** A `target` of `null` is the whole fleet. */
   | { readonly kind: 'freeze' | 'hold'; readonly verb: 'engage' | 'clear'; readonly target: string | null };
@@ -17,6 +19,13 @@ const LABELS = {
   down: 'Take down',
   cancel: 'Cancel',
   expire: 'Expire',
+  pause: 'Pause',
+  resume: 'Resume',
+  advance: 'Advance',
+  abort: 'Abort',
+  revoke: 'Revoke',
+  retire: 'Retire',
+  admit: 'Admit again',
   'cancel-batch': 'Cancel batch',
   freeze: 'Freeze',
   hold: 'Hold restarts',
@@ -28,11 +37,17 @@ export function labelOf(action: Action): string {
   return LABELS[action.kind] + (action.target === null ? ' (fleet)' : '');
 }
 
-export const subjectOf = (action: Action): string =>
-  'batch' in action ? action.batch : (action.target ?? 'the fleet');
+export const shortDigest = (digest: string): string => digest.replace('sha256:', '').slice(0, 12);
+
+export function subjectOf(action: Action): string {
+  if ('build' in action) return `build ${shortDigest(action.build)}`;
+  return 'batch' in action ? action.batch : (action.target ?? 'the fleet');
+}
 
 /** Not followed by an option: the dialog would do something else than the remedy says. */
-const NAMED = /idunn (up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear) ([\w:-]+)(?![\w:-]| --)/g;
+const NAMED =
+  /idunn (up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear|rollout [a-z|]+) ([\w:-]+)(?![\w:-]| --)/g;
+const STEERING = ['pause', 'resume', 'advance', 'abort'] as const;
 
 /** The actions on `target` that a remedy names as commands. `transaction` is the one at work on it. */
 export function actionsIn(remedy: string, target: string, transaction?: string): Action[] {
@@ -46,6 +61,9 @@ export function actionsIn(remedy: string, target: string, transaction?: string):
     }
     if (verb === 'up' || verb === 'rollback' || verb === 'restart' || verb === 'down') {
       return isOwn ? [{ kind: verb, target }] : [];
+    }
+    if (verb.startsWith('rollout ')) {
+      return STEERING.filter((kind) => isOwn && verb.includes(kind)).map((kind) => ({ kind, target }));
     }
     const kind = verb === 'hold clear' ? 'hold' : 'freeze';
     return isOwn || word === '--fleet' ? [{ kind, verb: 'clear', target: isOwn ? target : null }] : [];

@@ -41,11 +41,14 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
   useEffect(() => dialog.current?.showModal(), []);
 
   const target = action.target ?? undefined;
-  // A batch touches other targets, and a stop may be the operator's: neither is for a steward to end.
-  const isWide = order?.path.startsWith('/v1/batches') === true || ('verb' in action && action.verb === 'clear');
+  // A batch touches other targets, a stop may be the operator's, and an advance overrules the operator's policy.
+  const isWide =
+    order?.path.startsWith('/v1/batches') === true ||
+    action.kind === 'advance' ||
+    ('verb' in action && action.verb === 'clear');
   const may = mayOperate(session, isWide ? undefined : target);
   const request = uncertain ?? (order && completed(order, operationId, reason));
-  const needsReason = 'verb' in action && action.verb === 'engage';
+  const needsReason = 'verb' in action ? action.verb === 'engage' : ['revoke', 'admit'].includes(action.kind);
 
   async function send(event: FormEvent): Promise<void> {
     event.preventDefault();
@@ -87,7 +90,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
         <label className="field">
           <span>
             Reason{' '}
-            <span className="muted">{needsReason ? 'shown to whoever it stops' : 'optional, for the history'}</span>
+            <span className="muted">{needsReason ? 'shown to whoever meets it' : 'optional, for the history'}</span>
           </span>
           <input
             value={reason}
@@ -113,7 +116,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
           </button>
           <button
             type="submit"
-            className={action.kind === 'down' || action.kind === 'expire' ? 'primary danger' : 'primary'}
+            className={['down', 'expire', 'abort', 'revoke'].includes(action.kind) ? 'primary danger' : 'primary'}
             disabled={!may || request === null || note !== null}
           >
             {isSending ? 'Asking…' : uncertain ? 'Ask again' : action.kind === 'cancel' ? 'Cancel it' : labelOf(action)}

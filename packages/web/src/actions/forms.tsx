@@ -3,8 +3,10 @@ import { useTarget, useTargets } from '../live/index.ts';
 import { Ago } from '../parts/index.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
+import { Life } from './life.tsx';
 import { plainOrder, scaleOrder, stopOrder } from './orders.ts';
 import { Ahead, Deploy, Rollback } from './planned.tsx';
+import { Steer } from './steer.tsx';
 
 const REPLICAS_LIMIT = 1_000;
 
@@ -33,6 +35,10 @@ export default function ActionDialog({ action, onClose }: FormProps) {
   if (kind === 'up') return <Deploy action={{ ...action, kind }} onClose={onClose} />;
   if (kind === 'rollback') return <Rollback action={action} onClose={onClose} />;
   if (kind === 'scale') return <Scale action={{ ...action, kind }} onClose={onClose} />;
+  if (kind === 'pause' || kind === 'resume' || kind === 'advance' || kind === 'abort') {
+    return <Steer action={{ ...action, kind }} onClose={onClose} />;
+  }
+  if (kind === 'revoke' || kind === 'retire' || kind === 'admit') return <Life action={action} onClose={onClose} />;
   if (kind === 'freeze' || kind === 'hold') return <Stop action={action} onClose={onClose} />;
   return (
     <Dialog action={action} order={plainOrder(action as ActionOf<typeof kind>)} onClose={onClose}>

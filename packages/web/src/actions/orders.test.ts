@@ -82,3 +82,18 @@ test('a plan names the migrations that the daemon chose and no others, and which
   assert.deepEqual(told([1, 2]), ['v2 → v3', 'As for every new release']);
   assert.deepEqual(told(null), []);
 });
+
+test('a remedy that names several verbs of a rollout gives a button for each, on its own target only', () => {
+  const remedy = 'idunn rollout resume|advance|abort web';
+  assert.deepEqual(
+    actionsIn(remedy, 'web').map(({ kind }) => kind),
+    ['resume', 'advance', 'abort'],
+  );
+  assert.deepEqual(actionsIn(remedy, 'shop'), []);
+});
+
+test('an advance names its revision, and an abort is taken at any', () => {
+  const sent = (verb: 'advance' | 'abort') => completed(steerOrder('web', verb, 7, false), 'op-1', '').body;
+  assert.deepEqual(sent('advance'), { revision: 7, operationId: 'op-1' });
+  assert.deepEqual(sent('abort'), { operationId: 'op-1' });
+});

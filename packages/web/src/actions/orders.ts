@@ -1,5 +1,5 @@
-import type { BatchPlan } from '@idunn/client';
-import type { ActionOf } from './action.ts';
+import type { BatchPlan, LifeAnswer, SteerVerb } from '@idunn/client';
+import { type ActionOf, shortDigest } from './action.ts';
 
 /** One request to the daemon, and the words after `idunn` that ask for the same. */
 export interface Order {
@@ -26,7 +26,7 @@ export function upOrder(target: string, commit: string, batch: BatchPlan | null,
 export const rollbackOrder = (target: string, to: string): Order => ({
   path: COMMANDS,
   body: { kind: 'rollback', target, to },
-  words: ['rollback', target, '--to', to.replace('sha256:', '').slice(0, 12)],
+  words: ['rollback', target, '--to', shortDigest(to)],
 });
 
 export const scaleOrder = (target: string, replicas: number): Order => ({
@@ -42,6 +42,26 @@ export const stopOrder = ({ kind, verb, target }: ActionOf<'freeze' | 'hold'>, s
   words: [kind, verb, target ?? '--fleet'],
 });
 
+/** An advance names the revision that its dialog showed, so that it never skips a stage that nobody has seen. */
+export const steerOrder = (target: string, verb: SteerVerb, revision: number, all: boolean): Order => ({
+  path: `/v1/targets/${target}/rollout/${verb}`,
+  body: verb === 'advance' ? { revision, ...(all && { all }) } : {},
+  words: ['rollout', verb, target, ...(all ? ['--all'] : [])],
+});
+
+export type InUse = 'stop' | 'replace';
+
+/** A revocation is answered at once; the build's row then shows where it still runs. */
+export function lifeOrder(verb: 'revoke' | 'retire' | 'admit', life: LifeAnswer, inUse: InUse | null): Order {
+  const { build, generation } = life;
+  const bodies = { revoke: { waitMs: 0, ...(inUse && { inUse }) }, retire: {}, admit: { generation } };
+  return {
+    path: `/v1/releases/${build}/${verb}`,
+    body: bodies[verb],
+    words: ['release', verb, shortDigest(build), ...(inUse === null ? [] : [`--${inUse}`])],
+  };
+}
+
 export function plainOrder(action: ActionOf<'restart' | 'down' | 'cancel' | 'expire' | 'cancel-batch'>): Order {
   if ('batch' in action)
     return { path: `${BATCHES}/${action.batch}/cancel`, body: {}, words: ['cancel', action.batch] };
@@ -51,12 +71,13 @@ export function plainOrder(action: ActionOf<'restart' | 'down' | 'cancel' | 'exp
   return { path: COMMANDS, body: { kind, transaction }, words: [kind, transaction] };
 }
 
-/** The order as it is sent. A stop and the cancel of a batch take no id: repeating them changes nothing. */
+/** The order as it is sent. A stop, a build’s life and the cancel of a batch take no id: repeating them changes nothing. */
 export function completed({ path, body, words }: Order, operationId: string, typed: string): Order {
   const reason = typed.replaceAll(/\p{Cc}+/gu, ' ').trim();
+  const takesId = [COMMANDS, BATCHES].includes(path) || words[0] === 'rollout';
   return {
     path,
-    body: { ...body, ...([COMMANDS, BATCHES].includes(path) && { operationId }), ...(reason !== '' && { reason }) },
+    body: { ...body, ...(takesId && { operationId }), ...(reason !== '' && { reason }) },
     words: reason === '' ? words : [...words, '--reason', reason],
   };
 }

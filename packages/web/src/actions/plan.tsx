@@ -1,6 +1,6 @@
-import type { AnyPlanAnswer, BatchPlan, History, TransactionResultAnswer } from '@idunn/client';
+import type { AnyPlanAnswer, BatchPlan, History, PlannedPolicy, TransactionResultAnswer } from '@idunn/client';
 import { useAnswer } from '../api.ts';
-import { Ago, Digest, Duration, Refusal } from '../parts/index.ts';
+import { Ago, Digest, Duration, durationText, Refusal } from '../parts/index.ts';
 import { handoverOf, stateChanges } from './consequences.ts';
 
 const STATE_CHANGES =
@@ -23,6 +23,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
   const changes = service === null ? [] : stateChanges(service);
   const refusal = service?.stateChange?.refusal ?? null;
   const isServing = difference !== undefined && !difference.down;
+  const rollout = service?.policy?.rollout;
   const providers = batch?.targets.filter((one) => one.target !== target) ?? [];
   return (
     <>
@@ -39,6 +40,8 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
             Deploys <strong>{one.target}</strong> at <Digest value={one.commit} />, for {one.neededBy.join(', ')}.
           </dd>
         ))}
+        {rollout && <dt>Stages</dt>}
+        {rollout && <dd>{stagesOf(rollout)}</dd>}
         <dt>Handover</dt>
         <dd>
           {changes.length === 0 || !isServing ? handoverOf(plan) : STATE_CHANGES}{' '}
@@ -66,6 +69,13 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
       )}
     </>
   );
+}
+
+function stagesOf({ shareOf, stages, pass }: NonNullable<PlannedPolicy['rollout']>): string {
+  if (shareOf === null) return 'Skipped: nothing serves that could be compared with.';
+  if (shareOf === 'none') return 'The candidate gets no share, and waits for an operator.';
+  const shares = stages.map(({ share, windowMs }) => `${share} % for ${durationText(windowMs)}`).join(', ');
+  return `${shares}. ${pass === null || shareOf === 'connections' ? 'An operator' : 'Evidence'} moves it on.`;
 }
 
 function Difference({ difference }: { readonly difference: NonNullable<AnyPlanAnswer['difference']> }) {

@@ -4,6 +4,7 @@ import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { Ago, Digest, Refusal } from '../../parts/index.ts';
 import { Facts, serviceLink, Table, Tag, words } from './bits.tsx';
+import { Lives, useLives } from './lives.tsx';
 
 interface ReleasesProps {
   readonly target: string;
@@ -12,12 +13,14 @@ interface ReleasesProps {
 }
 
 export function Releases({ target, chosen, version }: ReleasesProps) {
-  const listed = useAnswer<Listed>(`/v1/targets/${target}/releases`, version);
+  const lives = useLives(target);
+  const states = lives.builds.map(({ state }) => state).join();
+  const listed = useAnswer<Listed>(`/v1/targets/${target}/releases`, version + states);
   if (listed === null) return <p className="muted">Checking the releases against their seals…</p>;
   if (!listed.ok) return <Refusal refusal={listed.refusal} />;
   const { releases } = listed.value;
   const shown = chosen ?? releases[0]?.release;
-  if (shown === undefined) return <p className="empty">{target} has no release yet.</p>;
+  if (shown === undefined && lives.builds.length === 0) return <p className="empty">{target} has no release yet.</p>;
   return (
     <>
       <Table
@@ -43,7 +46,8 @@ export function Releases({ target, chosen, version }: ReleasesProps) {
               : role !== 'admitted' && <ActionButton action={{ kind: 'rollback', target, to: release }} small />,
         }}
       />
-      <Release id={shown} />
+      <Lives lives={lives} />
+      {shown !== undefined && <Release id={shown} />}
     </>
   );
 }

@@ -13,6 +13,7 @@ import { Batches, Details } from './details.tsx';
 import { History } from './history.tsx';
 import { Log } from './log.tsx';
 import { Releases } from './releases.tsx';
+import { Rollout } from './rollout.tsx';
 import { Transaction } from './transaction.tsx';
 import { Troubles } from './troubles.tsx';
 
@@ -107,12 +108,13 @@ function Overview({ status, version }: { readonly status: TargetStatus; readonly
   const { target, transaction } = status;
   const [query] = useSearchParams();
   const linked = query.get('transaction');
-  const history = useAnswer<Entries>(linked ? null : `/v1/history?subject=${target}&limit=200`, version);
+  const history = useAnswer<Entries>(`/v1/history?subject=${target}&limit=200`, version);
   // Keeps the one that has just ended on the screen until the history has been read again.
   const [seen, setSeen] = useState<{ id: string; history: unknown } | null>(null);
   if (transaction !== null && (seen?.id !== transaction.id || seen.history !== history))
     setSeen({ id: transaction.id, history });
-  const outcomes = (history?.ok ? history.value.entries : []).filter(({ kind }) => kind === 'transaction.outcome');
+  const entries = history?.ok ? history.value.entries : [];
+  const outcomes = entries.filter(({ kind }) => kind === 'transaction.outcome');
   const latest = outcomes
     .map(({ body }) => body as { transaction: string; replica?: number })
     .find((one) => !one.replica);
@@ -121,6 +123,7 @@ function Overview({ status, version }: { readonly status: TargetStatus; readonly
     <div className="overview">
       <div className="stack">
         <Batches target={target} linked={query.get('batch')} />
+        <Rollout status={status} transaction={id} hadOne={entries.some(({ kind }) => kind === 'rollout.changed')} version={version} />
         <Builds status={status} />
         {status.health === 'down' && !status.down && !transaction && (
           <p className="notice info">

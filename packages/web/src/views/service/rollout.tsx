@@ -1,0 +1,97 @@
+import type { RolloutAnswer, StagedStatus, TargetStatus } from '@idunn/client';
+import { isInStages, passRules, percent, stageText } from '@idunn/client/words';
+import { ActionButton } from '../../actions/action-button.tsx';
+import { useAnswer } from '../../api.ts';
+import { Ago, Digest, Duration, durationText } from '../../parts/index.ts';
+import { Table, Tag, words } from './bits.tsx';
+
+interface RolloutProps {
+  readonly status: TargetStatus;
+  /** The transaction that the view shows. */
+  readonly transaction: string | undefined;
+  readonly hadOne: boolean;
+  readonly version: string;
+}
+
+/** The rollout under way, or the latest one while the view shows its transaction. */
+export function Rollout({ status: { target, staged }, transaction, hadOne, version }: RolloutProps) {
+  const latest = useAnswer<RolloutAnswer>(hadOne && !staged ? `/v1/targets/${target}/rollout` : null, version);
+  const ended = latest?.ok && latest.value.transaction === transaction ? latest.value : null;
+  const rollout = staged ?? ended;
+  if (!rollout) return null;
+  const { state, policy, rules, decisions, window } = rollout;
+  const counts = window ?? decisions.findLast((one) => one.counts !== undefined)?.counts;
+  const verbs = isInStages(rollout) ? ([state === 'paused' ? 'resume' : 'pause', 'advance', 'abort'] as const) : [];
+  return (
+    <>
+      <section className="card" aria-label="Rollout">
+        <div className="row spread">
+          <h2>Rollout, {stageText(rollout)}</h2>
+          <span className="row actions">
+            {verbs.map((kind) => (
+              <ActionButton key={kind} action={{ kind, target }} small />
+            ))}
+          </span>
+        </div>
+        <Stages rollout={rollout} />
+        <p className="muted">
+          Policy {policy.name}. A stage passes by {passRules(rules, rollout.shareOf)}.
+        </p>
+      </section>
+      <Table
+        title={window === null ? 'Counts of the last decision' : 'Counts of this window'}
+        rows={counts && SIDES.map(([side, of]) => ({ side, build: rollout[of].build, ...counts[side] }))}
+        columns={{
+          Side: ({ side, build }) => words(side, <Digest value={build} />),
+          Requests: ({ requests }) => requests.toLocaleString(),
+          Good: ({ success }) => (success === null ? 'no answer yet' : percent(success)),
+          '4xx': ({ clientErrors }) => clientErrors,
+          '5xx': ({ serverErrors }) => serverErrors,
+          Failed: ({ failed }) => failed,
+          Open: ({ open }) => open,
+          p95: ({ p95Ms }) => p95Ms !== null && <Duration ms={p95Ms} />,
+        }}
+      />
+      <Table
+        title="Decisions"
+        rows={decisions.toReversed()}
+        columns={{
+          When: ({ at }) => <Ago at={at} />,
+          Stage: ({ stage }) => stage,
+          Verdict: ({ verdict }) => <Tag tone={TONES[verdict] ?? ''}>{verdict}</Tag>,
+          Why: ({ because, by }) => (by === undefined ? because : `${by}: ${because}`),
+        }}
+      />
+    </>
+  );
+}
+
+const SIDES = [
+  ['candidate', 'candidate'],
+  ['incumbent', 'base'],
+] as const;
+const TONES: Readonly<Record<string, string>> = { pass: 'good', broken: 'bad', advanced: 'warn', paused: 'wait' };
+
+/** A stage that an operator skipped or advanced did not pass, and does not say so. */
+function Stages({ rollout }: { readonly rollout: StagedStatus }) {
+  const { rules, stage, state, window, decisions } = rollout;
+  const wordOf = (number: number): string => {
+    if (decisions.some((one) => one.stage === number && one.verdict === 'pass')) return 'passed';
+    if (number < stage || state.startsWith('promot')) return 'advanced';
+    return number === stage ? state : isInStages(rollout) ? 'to come' : 'not reached';
+  };
+  return (
+    <ol className="stages">
+      {rules.stages.map(({ share, windowMs }, index) => {
+        const word = wordOf(index + 1);
+        const counted = index + 1 === stage && window !== null ? window.elapsedMs : 0;
+        return (
+          <li key={index} aria-current={index + 1 === stage && isInStages(rollout) && 'step'}>
+            <progress max={windowMs} value={word === 'passed' ? windowMs : counted} aria-label={`Stage ${index + 1}`} />
+            <strong>{share} %</strong> for {durationText(windowMs)} <span className="muted">{word}</span>
+          </li>
+        );
+      })}
+    </ol>
+  );
+}
