@@ -13,6 +13,7 @@ import {
   plainOrder,
   rollbackOrder,
   scaleOrder,
+  steerOrder,
   stopOrder,
   upOrder,
 } from './orders.ts';
