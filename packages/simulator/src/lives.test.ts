@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildOf, type LifeOrder, withLives } from './revoking.ts';
-import { type Report, run } from './run.ts';
+import { run } from './run.ts';
 import { ALONE, GATED, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
 import { pointsTried } from './sweep.ts';
 import { about, REVOKED_ON_THE_WAY, slowToHear } from './teeth/lives.ts';
+import { answers, endings, running, sound } from './testing/lives.ts';
 import { STRIDE } from './testing/stride.ts';
 import type { TargetShape } from './world/sources.ts';
 
@@ -23,21 +24,6 @@ const andThen = (...later: readonly Partial<Scenario['deploys'][number]>[]): Pic
     ...later.map((one) => ({ target: 'app', atMs: 2_000, behaviour: 'good' as const, revision: 3, ...one })),
   ],
 });
-
-const answers = ({ world }: Report) => world.ledger.of('life').map(({ said, code }) => code ?? said);
-const endings = ({ results }: Report) => results.map((result) => result?.refusal?.code ?? result?.outcome);
-
-/** The ref of each process that lives. */
-const running = ({ world }: Report): readonly (string | undefined)[] =>
-  [...world.processes.values()]
-    .filter(({ alive }) => alive)
-    .map(({ activation }) => world.refs.get(world.projections.get(activation.incarnation)?.expected.revision ?? ''));
-
-async function sound(scenario: Scenario, broken = {}): Promise<Report> {
-  const report = await run(scenario, broken);
-  assert.deepEqual(report.violations, [], JSON.stringify(scenario));
-  return report;
-}
 
 test('I13: a build that serves is revoked only with --stop or --replace, and then never comes back', async () => {
   const lives = [about(2, 'revoke', 800), about(2, 'stop', 900)];

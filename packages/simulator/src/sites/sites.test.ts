@@ -4,6 +4,7 @@ import { type Decision, type DeployEvidence, decide, type TransactionRecord } fr
 import { absent, ok, refusal } from '@idunn/kernel';
 import { dice } from '../seed.ts';
 import type { Broken } from '../simulation.ts';
+import { commitOf } from '../world/sources.ts';
 import type { SitePromise } from './testing/disk.ts';
 import { DEEDS, SiteRun, type SiteScenario, type SiteStep, TARGET } from './testing/site-run.ts';
 
@@ -111,6 +112,23 @@ test('a route that restored records do not know is an incident, until up or down
     const told = (await restored.run()).engine?.incidents().map(({ code }) => code);
     assert.deepEqual([steps, told], [steps, steps.length === 0 ? ['unrecorded-site'] : []]);
   }
+});
+
+test('I13: a site that is revoked at any point of its deployment is not served in the end', async () => {
+  const seen = new Set<string>();
+  for await (const { outcomes, disk, engine } of sweep(['up 1', 'up 2'], 1, 'revoke the newest build')) {
+    const [revoked] = Object.values(engine?.releases.barred ?? {});
+    const flips = [...disk.transactions.values()].flatMap(({ state }) => (state.phase === 'complete' ? 1 : []));
+    const served = disk.isRouted ? flips.length : 0;
+    const isFirst = revoked?.source.commit === commitOf(TARGET, 'good/1');
+    seen.add(`${revoked === undefined ? 'none' : isFirst ? 'first' : 'second'}: ${outcomes[1]}, serves ${served}`);
+  }
+  assert.deepEqual([...seen].sort(), [
+    'first: admitted, serves 2',
+    'none: admitted, serves 2',
+    'second: aborted: release-revoked, serves 1',
+    'second: admitted, serves 0',
+  ]);
 });
 
 test('seeded runs keep every promise', async () => {

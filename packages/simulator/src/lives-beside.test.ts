@@ -1,0 +1,111 @@
+// The life of builds beside rollouts, replicas, migrations, jobs, regions and the records of an older Idunn.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { EnginePorts } from '@idunn/authority';
+import { moving } from './moving.ts';
+import { buildOf } from './revoking.ts';
+import { Scaling } from './scaling.ts';
+import { twoDeploys } from './scenario.ts';
+import { Simulation } from './simulation.ts';
+import { BY_HAND, staged } from './staging.ts';
+import { about } from './teeth/lives.ts';
+import { migrating } from './teeth/migrations.ts';
+import { answers, endings, running, sound } from './testing/lives.ts';
+import { STRIDE } from './testing/stride.ts';
+
+const BY = { actor: 'security', tenant: 'local' } as const;
+
+test('I13: a rollout aborts for its candidate and for --stop, and --replace promotes it', async () => {
+  for (const [order, ending, left] of [
+    [about(2, 'revoke', 1_000), 'release-revoked', ['good/1']],
+    [about(2, 'retire', 1_000), 'release-retired', ['good/1']],
+    [about(1, 'stop', 1_000), 'release-revoked', []],
+    [about(1, 'replace', 1_000), 'admitted', ['good/2']],
+  ] as const) {
+    const report = await sound(staged({ lives: [order] }, { rollout: BY_HAND }));
+    const said = order.kind === 'retire' ? 'retired' : 'revoked';
+    assert.deepEqual([order, answers(report), endings(report)[1], running(report)], [order, [said], ending, left]);
+  }
+});
+
+test('I13: every replica leaves a revoked build, whenever in its deployment that is', async () => {
+  for (const inUse of ['stop', 'replace'] as const) {
+    for (let afterMs = 50; afterMs < 500; afterMs += 25 * STRIDE) {
+      const fleet = new Scaling({}, {}, { replicas: 3 });
+      const { simulation } = fleet;
+      await fleet.resultOf(await fleet.give({ kind: 'up', ref: 'good/1' }));
+      const second = await fleet.give({ kind: 'up', ref: 'good/2' });
+      await simulation.pass(afterMs);
+      const build = buildOf('app', 'good/2');
+      await simulation.ask(({ releases }) => releases.change({ ...BY, build, verb: 'revoke', inUse }));
+      const seen = await simulation.ask(({ releases }) => releases.show(build, 30_000));
+      const left = running(simulation);
+      assert.deepEqual([afterMs, seen.ok && [seen.value.state, seen.value.unseen]], [afterMs, ['revoked', []]]);
+      assert.ok(!left.includes('good/2') && (inUse === 'stop' || left.length >= 3), `${afterMs}: ${left.join()}`);
+      await fleet.resultOf(second);
+      await fleet.run({ kind: 'up', ref: 'good/3' }, 0, ['good/3', 'good/3', 'good/3']);
+      assert.deepEqual([afterMs, fleet.violations], [afterMs, []]);
+    }
+  }
+});
+
+test('I13: either build is revoked at each moment of a migration', async () => {
+  const scenario = migrating({});
+  const fromMs = scenario.deploys[1]?.atMs ?? 0;
+  const seen = new Set<string | undefined>();
+  for (const ref of ['good/1', 'good/2!']) {
+    for (let atMs = fromMs; atMs < fromMs + 500; atMs += 8 * STRIDE) {
+      const { results } = await sound({ ...scenario, lives: [{ atMs, kind: 'stop', target: 'app', ref }] });
+      seen.add(results[1]?.outcome);
+    }
+  }
+  assert.ok(seen.has('admitted') && seen.has('rolled-back'), [...seen].join());
+});
+
+test('I13: no job of a revoked build starts', async () => {
+  const job = { cron: '* * * * * *', takesMs: 100, overlap: 'skip', timeoutMs: 5_000 } as const;
+  const scenario = twoDeploys('good', { stores: 1, routed: true, job });
+  const [calm, revoked] = [await sound(scenario), await sound({ ...scenario, lives: [about(2, 'stop', 2_500)] })];
+  assert.deepEqual([calm.world.jobRuns.length > 10, revoked.world.jobRuns.length], [true, 2]);
+});
+
+test('I13: a service does not come back to a machine that has revoked its build', async () => {
+  const moves = [
+    { atMs: 500, what: 'leaves' },
+    { atMs: 2_000, what: 'arrives' },
+  ] as const;
+  const home = moving({ stores: 1, routed: true }, moves);
+  const arrived = running(await sound(home));
+  const lives = [{ ...about(1, 'revoke', 1_500), ref: arrived[0] ?? assert.fail() }];
+  const report = await sound({ ...home, lives });
+  const failed = report.world.ledger.of('move').find(({ step }) => step === 'failed');
+  assert.deepEqual([answers(report), failed?.code, running(report)], [['revoked'], 'release-revoked', []]);
+});
+
+test('builds that an older Idunn installed get their records at the first start', async () => {
+  let isOlder = true;
+  const ports = ({ store, ...others }: EnginePorts): EnginePorts => ({
+    ...others,
+    store: {
+      ...store,
+      async commit(batch) {
+        if (!isOlder) return store.commit(batch);
+        const mutations = batch.mutations.filter(({ key }) => key.kind !== 'release');
+        return store.commit({ ...batch, mutations, requires: [] });
+      },
+    },
+  });
+  const scenario = twoDeploys('good');
+  const failing = { target: 'app', atMs: 600, behaviour: 'exits-at-start', revision: 3 } as const;
+  const simulation = new Simulation({ ...scenario, deploys: [...scenario.deploys, failing] }, { ports });
+  await simulation.run();
+  isOlder = false;
+  simulation.crash('an upgrade');
+  await simulation.pass(1_000);
+  const found: string[] = [];
+  for (const ref of ['good/1', 'good/2', 'exits-at-start/3']) {
+    const seen = await simulation.ask(({ releases }) => releases.show(buildOf('app', ref)));
+    found.push(seen.ok ? [seen.value.actor, ...seen.value.uses.map(({ role }) => role)].join(' ') : seen.refusal.code);
+  }
+  assert.deepEqual(found, ['idunn retained', 'idunn serves', 'idunn']);
+});

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { type Report, run } from '../run.ts';
+import type { Scenario } from '../scenario.ts';
+import type { Broken } from '../simulation.ts';
+import { commitOf, digestOf } from '../world/sources.ts';
+
+/** What the operator of the builds was told, in order. */
+export const answers = ({ world }: Report): string[] => world.ledger.of('life').map(({ said, code }) => code ?? said);
+
+export const endings = ({ results }: Report): (string | undefined)[] =>
+  results.map((result) => result?.refusal?.code ?? result?.outcome);
+
+/** The ref of each process that lives. */
+export const running = ({ world }: Pick<Report, 'world'>): (string | undefined)[] =>
+  world.ledger
+    .of('started')
+    .filter(({ activation }) => world.processes.get(activation)?.alive)
+    .map(({ sealed }) => [...world.refs.values()].find((ref) => digestOf(`executable ${commitOf('app', ref)}`) === sealed));
+
+/** A run in which no checker finds anything. */
+export async function sound(scenario: Scenario, broken: Broken = {}): Promise<Report> {
+  const report = await run(scenario, broken);
+  assert.deepEqual(report.violations, [], JSON.stringify([scenario.shapes, scenario.lives, report.violations]));
+  return report;
+}
