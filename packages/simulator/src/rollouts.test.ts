@@ -5,6 +5,7 @@ import type { RolloutVerb, Scenario } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import { BY_HAND, CANDIDATE, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
 import { migrating } from './teeth/migrations.ts';
+import { VirtualTime } from './virtual-time.ts';
 import { candidateOf } from './world/who.ts';
 
 const target = 'app';
@@ -12,6 +13,8 @@ const orders = (...all: readonly (readonly [RolloutVerb | Scenario['orders'][num
   orders: all.map(([kind, atMs]) => ({ kind, atMs, target })),
 });
 const span = (fromMs: number, untilMs: number) => ({ target, fromMs, untilMs, unreadable: false });
+/** The world's clock does not begin at 0, as the times of a scenario do. */
+const BEGIN_MS = new VirtualTime().nowMs;
 type Deed = (simulation: Simulation) => unknown;
 
 /** Runs a scenario that must break no promise, with deeds at their times. */
@@ -23,7 +26,7 @@ async function course(scenario: Scenario, deeds: Readonly<Record<number, Deed>> 
   const { world, results, steered } = report;
   assert.equal(world.traffic.tally(target), null, 'the share has ended');
   const view = await simulation.ask((engine) => engine.rollouts.view(target));
-  const changes = world.traffic.changes.map(({ order, atMs }) => ({ percent: order?.percent ?? 0, atMs }));
+  const changes = world.traffic.changes.map(({ order, atMs }) => ({ percent: order?.percent ?? 0, atMs: atMs - BEGIN_MS }));
   const shares = changes.filter(({ percent }, index) => percent !== changes[index - 1]?.percent);
   return {
     simulation,
@@ -91,7 +94,8 @@ test('by hand: only an operator moves a stage, the record names them, and waitin
     view?.decisions.map(({ verdict, by, operation }) => `${verdict} ${by} ${operation}`),
     ['advanced ops order-1', 'advanced ops order-2'],
   );
-  assert.equal(world.ledger.of('durable').filter(({ atMs }) => atMs > 1_000 && atMs < 60_000).length, 0);
+  const writes = world.ledger.of('durable').map(({ atMs }) => atMs - BEGIN_MS);
+  assert.equal(writes.filter((atMs) => atMs > 1_000 && atMs < 60_000).length, 0);
 });
 
 test('a word is taken once, and only at the revision that it names', async () => {
@@ -115,7 +119,7 @@ test('an abort ends the share first, and lets the open requests of the candidate
   assert.deepEqual([end, incidents], ['cancelled-by-operator', []]);
   const own = world.traffic.requests.filter(({ side }) => side === 'candidate');
   assert.deepEqual([...new Set(own.map(({ end }) => end?.as))], ['good']);
-  assert.ok(own.some(({ end }) => (end?.atMs ?? 0) > 1_100));
+  assert.ok(own.some(({ end }) => (end?.atMs ?? 0) > BEGIN_MS + 1_100));
 });
 
 test('too few requests never pass: after 24 windows the rollout pauses with an incident', async () => {
@@ -196,7 +200,7 @@ test('a command queues behind the rollout and names its abort; a rollback is ref
 
 test('a first deployment, a rollback, a restart and one over a dead incumbent have no stages', async () => {
   const after = await course(staged(orders(['rollback', 6_000], ['restart', 7_000])));
-  assert.deepEqual([after.shares, after.world.ledger.of('told-admitted').length], [[25, 50, 0], 3]);
+  assert.deepEqual([after.shares, after.world.ledger.of('told-admitted').length], [[25, 50, 0], 4]);
   const dead = await course(staged({ holds: [span(100, 9_000)] }), { 150: killIncumbent });
   assert.deepEqual([dead.end, dead.shares, dead.view], ['admitted', [], null]);
 });
@@ -210,7 +214,7 @@ test('a migration gets no share, and is not launched before an operator advances
     ...orders(['resume', 8_000], ['advance', 9_000]),
   });
   assert.deepEqual([end, shares, refused], ['admitted', [], ['rollout-cannot-steer', null]]);
-  assert.ok(world.ledger.of('migration').every(({ atMs }) => atMs >= 9_000));
+  assert.ok(world.ledger.of('migration').every(({ atMs }) => atMs >= BEGIN_MS + 9_000));
 });
 
 test('a handover that turns back ends the share', async () => {
@@ -236,7 +240,7 @@ for (const [side, inUse, expected] of REVOKED) {
     const { results, world, faults } = await simulation.run();
     assert.deepEqual([results[1]?.refusal?.code ?? results[1]?.outcome, faults], [expected, []]);
     assert.equal(world.traffic.tally(target), null);
-    assert.ok((world.traffic.changes.at(-1)?.atMs ?? 0) < 1_200);
+    assert.ok((world.traffic.changes.at(-1)?.atMs ?? 0) < BEGIN_MS + 1_200);
   });
 }
 

@@ -8,6 +8,7 @@ import type { EffectAnswer, EffectOf } from '../steps/effects.ts';
 export const SHARE_TERM_MS = 30_000;
 /** How often Idunn renews the share and reads the tally. It bounds how long a broken rule goes unseen. */
 const POLL_MS = 500;
+/** Most windows drain at once. The polls of one that does not slow down. */
 const DRAINING_POLL_MS = 50;
 
 /**
@@ -46,8 +47,10 @@ export function whyVoid({ e }: CandidateContext, { order, clock, tally }: Poll):
 export function nextPollMs(record: RolloutRecord, poll: Poll, isTicking: boolean): number {
   const { order, clock, answeredMs, refused } = poll;
   if (refused !== null) return answeredMs + POLL_MS;
-  if (record.state === 'draining') return order.counting ? 0 : answeredMs + DRAINING_POLL_MS;
   const leftMs = windowMs(record) - clock.elapsedMs;
+  if (record.state === 'draining') {
+    return order.counting ? 0 : answeredMs + Math.min(Math.max(DRAINING_POLL_MS, -leftMs / 2), POLL_MS);
+  }
   return answeredMs + (isTicking && leftMs > 0 ? Math.min(leftMs, POLL_MS) : POLL_MS);
 }
 
