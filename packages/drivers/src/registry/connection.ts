@@ -44,7 +44,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
 
   async function exchange(url: URL, { method, headers, body }: RegistryRequest, login: string | null) {
     // A registry that is reached by TLS cannot lead to plain HTTP, not even on loopback.
-    if (url.protocol !== 'https:' && !(url.protocol === 'http:' && mayBePlain(base) && mayBePlain(url))) {
+    if (url.protocol !== 'https:' && !(url.protocol === base.protocol && mayBePlain(url))) {
       throw new RegistryFault('registry-unusable', `${host} leads to ${url.protocol}//${url.host}, which lacks TLS.`);
     }
     const ca = settings.ca_file && [...getCACertificates(), await readFile(settings.ca_file, 'utf8')];

@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { digestBytes, type Outcome, type Timers } from '@idunn/kernel';
+import { OCI_MANIFEST } from '@idunn/release';
+import { loginFor } from './credentials.ts';
+import { openRegistry } from './index.ts';
+
+const pem = (name: string): string =>
+  join(import.meta.dirname, `../../../release/src/testing/fixtures/localhost.${name}.pem`);
+const BASIC = `Basic ${btoa('ada:secret')}`;
+const atOnce: Timers = {
+  after(_delayMs, fire) {
+    const soon = setImmediate(fire);
+    return () => clearImmediate(soon);
+  },
+};
+const codeOf = (outcome: Outcome<unknown>): string => (outcome.ok ? 'ok' : outcome.refusal.code);
+const blobOf = (bytes: Buffer) => ({ mediaType: 'text/plain', digest: digestBytes(bytes), size: bytes.length });
+
+type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => unknown;
+
+async function serve(t: TestContext, handle: Handler, tls = false): Promise<string> {
+  const listener = (request: IncomingMessage, response: ServerResponse): void =>
+    void buffer(request).then((body) => handle(request, response, body));
+  const pair = { cert: readFileSync(pem('cert')), key: readFileSync(pem('key')) };
+  const server = tls ? createTlsServer(pair, listener) : createServer(listener);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+async function clientOf(t: TestContext, handle: Handler, tls = false) {
+  const host = await serve(t, handle, tls);
+  const directory = await mkdtemp(join(tmpdir(), 'idunn-registry-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const dockerConfig = join(directory, 'config.json');
+  await writeFile(dockerConfig, `\uFEFF${JSON.stringify({ auths: { [host]: { auth: btoa('ada:secret') } } })}`);
+  const settings = tls ? { ca_file: pem('cert') } : {};
+  const { signal } = new AbortController();
+  const registry = openRegistry({ repository: `${host}/a/b`, access: 'push', settings, dockerConfig, signal }, atOnce);
+  return { registry, dockerConfig, file: join(directory, 'blob'), at: () => {} };
+}
+
+test('the login buys a token, and neither goes to the host of a redirect', async (t) => {
+  const bytes = Buffer.from('a layer');
+  const seen: unknown[] = [];
+  const storage = await serve(t, ({ headers }, response) => {
+    seen.push(headers.authorization);
+    response.end(bytes);
+  });
+  const { registry, file, at } = await clientOf(t, ({ url = '', headers }, response) => {
+    if (url.startsWith('/token')) {
+      seen.push(decodeURIComponent(url), headers.authorization);
+      return response.end('{"access_token":"t0ken"}');
+    }
+    if (headers.authorization === 'Bearer t0ken') return response.writeHead(307, { location: `http://${storage}` }).end();
+    return response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token",service="s"` }).end();
+  });
+  assert.equal(codeOf(await registry.download({ blob: blobOf(bytes), file, at })), 'ok');
+  assert.deepEqual(seen, ['/token?service=s&scope=repository:a/b:pull,push', BASIC, undefined]);
+});
+
+test('a challenge from the host of a redirect is not answered', async (t) => {
+  const seen: unknown[] = [];
+  const other = await serve(t, ({ headers }, response) => {
+    seen.push(headers.authorization);
+    response.writeHead(401, { 'www-authenticate': 'Basic' }).end();
+  });
+  const { registry } = await clientOf(t, (_, response) => response.writeHead(302, { location: `http://${other}` }).end());
+  assert.equal(codeOf(await registry.manifest('v1')), 'registry-denied');
+  assert.deepEqual(seen, [undefined]);
+});
+
+test('a registry with TLS cannot send the login to a realm without', async (t) => {
+  let asked = 0;
+  const realm = await serve(t, (_, response) => response.end(String(++asked)));
+  const challenge = { 'www-authenticate': `Bearer realm="http://${realm}"` };
+  const { registry } = await clientOf(t, (_, response) => response.writeHead(401, challenge).end(), true);
+  assert.deepEqual([codeOf(await registry.manifest('v1')), asked], ['registry-unusable', 0]);
+});
+
+test('logins are found under Docker Hub’s old name, and a fault in their file quotes nothing', async (t) => {
+  const { dockerConfig: file } = await clientOf(t, () => {});
+  const auths = { 'https://index.docker.io/v1/': { username: 'ada', password: 'secret' }, 'ghcr.io': {} };
+  await writeFile(file, JSON.stringify({ auths, credsStore: 'pass' }));
+  assert.equal((await loginFor('registry-1.docker.io', file, false)).basic, BASIC);
+  assert.match((await loginFor('ghcr.io', file, false)).described, /docker-credential-pass/);
+  await writeFile(file, '{"auths": secret');
+  await assert.rejects(loginFor('ghcr.io', file, false), { message: `${file} is not in the format of config.json.` });
+  await assert.rejects(loginFor('ghcr.io', `${file}.none`, true), /cannot be read/);
+});
+
+for (const ranges of ['honoured', 'ignored']) {
+  test(`a download goes on where its part ends, when ranges are ${ranges}`, async (t) => {
+    const bytes = randomBytes(100);
+    const { registry, file, at } = await clientOf(t, ({ headers }, response) =>
+      headers.range === 'bytes=60-' && ranges === 'honoured'
+        ? response.writeHead(206).end(bytes.subarray(60))
+        : response.end(ranges === 'ignored' ? bytes : 'not asked for the rest'),
+    );
+    await writeFile(`${file}.part`, bytes.subarray(0, 60));
+    assert.equal(codeOf(await registry.download({ blob: blobOf(bytes), file, at })), 'ok');
+    assert.deepEqual(await readFile(file), bytes);
+  });
+}
+
+test('other bytes, or more of them, leave no file', async (t) => {
+  const { registry, file, at } = await clientOf(t, (_, response) => response.end('forged'));
+  for (const blob of ['honest', 'few'].map((text) => blobOf(Buffer.from(text)))) {
+    assert.equal(codeOf(await registry.download({ blob, file, at })), 'package-altered');
+    assert.equal(codeOf(await registry.manifest(blob.digest)), 'package-altered');
+    assert.deepEqual([file, `${file}.part`].filter(existsSync), []);
+  }
+});
+
+for (const kind of ['keeps half a chunk', 'refuses chunks']) {
+  test(`an upload arrives whole at a registry that ${kind}`, async (t) => {
+    const bytes = randomBytes(5_000_000);
+    let [kept, received] = [Buffer.alloc(0), 0];
+    const { registry, file, at } = await clientOf(t, ({ method, socket }, response, body) => {
+      if (method === 'HEAD') return response.writeHead(404).end();
+      if (method === 'PATCH' && kind === 'refuses chunks') return response.writeHead(405).end();
+      const isCut = method === 'PATCH' && received === 0;
+      const taken = isCut ? body.subarray(0, 2_000_000) : body;
+      kept = Buffer.concat(method === 'POST' ? [] : [kept, taken]);
+      received += taken.length;
+      if (isCut) return socket.destroy();
+      const status = method === 'GET' ? 204 : method === 'PUT' ? 201 : 202;
+      return response.writeHead(status, { location: '/upload?id=1', range: `0-${Math.max(0, kept.length - 1)}` }).end();
+    });
+    await writeFile(file, bytes);
+    assert.equal(codeOf(await registry.upload({ blob: blobOf(bytes), file, at })), 'ok');
+    assert.deepEqual([digestBytes(kept), received], [digestBytes(bytes), bytes.length]);
+  });
+}
+
+const [subject, theirs] = [digestBytes('subject'), digestBytes('theirs')];
+const indexOf = (...digests: string[]): string => JSON.stringify({ manifests: digests.map((digest) => ({ digest })) });
+
+test('referrers are read from every page of the API', async (t) => {
+  const { registry } = await clientOf(t, ({ url = '' }, response) =>
+    url === '/more' ? response.end(indexOf(theirs)) : response.setHeader('link', '</more>; rel="next"').end(indexOf(subject)),
+  );
+  assert.deepEqual(await registry.referrers(subject), { ok: true, value: [subject, theirs] });
+});
+
+test('a referrer that a rival’s write drops from the fallback tag is listed again, beside the rival’s', async (t) => {
+  let tagged: string | null = null;
+  const { registry } = await clientOf(t, ({ method, url = '' }, response, body) => {
+    const isTag = url.endsWith(subject.replace(':', '-'));
+    if (method === 'GET') return isTag && tagged !== null ? response.end(tagged) : response.writeHead(404).end();
+    if (isTag) tagged = tagged === null ? indexOf(theirs) : body.toString();
+    return response.writeHead(201).end();
+  });
+  const about = { mediaType: OCI_MANIFEST, digest: subject, size: 1 };
+  const own = Buffer.from(JSON.stringify({ schemaVersion: 2, config: about, layers: [], subject: about }));
+  assert.equal(codeOf(await registry.putManifest(digestBytes(own), own)), 'ok');
+  assert.deepEqual(await registry.referrers(subject), { ok: true, value: [theirs, digestBytes(own)] });
+});

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, readdir, utimes, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { digestBytes, generateSigningKey, systemClock } from '@idunn/kernel';
+import { artifactDifference } from '../adapters/artifact-files.ts';
+import { createDigestMemo } from '../adapters/digest-memo.ts';
+import { removeTree } from '../adapters/files.ts';
+import { parseBinding } from '../binding/parse.ts';
+import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import { sealedArtifact } from '../seal/artifact.ts';
+import { exampleStaticPlan, faultLines, refusalOf, STATIC_RECIPE, valueOf } from '../testing/documents.ts';
+import { contentsOf } from './contents.ts';
+import { heldPackage, packagesDirectory, placeOf } from './held.ts';
+import { packLayer, unpackLayer } from './layers.ts';
+import { jsonOf, readLayout } from './manifest.ts';
+import { packRelease } from './pack.ts';
+import { parsePackageName } from './reference.ts';
+import { createBlobStore } from './store.ts';
+
+const key = generateSigningKey();
+const { signal } = new AbortController();
+const clock = systemClock();
+const file = (path: string): ArtifactFile => ({ path, digest: digestBytes('text'), bytes: 4, executable: false });
+const link = (path: string, to: string): ArtifactFile => ({ ...file(path), link: to });
+const ORDINARY = [
+  file('.DS_Store'),
+  file('.git/HEAD'),
+  file(`ä ö/${'long'.repeat(50)}/日本.txt`),
+  { ...file('bin/run'), executable: true },
+  link('latest', 'bin/run'),
+];
+
+async function scratch(t: TestContext, files: readonly ArtifactFile[] = []): Promise<string> {
+  const root = await mkdtemp(join(tmpdir(), 'idunn-package-'));
+  t.after(() => removeTree(root));
+  for (const { path } of files.filter((one) => one.link === undefined)) {
+    await mkdir(dirname(join(root, 'site', path)), { recursive: true });
+    await writeFile(join(root, 'site', path), 'text');
+  }
+  return root;
+}
+
+async function packed(t: TestContext, files: readonly ArtifactFile[], onDisk = files) {
+  const root = await scratch(t, onDisk);
+  await writeFile(join(root, 'provenance.json'), '{}');
+  const artifacts = [sealedArtifact('site', 'directory', files)];
+  const about: Partial<SealedRelease> = { target: 'site', release: digestBytes(''), revision: 'c0ffee', artifacts };
+  const store = createBlobStore(root, clock);
+  const order = { plan: exampleStaticPlan(), release: about as SealedRelease, root, key, repository: 'localhost/a' };
+  const digest = valueOf(await packRelease(store, { ...order, recipe: Buffer.from(STATIC_RECIPE) }, signal));
+  const held = valueOf(await heldPackage(root, digest)) ?? assert.fail('it is not held');
+  return { root, store, held, place: placeOf(packagesDirectory(root), digest) };
+}
+
+test('the same release gives the same digest anywhere, and unpacks to its files', async (t) => {
+  const [{ held, place }, other] = [await packed(t, ORDINARY), await packed(t, ORDINARY)];
+  assert.equal(held.digest, other.held.digest);
+  const [[artifact], [layer], to] = [valueOf(contentsOf(held)).artifacts, held.layout.artifacts, await scratch(t)];
+  assert.ok(artifact && layer);
+  valueOf(await unpackLayer(placeOf(place, layer.digest), artifact, to, signal));
+  assert.equal(await artifactDifference(join(to, 'site'), artifact, createDigestMemo(clock)), null);
+});
+
+test('a signed file list is refused if its paths or links could reach outside', async (t) => {
+  const lists = [
+    [link('../up', 'a')],
+    [link('a/./b', 'c')],
+    [link('out', '../..')],
+    [link('out', '/absolute')],
+    [link('a', 'b'), link('a/below', 'c')],
+    [link('twice', 'a'), link('twice', 'b')],
+  ];
+  for (const files of lists) assert.equal(refusalOf(contentsOf((await packed(t, files)).held)).code, 'package-altered');
+});
+
+test('an archive that is not as the list says is refused before that file is made', async (t) => {
+  const root = await scratch(t, [file('a'), file('b')]);
+  const layer = join(root, 'layer');
+  await packLayer(root, sealedArtifact('site', 'directory', [file('a'), file('b')]), layer, signal);
+  const lists = [[], [file('c')], [{ ...file('b'), bytes: 1 }], [link('b', 'a')]];
+  for (const rest of lists) {
+    const to = await scratch(t);
+    const listed = sealedArtifact('site', 'directory', [file('a'), ...rest]);
+    assert.equal(refusalOf(await unpackLayer(layer, listed, to, signal)).code, 'package-altered');
+    assert.deepEqual(await readdir(join(to, 'site')), ['a']);
+  }
+  const longer = sealedArtifact('site', 'directory', ['a', 'b', 'c'].map(file));
+  assert.match(refusalOf(await unpackLayer(layer, longer, await scratch(t), signal)).reason, /ends early/);
+});
+
+test('a manifest of an image, or above a limit, is refused by name', async (t) => {
+  const { held } = await packed(t, []);
+  const manifest = jsonOf(held.manifest) as { layers: object[] };
+  const refusalFor = (change: object) => refusalOf(readLayout(Buffer.from(JSON.stringify({ ...manifest, ...change }))));
+  const [last] = held.layout.artifacts;
+  assert.equal(refusalFor({ artifactType: undefined }).code, 'package-foreign');
+  assert.equal(refusalFor({ layers: manifest.layers.toReversed() }).code, 'package-foreign');
+  assert.match(refusalFor({ layers: [...manifest.layers, ...Array(61).fill(last)] }).reason, /65 layers/);
+  assert.equal(refusalFor({ layers: [...manifest.layers, { ...last, size: 2 ** 32 }] }).code, 'package-too-large');
+});
+
+test('a document that changed on disk is noticed, and a package stays only while its release does', async (t) => {
+  const { root, store, held, place } = await packed(t, []);
+  await writeFile(placeOf(place, held.layout.recipe.digest), 'edited');
+  assert.equal(refusalOf(await heldPackage(root, held.digest)).code, 'package-altered');
+  const release = digestBytes('a release');
+  await mkdir(placeOf(root, release));
+  await store.usedBy(held.digest, release);
+  await utimes(place, 0, 0);
+  await store.sweep();
+  assert.equal((await readdir(packagesDirectory(root))).length, 1);
+  await removeTree(placeOf(root, release));
+  await store.sweep();
+  assert.equal(valueOf(await heldPackage(root, held.digest)), null);
+});
+
+test('a name has a host, and its port is no tag', () => {
+  const digest = digestBytes('');
+  assert.deepEqual(parsePackageName('lan:5000/a/b'), { repository: 'lan:5000/a/b', tag: null, digest: null });
+  assert.deepEqual(parsePackageName(`[::1]:1/a:v1@${digest}`), { repository: '[::1]:1/a', tag: 'v1', digest });
+  const wrong = ['acme/web', 'ghcr.io/Acme/web', 'https://ghcr.io/a', 'ghcr.io/a/../b', 'ghcr.io/a@sha256:1', 'a:99999/b'];
+  assert.deepEqual(wrong.filter(parsePackageName), []);
+});
+
+test('a source is a package with one tag or digest, or it is commits', () => {
+  const parse = (source: string) => parseBinding(`schema = "idunn.binding/v1"\ntarget = "a"\n[source]\n${source}`, 'a');
+  const named = 'package = "ghcr.io/a/b"\n';
+  assert.equal(valueOf(parse(`${named}tag = "v1"`)).binding.source.tag, 'v1');
+  const faults = {
+    [named]: /needs a tag or a digest/,
+    [`${named}tag = "v1"\ndigest = "${digestBytes('')}"`]: /name only one/,
+    [`${named}tag = "v1"\npush = true`]: /source.push: it is for commits/,
+    [`${named}tag = "v1"\n[region]`]: /cannot move/,
+    'package = "ghcr.io/a/b:v1"\ntag = "v1"': /has its own field/,
+    'push = true\ntag = "v1"': /there is no source.package/,
+    'push = true': /minimum_revision is missing/,
+  };
+  for (const [source, fault] of Object.entries(faults)) assert.match(faultLines(parse(source)).join('\n'), fault);
+});
