@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, declined, type PackageAnswer, type PackageRequest } from '@idunn/client';
-import { type Digest, loadKeyFile, ok } from '@idunn/kernel';
+import { type Digest, loadKeyFile, ok, type Refusal } from '@idunn/kernel';
 import { makeReferrers, readSbomFile } from '@idunn/release';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -34,23 +34,25 @@ export async function pullRelease(environment: Environment, name: string, option
   ]);
 }
 
+const declinedAs = ({ code, reason, remedy }: Refusal): Answer<never> => declined(code, reason, remedy);
+
 /** The publisher's key stays on this side: the daemon packs, and is then given the signatures. */
 async function push(context: Context, target: string, name: string, options: PackagePushOptions) {
   const { environment } = context;
   const at = (path: string): string => resolve(environment.directory, path);
   const want = { purpose: 'publisher', wallMs: environment.nowMs() } as const;
   const key = options.signWith === undefined ? ok(null) : await loadKeyFile(at(options.signWith), want);
-  if (!key.ok) return key;
+  if (!key.ok) return declinedAs(key.refusal);
   const sbom = options.sbom === undefined ? undefined : await readFile(at(options.sbom)).catch((error: Error) => error);
   if (sbom instanceof Error) return declined('sbom-unreadable', sbom.message, 'Name a CycloneDX file that you may read.');
   const usable = sbom === undefined ? ok(null) : readSbomFile(sbom);
-  if (!usable.ok) return usable;
+  if (!usable.ok) return declinedAs(usable.refusal);
   if (!context.json) environment.err.write(`Packing ${target}.\n`);
   const packed = await follow(context, { action: 'pack', name, target, tenant: options.forTenant });
   if (!packed.ok) return packed;
   const { digest } = packed.value;
   const signed = key.value === null ? ok([]) : makeReferrers(digest as Digest, key.value.signingKey, sbom);
-  if (!signed.ok) return signed;
+  if (!signed.ok) return declinedAs(signed.refusal);
   const referrers = signed.value.map((one) => ({ ...one, bytes: Buffer.from(one.bytes).toString('base64') }));
   const unsigned = key.value === null ? sbom?.toString('base64') : undefined;
   return follow(context, { action: 'push', name, digest, referrers, sbom: unsigned });

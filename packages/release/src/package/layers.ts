@@ -1,6 +1,7 @@
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdCompress } from 'node:zlib';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -25,7 +26,7 @@ export async function packLayer(root: string, of: SealedArtifact, to: string, si
     tar.finalize();
   };
   fill().catch((error: Error) => tar.destroy(error));
-  await pipeline(tar, createZstdCompress(), createWriteStream(to, { mode: 0o600 }), { signal });
+  await pipeline(Readable.from(tar, { objectMode: false }), createZstdCompress(), createWriteStream(to, { mode: 0o600 }), { signal });
 }
 
 /**

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { digestBytes, generateSigningKey, systemClock } from '@idunn/kernel';
+import { digestBytes, signingKeyFromSeed, systemClock } from '@idunn/kernel';
 import { artifactDifference } from '../adapters/artifact-files.ts';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
@@ -19,7 +19,7 @@ import { packRelease } from './pack.ts';
 import { parsePackageName } from './reference.ts';
 import { createBlobStore } from './store.ts';
 
-const key = generateSigningKey();
+const key = signingKeyFromSeed(Buffer.alloc(32, 1).toString('base64'));
 const { signal } = new AbortController();
 const clock = systemClock();
 const file = (path: string): ArtifactFile => ({ path, digest: digestBytes('text'), bytes: 4, executable: false });

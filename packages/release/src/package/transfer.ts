@@ -67,7 +67,8 @@ export async function pullDocuments(
     await store.put(place, manifest.value);
     // A signature that the registry loses must not make a running build lapse.
     const before = (await heldBefore(digest)).map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
-    const referrers = [...new Map([...before, ...listed.value].map((one) => [one.digest, one])).values()];
+    const all = [...before, ...listed.value];
+    const referrers = [...new Map(all.map((one) => [one.mediaType + one.digest, one])).values()];
     const excess = excessOf([['referrers', referrers.length, PACKAGE_LIMITS.referrers]]);
     if (excess === null) await store.hold(place, repository, referrers);
     return excess ?? ok(digest);
