@@ -35,7 +35,8 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
     const why = await replaceOn(at, target, record.build, by);
     if (why === null) continue;
     const reason = `${target} could not leave the build, which stays retired: ${why.code}: ${why.reason}`;
-    const failure = refusal('release-not-replaced', reason);
+    const remedy = `${why.remedy.replace(/\.$/, '')}. Then revoke again, or revoke now with --stop.`;
+    const failure = refusal('release-not-replaced', reason, { remedy });
     await at.book.write({ ...record, replacing: { ...replacing, failure } }, { targets });
     return;
   }
