@@ -19,7 +19,7 @@ test('I13: a rollout aborts for its candidate and for --stop, and --replace prom
   for (const [order, ending, left] of [
     [about(2, 'revoke', 1_000), 'release-revoked', ['good/1']],
     [about(2, 'retire', 1_000), 'release-retired', ['good/1']],
-    [about(1, 'stop', 1_000), 'release-revoked', []],
+    [about(1, 'stop', 1_000), 'rollout-aborted', []],
     [about(1, 'replace', 1_000), 'admitted', ['good/2']],
   ] as const) {
     const report = await sound(staged({ lives: [order] }, { rollout: BY_HAND }));

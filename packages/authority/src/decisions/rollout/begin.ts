@@ -3,6 +3,7 @@ import { type NamedPolicy, type RolloutPolicy, shareOf } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';
+import { isRevoked } from '../checks/permit.ts';
 import { isPast } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
 import { planOf, type RolloutEvidence } from '../steps/evidence.ts';
@@ -19,7 +20,7 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
   if (policy.kind === 'absent' || (policy.kind === 'seen' && policy.value.rollout === undefined)) return;
   // The same release with other secrets is no other build to judge.
   if (admitted === null || admitted.incarnation === subject.incarnation || awaitedBy === tx.id) return;
-  if (stranded !== null || incumbentState(at) === 'waits') {
+  if (stranded !== null || isRevoked(e, admitted.build) || incumbentState(at) === 'waits') {
     const entered = [{ phase: at.phase, note: 'no stages: there is no serving incumbent to compare with' }];
     yield persist(tx.state, { staging: 'skipped', entered });
   }
