@@ -49,7 +49,10 @@ export const proof: Proof = {
       const { outcome } = await fleet.up('web');
       await visitors.stop();
       const passed = passedStages(await web.rollout(outcome.transaction ?? ''));
-      const failed = tried.reduce((sum, one) => sum + one.othersFailed, visitors.visits.slice(from).filter(isBad).length);
+      const failed = tried.reduce(
+        (sum, one) => sum + one.othersFailed,
+        visitors.visits.slice(from).filter(isBad).length,
+      );
       const of = (manner: Manner, figure: 'goneMs' | 'met') =>
         spread(tried.flatMap((one) => (one.manner === manner ? one[figure] : [])));
       return {
@@ -63,13 +66,22 @@ export const proof: Proof = {
           failed,
         },
         claims: [
-          claim('each bad build got requests', tried.every(({ met }) => met >= 3)),
-          claim('each was aborted with the rule that it broke', tried.every(({ isAborted }) => isAborted)),
+          claim(
+            'each bad build got requests',
+            tried.every(({ met }) => met >= 3),
+          ),
+          claim(
+            'each was aborted with the rule that it broke',
+            tried.every(({ isAborted }) => isAborted),
+          ),
           claim(
             `each had no traffic ${GONE_WITHIN_MS} ms after its first bad answer`,
             tried.every(({ goneMs }) => goneMs < GONE_WITHIN_MS),
           ),
-          claim('after each, the incumbent was the only process', tried.every(({ isAlone }) => isAlone)),
+          claim(
+            'after each, the incumbent was the only process',
+            tried.every(({ isAlone }) => isAlone),
+          ),
           claim('no other request failed on its first try', failed === 0),
           claim('the next up passed every stage', outcome.outcome === 'admitted' && passed === EVERY_STAGE),
         ],

@@ -58,7 +58,9 @@ export const proof: Proof = {
         for (let n = 1; n <= rounds; n++) {
           await change(n);
           const one = await rollOut(fleet, target, visitors);
-          note(`${target} ${n}: ${one.outcome.refusal?.reason ?? one.outcome.outcome}, shares ${one.shares.join(', ')}`);
+          note(
+            `${target} ${n}: ${one.outcome.refusal?.reason ?? one.outcome.outcome}, shares ${one.shares.join(', ')}`,
+          );
           all.push(one);
         }
         await visitors.stop();
@@ -89,10 +91,22 @@ export const proof: Proof = {
           durationMs: spread(all.map(({ outcome }) => outcome.durationMs)),
         },
         claims: [
-          claim('a first deployment skips the stages', firsts.every(({ code }) => code === 0)),
-          claim(`all ${all.length} rollouts passed each stage once, on evidence`, all.every((one) => one.passedAlone)),
-          claim('both builds answered side by side in each', all.every(({ sideBySide }) => sideBySide >= 200)),
-          claim('the pid that answered in the stages is the admitted one', all.every((one) => one.isJudgedAdmitted)),
+          claim(
+            'a first deployment skips the stages',
+            firsts.every(({ code }) => code === 0),
+          ),
+          claim(
+            `all ${all.length} rollouts passed each stage once, on evidence`,
+            all.every((one) => one.passedAlone),
+          ),
+          claim(
+            'both builds answered side by side in each',
+            all.every(({ sideBySide }) => sideBySide >= 200),
+          ),
+          claim(
+            'the pid that answered in the stages is the admitted one',
+            all.every((one) => one.isJudgedAdmitted),
+          ),
           claim(`each share was within ${SHARE_SLACK} points of its stage`, Math.max(...offShare) <= SHARE_SLACK),
           claim('no client went from the candidate back to the incumbent', wentBack === 0),
           claim('no request failed on its first try', failures.length === 0),

@@ -16,7 +16,10 @@ const BALLAST_FUNCTIONS = 1_000;
 async function edit(file: string, from: string | RegExp, to: string): Promise<void> {
   const text = await readFile(file, 'utf8');
   if (text.replace(from, () => to) === text) throw new Error(`${file} does not hold ${String(from)}`);
-  await writeFile(file, text.replace(from, () => to));
+  await writeFile(
+    file,
+    text.replace(from, () => to),
+  );
 }
 
 async function command(fleet: Fleet, verb: string, ...words: string[]): Promise<Outcome> {
@@ -59,7 +62,8 @@ const pairIn = ({ refusal }: Outcome): string => /sha256:[0-9a-f]{64}/.exec(refu
 
 export const proof: Proof = {
   name: 'component',
-  promise: 'A WebAssembly component is upgraded and rolled back under load, held to its WIT, and run from checked code.',
+  promise:
+    'A WebAssembly component is upgraded and rolled back under load, held to its WIT, and run from checked code.',
   skip: NO_WASM,
   run: ({ quick, note }) =>
     withFleet(async (fleet) => {
@@ -140,8 +144,14 @@ export const proof: Proof = {
       return {
         figures: { answers, componentBytes, restartCompiledMs: withMs, restartUncompiledMs: withoutMs },
         claims: [
-          claim('it serves, is upgraded, stays, and is rolled back', seen.join().replaceAll('lantern ', '') === '1,2,2,1'),
-          claim('both builds answered under load, and no request failed', first > 50 && second > 50 && Object.keys(failed).length === 0),
+          claim(
+            'it serves, is upgraded, stays, and is rolled back',
+            seen.join().replaceAll('lantern ', '') === '1,2,2,1',
+          ),
+          claim(
+            'both builds answered under load, and no request failed',
+            first > 50 && second > 50 && Object.keys(failed).length === 0,
+          ),
           claim(
             'a rollback that takes an export away is refused, also with another pair',
             [barred, misnamed].every(({ refusal }) => refusal?.code === 'contract-breaking'),
@@ -151,7 +161,10 @@ export const proof: Proof = {
             'a changed function is refused in the words of wasm-tools',
             breaking.refusal?.code === 'contract-breaking' && words.includes('brightness'),
           ),
-          claim('compiled code runs only where the binding allows it', !sealedFile.includes('.compiled') && before.file.includes('.compiled')),
+          claim(
+            'compiled code runs only where the binding allows it',
+            !sealedFile.includes('.compiled') && before.file.includes('.compiled'),
+          ),
           claim('a damaged entry is replaced before the next launch', isMended),
           claim('continuity compiles a missing entry again', isBack),
           claim('it starts faster from compiled code', withMs.p50 < withoutMs.p50),

@@ -71,7 +71,10 @@ export const proof: Proof = {
           claim('copies that were sent at once got one answer, and at most one was new', caller.disagreements === 0),
           claim(
             'the history has each command once, and no other',
-            isDeepStrictEqual(accepted, given.map(({ request }) => request.operationId)),
+            isDeepStrictEqual(
+              accepted,
+              given.map(({ request }) => request.operationId),
+            ),
           ),
           claim('each deployment and restart admitted one process', admissions === 1 + size.restarts),
           claim('another request under a used id is a conflict', only(conflicts, 'operation-conflict')),
@@ -156,7 +159,9 @@ class Caller {
 
   async look(): Promise<{ generation: number; stateVersion: number }> {
     const status = await this.#answered(() => this.fleet.client.status(TARGET));
-    const [generation, stateVersion] = status.ok ? [status.value.targets[0]?.generation, status.value.stateVersion] : [];
+    const [generation, stateVersion] = status.ok
+      ? [status.value.targets[0]?.generation, status.value.stateVersion]
+      : [];
     if (generation === undefined || stateVersion === undefined) throw new Error(JSON.stringify(status));
     return { generation, stateVersion };
   }

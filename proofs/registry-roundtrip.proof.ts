@@ -35,7 +35,10 @@ async function daemonWithoutGit(fleet: Fleet): Promise<number> {
 
 async function killed(pid: number): Promise<void> {
   process.kill(pid, 'SIGKILL');
-  await until(() => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => ''), (words) => words === '');
+  await until(
+    () => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => ''),
+    (words) => words === '',
+  );
 }
 
 export const proof: Proof = {
@@ -71,7 +74,10 @@ export const proof: Proof = {
       const [repository, sites] = [`${hosts[0]}/acme/ghostlight`, `${hosts[1]}/acme/site`];
       const logins = join(builder.work, 'logins.json');
       const logIn = (password: string) =>
-        writeFile(logins, JSON.stringify({ auths: Object.fromEntries(hosts.map((one) => [one, { ...LOGIN, password }])) }));
+        writeFile(
+          logins,
+          JSON.stringify({ auths: Object.fromEntries(hosts.map((one) => [one, { ...LOGIN, password }])) }),
+        );
       const table = `[registry]\nauth_file = "${logins}"\nca_file = "${CERTIFICATE}"\n`;
       for (const { directory } of [builder, server]) await appendFile(join(directory, 'fleet.toml'), table);
       const [key, sbom] = [join(builder.work, 'publisher'), join(builder.work, 'sbom.json')];
@@ -119,7 +125,10 @@ export const proof: Proof = {
       const isResumed = sentBefore > layerBytes / 2 && pushed.digest !== undefined && pushAgainBytes < BESIDE_BYTES;
       holds('a new daemon resumes it after the last whole chunk', isResumed);
       const repeated = await push();
-      holds('a second push has the same digest and sends no blob', repeated.digest === pushed.digest && repeated.movedBytes === 0);
+      holds(
+        'a second push has the same digest and sends no blob',
+        repeated.digest === pushed.digest && repeated.movedBytes === 0,
+      );
 
       relay.reset(() => relay.bytes.down > layerBytes / 2 && relay.cut());
       const pull = () => ask(server, 'release', 'pull', `${repository}@${pushed.digest}`);
@@ -153,7 +162,10 @@ export const proof: Proof = {
       const layer = layers.at(-1)?.digest ?? '';
       const intact = await readFile(registry.fileOf(layer));
       await writeFile(registry.fileOf(layer), Buffer.from(intact).fill(0, 1_000, 1_016));
-      holds('altered bytes are refused, and the old build answers', (await up(server, TARGET)) === 'package-altered' && (await answers()) === first);
+      holds(
+        'altered bytes are refused, and the old build answers',
+        (await up(server, TARGET)) === 'package-altered' && (await answers()) === first,
+      );
       await writeFile(registry.fileOf(layer), intact);
 
       const third = await build(1_000);
@@ -172,9 +184,14 @@ export const proof: Proof = {
       const site = await ask(builder, 'release', 'push', 'site', sites, ...signing);
       const bound = await readFile(join(builder.directory, 'bindings/site.toml'), 'utf8');
       const port = portOf(server) + 19;
-      const binding = fromPackage(bound.replace(/port = \d+/, `port = ${port}`), `package = "${sites}"\ndigest = "${site.digest}"`);
+      const binding = fromPackage(
+        bound.replace(/port = \d+/, `port = ${port}`),
+        `package = "${sites}"\ndigest = "${site.digest}"`,
+      );
       await writeFile(join(server.directory, 'bindings/site.toml'), binding);
-      const isSite = (await up(server, 'site')) === 'admitted' && (await (await fetch(`http://127.0.0.1:${port}/`)).text()) === 'site';
+      const isSite =
+        (await up(server, 'site')) === 'admitted' &&
+        (await (await fetch(`http://127.0.0.1:${port}/`)).text()) === 'site';
       holds('a site goes by digest through a registry with TLS and a password', isSite);
 
       await Promise.all([registry.stop(), secure.stop()]);
@@ -188,7 +205,10 @@ export const proof: Proof = {
       };
       holds('without the registry: rollback', (await succeeds('rollback', TARGET)) && (await answers()) === second);
       const isKept = ({ digest = '' }: Said): boolean => existsSync(join(packages, digest.slice(7)));
-      await until(() => isKept(pushed), (kept) => !kept);
+      await until(
+        () => isKept(pushed),
+        (kept) => !kept,
+      );
       holds('a package goes with its last release, and no other does', [next, moved, site].every(isKept));
       const inspected = await server.idunn('inspect', TARGET);
       holds('verify and inspect', (await succeeds('verify', TARGET)) && inspected.out.includes(next.digest ?? '?'));
@@ -199,13 +219,26 @@ export const proof: Proof = {
       const { pid } = await json<VersionAnswer>(server.url, '/version');
       await Promise.all([killed(daemon), killed(pid)]);
       await daemonWithoutGit(server);
-      const back = await until(() => answers().catch(() => ''), (revision) => revision !== '');
+      const back = await until(
+        () => answers().catch(() => ''),
+        (revision) => revision !== '',
+      );
       holds('a return after the death of daemon and service', back === second);
       holds('none of those asked the registry', relay.bytes.up === 0);
 
       for (const { work } of [builder, server]) printed += await readFile(join(work, 'logs/daemon.log'), 'utf8');
-      holds('no output or log has the login or a token', ![LOGIN.password, BASIC, 'eyJ0eXAi'].some((one) => printed.includes(one)));
-      const figures = { packageBytes: pushed.bytes ?? 0, sentBefore, pushAgainBytes, midChunkAgainBytes, fetchedBefore, pullAgainBytes };
+      holds(
+        'no output or log has the login or a token',
+        ![LOGIN.password, BASIC, 'eyJ0eXAi'].some((one) => printed.includes(one)),
+      );
+      const figures = {
+        packageBytes: pushed.bytes ?? 0,
+        sentBefore,
+        pushAgainBytes,
+        midChunkAgainBytes,
+        fetchedBefore,
+        pullAgainBytes,
+      };
       return { figures, claims };
     }),
 };

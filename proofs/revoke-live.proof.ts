@@ -110,18 +110,23 @@ export const proof: Proof = {
       const verdict = judge((await journal(fleet.url)) as JournalEvent[], acked);
       const failed = all.filter(({ way }) => way === 'replace').flatMap(({ failures }) => failures);
       for (const failure of failed.slice(0, 5)) note(`failed: ${failure}`);
-      const times = [...Map.groupBy(all, ({ way, kills }) => `${way}${kills ? 'Killed' : ''}`)].flatMap(([name, runs]) => [
-        [`${name}NoRequestMs`, spread(runs.map((one) => one.noRequestMs))] as const,
-        [`${name}NoProcessMs`, spread(runs.map((one) => one.noProcessMs))] as const,
-        [`${name}AnswerMs`, spread(runs.map((one) => one.answerMs))] as const,
-      ]);
+      const times = [...Map.groupBy(all, ({ way, kills }) => `${way}${kills ? 'Killed' : ''}`)].flatMap(
+        ([name, runs]) => [
+          [`${name}NoRequestMs`, spread(runs.map((one) => one.noRequestMs))] as const,
+          [`${name}NoProcessMs`, spread(runs.map((one) => one.noProcessMs))] as const,
+          [`${name}AnswerMs`, spread(runs.map((one) => one.answerMs))] as const,
+        ],
+      );
       const isCut = (way: Way): boolean => all.some((one) => one.way === way && one.wasCut);
       const counts = { revocations: all.length, cut: all.filter(({ wasCut }) => wasCut).length, acked: acked.length };
       const holds = (what: 'isGone' | 'isAsSaid' | 'staysOut'): boolean => all.every((one) => one[what]);
       return {
         figures: { ...counts, failedWithReplace: failed.length, lost: verdict.lost, ...Object.fromEntries(times) },
         claims: [
-          claim('each build had answered readers and writers before', all.every(({ answers }) => answers > 0)),
+          claim(
+            'each build had answered readers and writers before',
+            all.every(({ answers }) => answers > 0),
+          ),
           claim('when the command ended, its process was gone, and it never answered again', holds('isGone')),
           claim('afterwards the route answered 200 with --replace, and 503 with --stop', holds('isAsSaid')),
           claim('neither a new build of its commit nor a rollback brought it back', holds('staysOut')),

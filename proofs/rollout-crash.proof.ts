@@ -25,7 +25,11 @@ const HOLDERS = 60;
 /** Takes a deployment to the state, and keeps it there where it can be kept. */
 async function reach(fleet: Fleet, web: Canary, visitors: Visitors, [state]: Trial, transaction: string) {
   const rollout = () => web.rollout(transaction);
-  if (state === 'preparing') return void (await until(() => web.pids().length, (count) => count === 2));
+  if (state === 'preparing')
+    return void (await until(
+      () => web.pids().length,
+      (count) => count === 2,
+    ));
   await until(rollout, (seen) => (seen?.window?.candidate.requests ?? 0) > 0);
   if (state === 'draining' || state === 'aborting') {
     await web.gate('answers', 'closed');
@@ -56,17 +60,28 @@ async function run(fleet: Fleet, web: Canary, visitors: Visitors, trial: Trial) 
   await web.commit('good');
   if (state === 'preparing') await web.gate('start', 'closed');
   const transaction = await web.begin();
-  const candidate = (await until(() => web.pids(), (pids) => pids.length === 2)).find((pid) => pid !== incumbent);
+  const candidate = (
+    await until(
+      () => web.pids(),
+      (pids) => pids.length === 2,
+    )
+  ).find((pid) => pid !== incumbent);
   await reach(fleet, web, visitors, trial, transaction);
   const pid = { daemon, router: helpers?.routerPid, candidate, incumbent }[victim];
   if (typeof pid !== 'number') throw new Error(`the ${victim} has no pid`);
   process.kill(pid, 'SIGKILL');
-  await until(() => existsSync(`/proc/${pid}/fd/1`), (lives) => !lives);
+  await until(
+    () => existsSync(`/proc/${pid}/fd/1`),
+    (lives) => !lives,
+  );
   if (victim === 'daemon') await fleet.daemon();
   await Promise.all([web.gate('start', 'open'), web.gate('answers', 'open')]);
   const faults: string[] = [];
   if (state === 'paused' && victim !== 'candidate') {
-    await until(() => visitors.next(), (visits) => !visits.some(isBad) && visits.some((one) => one.pid === candidate));
+    await until(
+      () => visitors.next(),
+      (visits) => !visits.some(isBad) && visits.some((one) => one.pid === candidate),
+    );
     const { state: now, stage } = (await web.rollout(transaction)) ?? {};
     if (now !== 'paused' || stage !== 1) faults.push(`the pause became ${now} in stage ${stage}`);
     await web.steer('resume');
@@ -75,7 +90,10 @@ async function run(fleet: Fleet, web: Canary, visitors: Visitors, trial: Trial) 
   if (!outcomesOf(trial).includes(outcome)) faults.push(`it ended as ${outcome}: ${refusal?.reason}`);
   // Whatever was killed is back: one process lives, it is the admitted one, and it answers everybody.
   const settled = async () => ({ visits: await visitors.next(50), pids: web.pids(), pid: await web.admittedPid() });
-  const end = await until(settled, (at) => at.pids.join() === `${at.pid}` && at.visits.every((one) => one.pid === at.pid));
+  const end = await until(
+    settled,
+    (at) => at.pids.join() === `${at.pid}` && at.visits.every((one) => one.pid === at.pid),
+  );
   const rollout = await web.rollout(transaction);
   // Without a living incumbent there is nothing to compare with.
   const maySkip = rollout === null && state === 'preparing' && victim === 'incumbent';

@@ -1,7 +1,13 @@
 // `npm run proof -- NAME [--quick]` runs one proof, `--all` every one; without words it lists them.
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
-import { installDependencies, installNomad, installRegionTools, installWasmTools, OWN_NODE } from './lib/preparation.mjs';
+import {
+  installDependencies,
+  installNomad,
+  installRegionTools,
+  installWasmTools,
+  OWN_NODE,
+} from './lib/preparation.mjs';
 import { PROOF_RUNNER, proofNames } from './lib/proofs.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 

@@ -31,7 +31,14 @@ async function tokenService(scope: Scope): Promise<number> {
     const { searchParams: asked } = new URL(url, 'http://localhost');
     const [type, name, actions = ''] = (asked.get('scope') ?? '').split(':');
     const now = Math.floor(Date.now() / 1_000);
-    const claims = { iss: 'proof', sub: 'ada', aud: asked.get('service'), nbf: now - 5, exp: now + 300, jti: randomUUID() };
+    const claims = {
+      iss: 'proof',
+      sub: 'ada',
+      aud: asked.get('service'),
+      nbf: now - 5,
+      exp: now + 300,
+      jti: randomUUID(),
+    };
     const signed = [
       { typ: 'JWT', alg: 'ES256', x5c },
       { ...claims, access: [{ type, name, actions: actions.split(',') }] },
@@ -73,7 +80,10 @@ export async function startRegistry(scope: Scope, login: 'token' | 'password') {
   const isOpen = (): Promise<boolean> => {
     const socket = connect(port, '127.0.0.1');
     return once(socket, 'connect')
-      .then(() => true, () => false)
+      .then(
+        () => true,
+        () => false,
+      )
       .finally(() => socket.destroy());
   };
   await until(isOpen, (open) => open);
@@ -82,6 +92,8 @@ export async function startRegistry(scope: Scope, login: 'token' | 'password') {
   return { port, stop, fileOf };
 }
 
+type Watch = ((way: 'up' | 'down', piece: Buffer) => unknown) | null;
+
 /** Passes TCP on and counts it. `watch` sees each piece first, may keep it waiting, and may cut the line instead. */
 export async function startRelay(scope: Scope, to: number) {
   const sockets = new Set<Socket>();
@@ -89,13 +101,13 @@ export async function startRelay(scope: Scope, to: number) {
     port: 0,
     bytes: { up: 0, down: 0 },
     isCut: false,
-    watch: null as ((way: 'up' | 'down', piece: Buffer) => unknown) | null,
+    watch: null as Watch,
     cut(): void {
       [relay.isCut, relay.watch] = [true, null];
       for (const socket of sockets) socket.destroy();
     },
     /** Whole again, with the counts at zero. */
-    reset(watch: typeof relay.watch = null): void {
+    reset(watch: Watch = null): void {
       Object.assign(relay, { isCut: false, bytes: { up: 0, down: 0 }, watch });
     },
   };

@@ -3,6 +3,7 @@ import { execFile, execFileSync } from 'node:child_process';
 import { appendFile, chmod, readFile, stat, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { createClient } from '@idunn/client';
@@ -47,7 +48,7 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
 
   // The observer is the operator's target. Its deployment comes first, so these events would tell of it.
   const listening = new AbortController();
-  const heard = Array.fromAsync(client.events({ signal: listening.signal }));
+  const heard = Readable.from(client.events({ signal: listening.signal })).toArray();
   const up = await as(MEMBER, 'up', 'ghostlight');
   assert.equal(up.code, 0, up.out + up.err);
   const theirs = await fleet.client.command({ kind: 'restart', target: 'observer', operationId: freshId() });
@@ -71,7 +72,8 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
   for (const [pattern, methods] of Object.entries(paths) as [string, object][]) {
     const path = pattern.replace('{target}', 'observer').replace(/\{\w+\}/, transaction);
     for (const method of Object.keys(methods).map((word) => word.toUpperCase())) {
-      const body = method === 'POST' && !/pushes|artifacts/.test(path) ? { kind: 'restart', target: 'observer' } : undefined;
+      const body =
+        method === 'POST' && !/pushes|artifacts/.test(path) ? { kind: 'restart', target: 'observer' } : undefined;
       const code = await codeOf(method, `${path}?target=observer&subject=observer`, body);
       if (code !== 'operator-only' && code !== 'tenant-differs') answered.push(`${method} ${pattern}`);
     }
@@ -91,7 +93,8 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
     ['request-invalid', { ...own, kind: 'down', operationId: 'zzz' }],
     ['state-changed', { ...own, kind: 'down', expect: { generation: 0, stateVersion: 0 } }],
   ] as const;
-  for (const [code, body] of refusals) assert.equal(await codeOf('POST', '/v1/commands', body), code, JSON.stringify(body));
+  for (const [code, body] of refusals)
+    assert.equal(await codeOf('POST', '/v1/commands', body), code, JSON.stringify(body));
   assert.equal(await codeOf('POST', '/v1/backups', { target: 'ghostlight', to: fleet.work }), 'operator-only');
   assert.equal(await codeOf('GET', `/v1/events?transaction=${transaction}`), 'tenant-differs');
 

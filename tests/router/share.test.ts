@@ -140,7 +140,10 @@ test('I1: a share of reads gives the candidate no write and no upgrade, and take
   const bodies = await Promise.all(asked.map(async (request) => (await ask(port, request)).body));
   assert.deepEqual(bodies, ['next', 'old', 'old', 'old', 'old']);
   await ask(port, { method: 'HEAD' });
-  assert.deepEqual(next.seen.map(({ method }) => method), ['GET', 'GET', 'HEAD']);
+  assert.deepEqual(
+    next.seen.map(({ method }) => method),
+    ['GET', 'GET', 'HEAD'],
+  );
   assert.partialDeepStrictEqual(await tally(), { candidate: { good: 2, handedBack: 1 }, incumbent: { begun: 0 } });
   await share({ readsOnly: true, percent: 0.01 });
   await old.close();
@@ -164,7 +167,10 @@ test('the side that takes no connection gets the failure, and the other side the
     await both.share({ percent });
     await both[dead].close();
     assert.equal((await ask(both.port, { method: 'POST', body: 'x' })).body, living);
-    const [failed, good] = [{ begun: 1, failed: 1 }, { begun: 1, good: 1 }];
+    const [failed, good] = [
+      { begun: 1, failed: 1 },
+      { begun: 1, good: 1 },
+    ];
     const sides = dead === 'next' ? { candidate: failed, incumbent: good } : { candidate: good, incumbent: failed };
     assert.partialDeepStrictEqual(await both.tally(), sides);
     await both[living].close();
@@ -229,7 +235,8 @@ test('an abort drains the candidate: what ends in time is answered, and the rest
 });
 
 test('streams are shared by connection, stay where they are, and fall back', async (t) => {
-  const start = (name: string) => startStreamBackend(t, name, (socket) => socket.on('data', () => socket.write(`${name}.`)));
+  const start = (name: string) =>
+    startStreamBackend(t, name, (socket) => socket.on('data', () => socket.write(`${name}.`)));
   const [old, next] = [await start('old'), await start('next')];
   const { name, port, share, tally } = await routed(t, [old.member], next.member, { protocol: 'tcp' });
   const reach = async () => {
@@ -259,7 +266,8 @@ test('an order for no route, or a faulty one, changes nothing', async (t) => {
     return !shared.ok && shared.refusal.code;
   };
   assert.equal(await code('none', {}), 'route-unknown');
-  for (const more of [{ percent: 101 }, { by: 'cookie:' }]) assert.equal(await code(name, more), 'router-request-invalid');
+  for (const more of [{ percent: 101 }, { by: 'cookie:' }])
+    assert.equal(await code(name, more), 'router-request-invalid');
   assert.equal((await ask(port)).body, 'old');
 });
 
@@ -291,6 +299,9 @@ test('the released router, which cannot be replaced yet, shares nothing', { skip
   await fleet.pid();
   const shared = await fleet.driver.share('web', orderFor(memberAt('next', member.backend.port)));
   assert.equal(!shared.ok && shared.refusal.code, 'router-outdated');
-  assert.deepEqual([value(await fleet.driver.share('web', null)), (await fleet.driver.tally('web')).kind], ['shared', 'absent']);
+  assert.deepEqual(
+    [value(await fleet.driver.share('web', null)), (await fleet.driver.tally('web')).kind],
+    ['shared', 'absent'],
+  );
   value(await fleet.driver.release('web'));
 });

@@ -19,8 +19,8 @@ export { createEngine } from './engine/create-engine.ts';
 export { inSlices } from './engine/in-slices.ts';
 export { blankTarget } from './engine/intake.ts';
 export type * from './engine/moves-api.ts';
-export type * from './engine/rollouts-api.ts';
 export type * from './engine/releases-api.ts';
+export type * from './engine/rollouts-api.ts';
 export type * from './engine/site-api.ts';
 export {
   type Memory,

@@ -22,8 +22,12 @@ test('every command sends its preconditions, and a change is exit 3', async (t) 
     ['expire', 'tx-1'],
   ];
   for (const words of commands) {
-    assert.equal(await run(environment([...words, ...BOTH])), 3, words[0]);
-    assert.deepEqual((asked.pop()?.body as { expect?: unknown }).expect, { generation: 0, stateVersion: 7 }, words[0]);
+    assert.equal(await run(environment([...words, ...BOTH])), 3, words.join(' '));
+    assert.deepEqual(
+      (asked.pop()?.body as { expect?: unknown }).expect,
+      { generation: 0, stateVersion: 7 },
+      words.join(' '),
+    );
   }
 });
 

@@ -21,7 +21,9 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
     const { rollback } = await import('./commands/rollback.ts');
     finish(await rollback(environment, target, command.optsWithGlobals()));
   });
-  const release = idunn.command('release').description('show builds, revoke, retire or admit them, and push or pull them');
+  const release = idunn
+    .command('release')
+    .description('show builds, revoke, retire or admit them, and push or pull them');
   lifeCommands(release, environment, finish);
   packageCommands(release, environment, finish);
 }

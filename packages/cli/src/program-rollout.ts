@@ -12,7 +12,9 @@ const VERBS = [
 ] as const;
 
 export function rolloutCommands(idunn: Command, environment: Environment, finish: Finish): void {
-  const rollout = idunn.command('rollout').description('see and steer the stages of a deployment; idunn up begins them');
+  const rollout = idunn
+    .command('rollout')
+    .description('see and steer the stages of a deployment; idunn up begins them');
   const add = (name: string, what: string): Command =>
     rollout.command(name).description(what).argument('<target>', 'a target', targetName);
   add('status', 'show the newest rollout: its stages, the counts of both sides, and each decision').action(

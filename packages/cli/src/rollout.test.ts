@@ -8,7 +8,11 @@ import { stage } from './testing/stage.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const digestOf = (digit: string): string => `sha256:${digit.repeat(64)}`;
-const buildOf = (digit: string) => ({ incarnation: `web@${digestOf(digit)}`, build: digestOf(digit), revision: 'c0ffee' });
+const buildOf = (digit: string) => ({
+  incarnation: `web@${digestOf(digit)}`,
+  build: digestOf(digit),
+  revision: 'c0ffee',
+});
 const counts = { good: 5_209, clientErrors: 0, serverErrors: 1, failed: 0, open: 2, clients: 80, p95Ms: 31 };
 const sides = {
   candidate: { ...counts, requests: 5_210, success: 0.99999 },
@@ -57,7 +61,10 @@ test('rollout status shows the stage, both sides, the rules and each decision', 
 test('advance sends what was typed, under an operation id', async (t) => {
   const what = 'POST /v1/targets/web/rollout/advance';
   const { environment, asked } = await stage(t, { [what]: { repeated: false } });
-  assert.equal(await run(environment(['rollout', 'advance', 'web', '--all', '--if-revision', '7', '--reason', 'ok'])), 0);
+  assert.equal(
+    await run(environment(['rollout', 'advance', 'web', '--all', '--if-revision', '7', '--reason', 'ok'])),
+    0,
+  );
   assert.deepEqual(asked, [{ what, body: { operationId: 'op-1', all: true, reason: 'ok', revision: 7 } }]);
 });
 

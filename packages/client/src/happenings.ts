@@ -89,7 +89,9 @@ const isWithdrawal = (request: unknown): boolean => 'transaction' in objectIn(re
 /** Of a rollout, only Idunn's own verdicts have a line. An operator's word has one as a command. */
 function isQuiet(entry: HistoryEntryAnswer): boolean {
   const { verdict, by } = objectIn(bodyOf(entry)['decision']);
-  return entry.kind === 'rollout.changed' && (by !== undefined || !['pass', 'broken', 'paused'].includes(text(verdict)));
+  return (
+    entry.kind === 'rollout.changed' && (by !== undefined || !['pass', 'broken', 'paused'].includes(text(verdict)))
+  );
 }
 
 function tell(entries: Entries): Told {

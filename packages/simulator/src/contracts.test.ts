@@ -56,7 +56,10 @@ test('a target that is down is held to the build that served last', async () => 
 test('I9: a restart and the way back of a handover compare nothing', async () => {
   let checks = 0;
   const scenario = contracting(1, { revision: 3, behaviour: 'never-active' });
-  const later = { kills: [{ target: 'app', atMs: 6_000 }], orders: [{ kind: 'restart', target: 'app', atMs: 9_000 }] } as const;
+  const later = {
+    kills: [{ target: 'app', atMs: 6_000 }],
+    orders: [{ kind: 'restart', target: 'app', atMs: 9_000 }],
+  } as const;
   const { results, violations } = await run(
     { ...scenario, ...later },
     {

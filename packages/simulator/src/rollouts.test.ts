@@ -26,7 +26,10 @@ async function course(scenario: Scenario, deeds: Readonly<Record<number, Deed>> 
   const { world, results, steered } = report;
   assert.equal(world.traffic.tally(target), null, 'the share has ended');
   const view = await simulation.ask((engine) => engine.rollouts.view(target));
-  const changes = world.traffic.changes.map(({ order, atMs }) => ({ percent: order?.percent ?? 0, atMs: atMs - BEGIN_MS }));
+  const changes = world.traffic.changes.map(({ order, atMs }) => ({
+    percent: order?.percent ?? 0,
+    atMs: atMs - BEGIN_MS,
+  }));
   const shares = changes.filter(({ percent }, index) => percent !== changes[index - 1]?.percent);
   return {
     simulation,
@@ -78,7 +81,9 @@ test('requests that never answer break the rule once the window has drained', as
 });
 
 test('a pause keeps the share and moves nothing, and bad news still ends it', async () => {
-  const resumed = await course(staged(orders(['pause', 1_000], ['pause', 2_000], ['resume', 9_000], ['resume', 9_500])));
+  const resumed = await course(
+    staged(orders(['pause', 1_000], ['pause', 2_000], ['resume', 9_000], ['resume', 9_500])),
+  );
   assert.deepEqual([resumed.trail, resumed.shares], ['1 paused, 1 resumed, 1 pass, 2 pass', [25, 50, 0]]);
   assert.deepEqual(resumed.refused, [null, null, null, 'rollout-cannot-steer']);
   assert.ok(resumed.since(50) >= 9_000 + WINDOW_MS);

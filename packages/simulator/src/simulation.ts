@@ -190,7 +190,10 @@ export class Simulation implements Struck {
     // Every fault of the scenario has its turn before the world is judged.
     await this.time.run(() => false, lastFaultMs(this.#scenario));
     const isOver = (): boolean =>
-      this.#operators.answered && this.#revoker.answered && this.#rival?.answered !== false && this.#home?.isIdle !== false;
+      this.#operators.answered &&
+      this.#revoker.answered &&
+      this.#rival?.answered !== false &&
+      this.#home?.isIdle !== false;
     const ended = await this.time.run(isOver, RUN_LIMIT_MS);
     for (const clients of this.#clients.values()) clients.stop();
     await this.time.run(() => false, this.time.nowMs + 20_000);

@@ -277,7 +277,8 @@ export function createEngine(
       const held = await journal.read('transaction', id);
       if (held === null) return null;
       const run = actors.get(held.value.target)?.runs.get(id);
-      const behind = held.value.state.phase === 'queued' && !held.value.ended ? rollouts.behind(held.value.target) : null;
+      const behind =
+        held.value.state.phase === 'queued' && !held.value.ended ? rollouts.behind(held.value.target) : null;
       return transactionView(held.value, run?.waiting ?? behind, moment(ports.clock));
     },
 

@@ -51,7 +51,8 @@ export function readingsOf(
   if (phase === 'scaling') return { reads: ['freeze'], each: true };
   if (phase === 'sealing' || phase === 'flipping') return { reads: [], each: true };
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
-  if (phase === 'stopping') return { reads: isTakeOff(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
+  if (phase === 'stopping')
+    return { reads: isTakeOff(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
   // A reader of the rows would be in the way of a migration that needs its database alone.
   if (tx.migration?.step === 'backed-up' && tx.migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);

@@ -18,7 +18,9 @@ export interface ReleaseUse {
 }
 
 /** The life of one build as people see it. */
-export interface ReleaseView extends Pick<ReleaseRecord, 'build' | 'state' | 'source' | 'package' | 'sealedFor'>, Requester {
+export interface ReleaseView
+  extends Pick<ReleaseRecord, 'build' | 'state' | 'source' | 'package' | 'sealedFor'>,
+    Requester {
   /** Of its record; for preconditions. */
   readonly generation: number;
   /** ISO 8601, when it got its state. */

@@ -52,7 +52,8 @@ export class Teller {
 
   /** What was made durable; `before` is the record that it took the place of. */
   persisted(run: TransactionRun, before: TransactionRecord, decision: Persist, now: Moment): void {
-    if (decision.rollout !== undefined) this.progress(run.tx.id, { step: 'rollout', text: changeNote(decision.rollout) });
+    if (decision.rollout !== undefined)
+      this.progress(run.tx.id, { step: 'rollout', text: changeNote(decision.rollout) });
     const shown = Object.keys(run.reached);
     for (const event of phaseEvents(before, run.tx, decision.entered, shown)) this.#emit(run.tx.id, now, event);
     if (decision.result !== undefined && run.tx.result !== null) {

@@ -1,4 +1,4 @@
-import { type Digest, type Evidence, type Refusal, absent } from '@idunn/kernel';
+import { absent, type Digest, type Evidence, type Refusal } from '@idunn/kernel';
 import type { NamedPolicy } from '@idunn/release';
 import { shortBuild } from '../decisions/checks/permit.ts';
 import { policyUnreadable, type TrustEvidence, type TrustVerdict, verdictOf } from '../decisions/checks/trust.ts';
@@ -119,7 +119,10 @@ export class TrustWatch {
     const causes = new Map<IncidentCode, string>();
     const down = records[0]?.down;
     if (down?.actor === BY.actor && (await this.#core.journal.read('desired', target))?.value.desired === 'up') {
-      causes.set('trust-lapsed', `${target} was taken down. ${down.reason} idunn up ${target} starts a build that passes.`);
+      causes.set(
+        'trust-lapsed',
+        `${target} was taken down. ${down.reason} idunn up ${target} starts a build that passes.`,
+      );
     }
     const policy = await this.#policyOf(target);
     if (policy.kind === 'unknown') causes.set('policy-unreadable', policy.because);

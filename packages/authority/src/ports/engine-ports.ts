@@ -85,7 +85,22 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
   const { clock, timers, ids, store, route, freeze, home, probe, policies, trust, revocations, links = {} } = ports;
   const observerFor = (target: string): ObserverPort => ports.observerFor(target);
   const machines = { on: () => ports, machineOf: () => machine };
-  return { clock, timers, ids, store, route, freeze, home, probe, policies, trust, revocations, links, observerFor, ...machines };
+  return {
+    clock,
+    timers,
+    ids,
+    store,
+    route,
+    freeze,
+    home,
+    probe,
+    policies,
+    trust,
+    revocations,
+    links,
+    observerFor,
+    ...machines,
+  };
 }
 
 export const machineFor = (ports: FleetPorts, target: string): MachinePorts =>

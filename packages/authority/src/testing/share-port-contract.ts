@@ -22,7 +22,8 @@ export function sharePortContract(name: string, make: (t: TestContext) => Promis
     const harness = await make(t);
     const { route, contracts, members } = harness;
     const [web, [old, next]] = [contracts[0].name, members];
-    const publish = async (member = old) => must(await route.publish(must(await route.stage(web, contracts[0], [member]))));
+    const publish = async (member = old) =>
+      must(await route.publish(must(await route.stage(web, contracts[0], [member]))));
     const order = { rollout: 'r', candidate: next, percent: 100, by: 'client', readsOnly: false, window: 'w' };
     const timed = { ...order, counting: true, settleMs: 60_000, termMs: 60_000 };
     const share = async (more: Partial<ShareOrder> | null) =>

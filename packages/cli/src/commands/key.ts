@@ -97,7 +97,9 @@ const keyLines = ({ name, purpose, keyId, publicKey, createdAt, builder }: KeyAn
     ['public key', publicKey],
     ['created', createdAt ?? 'not recorded'],
   ]),
-  ...(builder === undefined ? [] : ['', `In a policy’s [trust]: builders = [{ id = "${builder}", key = "${publicKey}" }]`]),
+  ...(builder === undefined
+    ? []
+    : ['', `In a policy’s [trust]: builders = [{ id = "${builder}", key = "${publicKey}" }]`]),
   ...(purpose === 'publisher' ? ['', `In a policy’s [trust]: publishers = [{ key = "${publicKey}" }]`] : []),
 ];
 

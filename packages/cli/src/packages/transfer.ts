@@ -44,7 +44,8 @@ async function push(context: Context, target: string, name: string, options: Pac
   const key = options.signWith === undefined ? ok(null) : await loadKeyFile(at(options.signWith), want);
   if (!key.ok) return declinedAs(key.refusal);
   const sbom = options.sbom === undefined ? undefined : await readFile(at(options.sbom)).catch((error: Error) => error);
-  if (sbom instanceof Error) return declined('sbom-unreadable', sbom.message, 'Name a CycloneDX file that you may read.');
+  if (sbom instanceof Error)
+    return declined('sbom-unreadable', sbom.message, 'Name a CycloneDX file that you may read.');
   const usable = sbom === undefined ? ok(null) : readSbomFile(sbom);
   if (!usable.ok) return declinedAs(usable.refusal);
   if (!context.json) environment.err.write(`Packing ${target}.\n`);

@@ -4,7 +4,7 @@ import type { PhaseEnd, PhaseLine, TransactionProgress } from './progress.ts';
 import { isWindowWait, stageLines } from './rollout.ts';
 import { type Style, signsOf } from './style.ts';
 import { pad } from './table.ts';
-import { duration, plural, timeOf, stageText } from './words.ts';
+import { duration, plural, stageText, timeOf } from './words.ts';
 
 const NAME_WIDTH = 'write-lease-granted'.length;
 const TIME_WIDTH = 10;

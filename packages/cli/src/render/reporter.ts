@@ -5,9 +5,9 @@ import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { printable, printJson, printLines } from './print.ts';
 import { fold, noProgress, overPhases, type Reported, type TransactionProgress } from './progress.ts';
 import { isWindowWait, stageLines } from './rollout.ts';
-import { stageText } from './words.ts';
 import { type Style, styleOf } from './style.ts';
 import { fit } from './table.ts';
+import { stageText } from './words.ts';
 
 /** Shows one transaction while it runs. */
 export interface Reporter {

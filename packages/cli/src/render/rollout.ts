@@ -10,7 +10,8 @@ type Rules = StagedStatus['rules'];
 type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;
 
 /** The engine's note of an ordinary window says less than `stageText` and `stageLines`. */
-export const isWindowWait = (wait: WaitNoteAnswer | null): boolean => wait?.what.startsWith('the window of stage') === true;
+export const isWindowWait = (wait: WaitNoteAnswer | null): boolean =>
+  wait?.what.startsWith('the window of stage') === true;
 
 function sideLines({ base, candidate }: StagedStatus, sides: Sides): string[] {
   return table(
@@ -76,10 +77,15 @@ export function policyRows(policy: PlannedPolicy | undefined): [string, string][
 export function renderRollout(rollout: StagedStatus, style: Style): string[] {
   const { target, transaction, revision, policy, rules, shareOf, base, candidate, waitingOn, refusal } = rollout;
   const rows: [string, string][] = [
-    ['builds', `${short(base.build)} (${short(base.revision)}) to ${short(candidate.build)} (${short(candidate.revision)})`],
+    [
+      'builds',
+      `${short(base.build)} (${short(base.revision)}) to ${short(candidate.build)} (${short(candidate.revision)})`,
+    ],
     ['policy', `${policy.name} ${short(policy.digest)}`],
     ...ruleRows(rules, shareOf),
-    ...(waitingOn === null || isWindowWait(waitingOn) ? [] : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
+    ...(waitingOn === null || isWindowWait(waitingOn)
+      ? []
+      : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
   ];
   const decisions = rollout.decisions.flatMap(({ at, stage, verdict, by, because, counts }) => [
     `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}${by === undefined ? '' : ` by ${by}`}: ` +

@@ -13,7 +13,7 @@ import { isWindowWait, stageLines } from './rollout.ts';
 import { siteHead, siteLines } from './site.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
 import { table, widthOf } from './table.ts';
-import { ago, plural, short, timeOf, stageText } from './words.ts';
+import { ago, plural, short, stageText, timeOf } from './words.ts';
 
 /**
  * The fleet for a person: a head line, then each target with the three truths of each incarnation side by side (I4).

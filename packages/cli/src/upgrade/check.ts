@@ -58,7 +58,9 @@ export async function checkMove(
   const revoked = check?.knowsRevocations === true ? [] : await revokedBuilds(context);
   if (revoked.length > 0) {
     const remedy = 'Stay on this version. To accept that these builds may run again, admit them: idunn release admit';
-    return decline('no-way-back', `${nameOf(to)} would ignore that these are revoked: ${revoked.join(', ')}.`, { remedy });
+    return decline('no-way-back', `${nameOf(to)} would ignore that these are revoked: ${revoked.join(', ')}.`, {
+      remedy,
+    });
   }
   if (check?.unreadable === null) return answered({ check, lost: null });
   if (!back)

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { digest, refusal, rollout } from './common.ts';
-import { plannedPolicy } from './rollout.ts';
 import { manager, proxy } from './drivers.ts';
 import { graphContract } from './graph.ts';
+import { plannedPolicy } from './rollout.ts';
 
 const listenAddress = z.object({ host: z.string(), port: z.int() });
 const limits = z.object({

@@ -13,7 +13,8 @@ type OfTarget = { Params: { target: string } };
 export function rolloutRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   server.get<OfTarget>('/v1/targets/:target/rollout', async ({ params: { target } }, reply) => {
     const view = await parts.engine.rollouts.view(target);
-    if (view !== null) return send(reply, ok<DeepReadonly<RolloutAnswer>>({ schema: 'idunn.rollout-view/v1', ...view }));
+    if (view !== null)
+      return send(reply, ok<DeepReadonly<RolloutAnswer>>({ schema: 'idunn.rollout-view/v1', ...view }));
     const known = await knows(target);
     return send(reply, known.ok ? refused(refusal('no-rollout', `No deployment of ${target} has had stages.`)) : known);
   });
@@ -24,7 +25,12 @@ export function rolloutRoutes(server: FastifyInstance, parts: ApiParts, knows: K
       if (!body.ok) return send(reply, body);
       const known = await knows(target);
       if (!known.ok) return send(reply, known);
-      const taken = await parts.engine.rollouts.steer({ ...body.value, target, verb, ...(await whoAsks(parts, request)) });
+      const taken = await parts.engine.rollouts.steer({
+        ...body.value,
+        target,
+        verb,
+        ...(await whoAsks(parts, request)),
+      });
       return send(reply, taken.ok ? ok<RolloutReceipt>({ schema: 'idunn.rollout-receipt/v1', ...taken.value }) : taken);
     });
   }

@@ -34,7 +34,11 @@ async function stage(t: TestContext) {
     const due = ms < 1_000 ? setImmediate(act) : undefined;
     return () => clearImmediate(due);
   };
-  const policies = new Policies({ fleet: opened.value, machine: { timers: { after } }, log: console } as unknown as Ground);
+  const policies = new Policies({
+    fleet: opened.value,
+    machine: { timers: { after } },
+    log: console,
+  } as unknown as Ground);
   t.after(async () => {
     await policies.stop();
     await rm(directory, { recursive: true });

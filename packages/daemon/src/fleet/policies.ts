@@ -92,7 +92,9 @@ export class Policies implements PolicyPort {
     }
     const before = this.#found;
     this.#found = found;
-    const changed = [...new Set([...before.keys(), ...found.keys()])].filter((one) => before.get(one) !== found.get(one));
+    const changed = [...new Set([...before.keys(), ...found.keys()])].filter(
+      (one) => before.get(one) !== found.get(one),
+    );
     if (changed.length > 0) for (const listener of this.#listeners) listener(changed);
   }
 }

@@ -7,6 +7,9 @@ export function packagesOn({ machine: { account, clock, timers }, fleet, directo
   const dockerConfig = join(account.environment['DOCKER_CONFIG'] || join(account.home, '.docker'), 'config.json');
   return localPackages({ fleet: () => fleet.last.fleet, directories, clock }, async (repository, access, signal) => {
     const { openRegistry } = await import('@idunn/drivers/registry');
-    return openRegistry({ repository, access, signal, dockerConfig, settings: fleet.last.fleet.registry ?? {} }, timers);
+    return openRegistry(
+      { repository, access, signal, dockerConfig, settings: fleet.last.fleet.registry ?? {} },
+      timers,
+    );
   });
 }

@@ -60,7 +60,11 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
     return packed.ok ? packages.read(packed.value) : packed;
   }
 
-  async function act(asked: PackageRequest, signal: AbortSignal, tell: TransferProgress): Promise<Outcome<PackageAnswer>> {
+  async function act(
+    asked: PackageRequest,
+    signal: AbortSignal,
+    tell: TransferProgress,
+  ): Promise<Outcome<PackageAnswer>> {
     const name = parsePackageName(asked.name);
     if (name === null) return invalid(`${asked.name} names no repository, which is ${REPOSITORY_FORM}`);
     const { repository, tag, digest } = name;
@@ -103,7 +107,11 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
     const opened = await packages.read(asked.digest as Digest);
     if (!opened.ok) return opened;
     const { held } = opened.value;
-    const own = makeReferrers(held.digest, key, asked.sbom === undefined ? undefined : Buffer.from(asked.sbom, 'base64'));
+    const own = makeReferrers(
+      held.digest,
+      key,
+      asked.sbom === undefined ? undefined : Buffer.from(asked.sbom, 'base64'),
+    );
     if (!own.ok) return own;
     const given = asked.referrers.map((one) => ({ ...one, bytes: Buffer.from(one.bytes, 'base64') }));
     const all = [...held.referrers, ...own.value, ...given];

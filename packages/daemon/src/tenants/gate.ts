@@ -52,7 +52,10 @@ export function tenantGate({ api, parts, fleet, store }: TenantGround, socket: T
     await fleet.read(scope.targets()[0]);
     if (!isListed()) {
       const reason = 'fleet.toml no longer has this socket as it was opened, or has a fault.';
-      return send(reply, refused(refusal('operator-only', reason, { remedy: 'Ask the operator to run idunn doctor.' })));
+      return send(
+        reply,
+        refused(refusal('operator-only', reason, { remedy: 'Ask the operator to run idunn doctor.' })),
+      );
     }
     if (!request.is404) return undefined;
     visitors.set(request.raw, {

@@ -25,7 +25,9 @@ const ofId = ({ params }: TenantRequest): Subjects => ({ id: params['id'] });
 const ofBody = ({ body }: TenantRequest): Subjects => ({ target: body['target'] });
 /** An artifact with an address makes the daemon fetch what the caller chose. */
 const unlessFetching = (asked: TenantRequest): Subjects =>
-  [asked.body['artifacts'] ?? []].flat().every((one) => (one as Fields | null)?.['url'] === null) ? ofBody(asked) : null;
+  [asked.body['artifacts'] ?? []].flat().every((one) => (one as Fields | null)?.['url'] === null)
+    ? ofBody(asked)
+    : null;
 
 /** The routes of the API that a tenant may call. All else is refused; `views.ts` answers what spans the fleet. */
 export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Subjects>> = {
@@ -77,7 +79,8 @@ export const operatorOnly = (): Refusal => refusal('operator-only', 'A tenant’
 /** The same words for what is another's and for what is not there, so that a tenant learns no names. */
 export const notOwn = (subject: unknown, tenant: string): Refusal =>
   refusal('tenant-differs', `Nothing called ${JSON.stringify(subject)} belongs to the tenant ${tenant}.`, {
-    remedy: 'idunn status lists its targets. The operator adds one with the line tenant = "NAME" in a faultless binding.',
+    remedy:
+      'idunn status lists its targets. The operator adds one with the line tenant = "NAME" in a faultless binding.',
   });
 
 /** Why the tenant may not ask this; `null` if it may. `route` is the method and the API's own pattern. */
@@ -89,6 +92,7 @@ export async function whyNotForTenant(route: string, asked: TenantRequest, of: T
   if ('id' in subjects && !(typeof id === 'string' && (await of.owns(id)))) return notOwn(id, of.tenant);
   if (!('operationId' in asked.body) || isTimelyOperationId(asked.body['operationId'], of.nowMs)) return null;
   return refusal('request-invalid', 'On a tenant’s socket an operation id has the form that Idunn gives it.', {
-    remedy: 'Leave --operation-id out, or use op-TIME-RANDOM: milliseconds of now in 12 hexadecimal digits, and 32 more.',
+    remedy:
+      'Leave --operation-id out, or use op-TIME-RANDOM: milliseconds of now in 12 hexadecimal digits, and 32 more.',
   });
 }

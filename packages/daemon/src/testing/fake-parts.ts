@@ -101,6 +101,10 @@ export class FakeEngine implements EngineApi {
   readonly #listeners = new Set<(event: EngineEvent) => void>();
   #receipts = new Map<string, OperationReceipt>();
 
+  rollouts: EngineApi['rollouts'] = {
+    view: () => Promise.resolve(null),
+    steer: () => Promise.resolve(refused(refusal('no-rollout', 'No rollout is under way.'))),
+  };
   start = (): Promise<void> => Promise.resolve();
   stop = (): Promise<void> => Promise.resolve();
   stateVersion = (): Promise<number> => Promise.resolve(9);

@@ -11,9 +11,15 @@ import { createBubblewrapRunner } from './runner.ts';
 const top = await mkdtemp(join(tmpdir(), 'checker ä-'));
 after(() => rm(top, { recursive: true }));
 const stages = join(top, 'tools');
-const machine = { clock: systemClock(), timers: systemTimers(), uid: process.getuid?.() ?? 0 };
-const runner = createBubblewrapRunner({ ...machine, fleet: 'checker', stages, bubblewrap: findBubblewrap(), hidden: () => [top] });
-const workbench = createWorkbench({ stages, releases: top, runner, ids: randomIds() });
+const machine = { clock: systemClock(), timers: systemTimers, uid: process.getuid?.() ?? 0 };
+const runner = createBubblewrapRunner({
+  ...machine,
+  fleet: 'checker',
+  stages,
+  bubblewrap: findBubblewrap(),
+  hidden: () => [top],
+});
+const workbench = createWorkbench({ stages, releases: top, runner, ids: randomIds });
 
 async function document(sealed: string, onDisk = sealed) {
   const release = digestBytes(`${sealed} ${onDisk}`);
@@ -38,7 +44,9 @@ const shell = (script: string): string[] => ['/bin/sh', '-c', script, 'checker',
 test('a checker gets both documents in a sandbox without network, and its exit code is the verdict', async () => {
   const differing = await check(['/usr/bin/diff', '{old}', '{new}']);
   assert.deepEqual([differing.verdict, differing.words], ['breaking', ['1c1', '< one', '---', '> two']]);
-  const looking = await check(shell('cat "$1"/*/*; sed -n "s/^ *\\([a-z0-9]*\\):.*/\\1/p" /proc/net/dev | grep -Ex "lo|e.*0"'));
+  const looking = await check(
+    shell('cat "$1"/*/*; sed -n "s/^ *\\([a-z0-9]*\\):.*/\\1/p" /proc/net/dev | grep -Ex "lo|e.*0"'),
+  );
   assert.deepEqual([looking.verdict, looking.words], ['compatible', ['two', 'one', 'lo']]);
 });
 

@@ -22,7 +22,13 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
   }
   if (bytes < blob.size) {
     const headers = bytes === 0 ? {} : { range: `bytes=${bytes}-` };
-    const answer = await expect(await ask(`blobs/${blob.digest}`, { method: 'GET', headers }), blob.digest, 200, 206, 416);
+    const answer = await expect(
+      await ask(`blobs/${blob.digest}`, { method: 'GET', headers }),
+      blob.digest,
+      200,
+      206,
+      416,
+    );
     // A registry may ignore the range.
     if (answer.statusCode !== 206) {
       await handle.truncate();
@@ -38,7 +44,10 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
   }
   if (bytes !== blob.size || `sha256:${hash.digest('hex')}` !== blob.digest) {
     await rm(part);
-    throw new RegistryFault('package-altered', `The bytes that ${repository} gave for ${blob.digest} have another digest.`);
+    throw new RegistryFault(
+      'package-altered',
+      `The bytes that ${repository} gave for ${blob.digest} have another digest.`,
+    );
   }
   await handle.sync();
   await rename(part, file);
@@ -48,13 +57,17 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
 function positionOf(answer: IncomingMessage, before?: string): { readonly url: string; readonly bytes: number } {
   answer.resume();
   const { location = before, range = '' } = answer.headers;
-  if (location === undefined) throw new RegistryFault('registry-unusable', 'The registry named no place for an upload.');
+  if (location === undefined)
+    throw new RegistryFault('registry-unusable', 'The registry named no place for an upload.');
   const last = Number(/0-(\d+)$/.exec(range)?.[1] ?? 0);
   return { url: new URL(location, answer.url).href, bytes: last === 0 ? 0 : last + 1 };
 }
 
 /** Sends in chunks. A file beside the blob keeps the upload's URL, so that even another daemon can go on. */
-export async function upload({ ask, expect, repository, signal }: RegistryConnection, { blob, file, at }: BlobTransfer) {
+export async function upload(
+  { ask, expect, repository, signal }: RegistryConnection,
+  { blob, file, at }: BlobTransfer,
+) {
   const there = await expect(await ask(`blobs/${blob.digest}`, { method: 'HEAD' }), blob.digest, 200, 404);
   if (there.resume().statusCode === 200) return;
   const note = `${file}.upload-${digestBytes(repository).slice(-16)}`;

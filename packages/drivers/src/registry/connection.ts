@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { request as plainRequest, type IncomingMessage } from 'node:http';
+import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import { pipeline, type Readable } from 'node:stream';
 import { getCACertificates } from 'node:tls';
@@ -50,7 +50,13 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     const ca = settings.ca_file && [...getCACertificates(), await readFile(settings.ca_file, 'utf8')];
     const all = { 'user-agent': 'idunn', ...headers, ...(login !== null && { authorization: login }) };
     // Some registries forget an upload whose chunk breaks off, so a chunk is finished even if the work is withdrawn.
-    const options = { method, headers: all, timeout: IDLE_MS, ...(method !== 'PATCH' && { signal }), ...(ca && { ca }) };
+    const options = {
+      method,
+      headers: all,
+      timeout: IDLE_MS,
+      ...(method !== 'PATCH' && { signal }),
+      ...(ca && { ca }),
+    };
     return new Promise<IncomingMessage>((resolve, reject) => {
       const request = (url.protocol === 'https:' ? tlsRequest : plainRequest)(url, options, resolve);
       request.on('timeout', () => request.destroy(new Error(`it was silent for ${IDLE_MS / 1_000} s`)));
@@ -65,7 +71,8 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     const login = await loginFor(host, settings.auth_file ?? dockerConfig, settings.auth_file !== undefined);
     described = login.described;
     if (!/^bearer /i.test(challenge)) return login.basic;
-    const parameter = (key: string) => new RegExp(`[ ,]${key}=(?:"([^"]*)"|([^\\s,]*))`, 'i').exec(challenge)?.slice(1).join('');
+    const parameter = (key: string) =>
+      new RegExp(`[ ,]${key}=(?:"([^"]*)"|([^\\s,]*))`, 'i').exec(challenge)?.slice(1).join('');
     const [realm, service] = [URL.parse(parameter('realm') ?? ''), parameter('service')];
     if (realm === null) throw new RegistryFault('registry-unusable', `${host} asks for a token, and names no realm.`);
     if (service !== undefined) realm.searchParams.set('service', service);
@@ -84,7 +91,10 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
       const answer = await exchange(url, request, isOwn ? authorization : null).catch((error: unknown) => {
         if (!isOwn || base.protocol === 'http:' || !isErrno(error, 'EPROTO')) throw error;
         if (mayBePlain(base)) return null;
-        throw new RegistryFault('registry-unusable', `${host} speaks no TLS, and registry.plain_http does not name it.`);
+        throw new RegistryFault(
+          'registry-unusable',
+          `${host} speaks no TLS, and registry.plain_http does not name it.`,
+        );
       });
       if (answer === null) {
         base.protocol = url.protocol = 'http:';
@@ -109,7 +119,8 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     const { statusCode: status = 0 } = answer;
     if (wanted.includes(status)) return answer;
     const [said] = errorAnswer.safeParse(jsonOf(await bodyOf(answer).catch(() => Buffer.alloc(0)))).data?.errors ?? [];
-    const words = said === undefined ? '' : ` (${`${said.code}: ${said.message ?? ''}`.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
+    const words =
+      said === undefined ? '' : ` (${`${said.code}: ${said.message ?? ''}`.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
     const reason = `${repository} answered ${status}${words} for ${what}`;
     if (status === 401 || status === 403) throw new RegistryFault('registry-denied', `${reason}, asked ${described}.`);
     const isPassing = status === 408 || status === 429 || status >= 500;

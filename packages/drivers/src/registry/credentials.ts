@@ -31,9 +31,14 @@ export async function loginFor(host: string, file: string, isNamed: boolean): Pr
   // A parser's message would quote the file.
   const config = dockerConfig.safeParse(jsonOf(bytes)).data;
   if (config === undefined) throw new RegistryFault('registry-denied', `${file} is not in the format of config.json.`);
-  const of = <T>(all: Record<string, T>): T | undefined => Object.entries(all).find(([key]) => apiHost(key) === host)?.[1];
+  const of = <T>(all: Record<string, T>): T | undefined =>
+    Object.entries(all).find(([key]) => apiHost(key) === host)?.[1];
   const { auth, username, password } = of(config.auths) ?? {};
-  const pair = auth ? Buffer.from(auth, 'base64') : username && password ? Buffer.from(`${username}:${password}`) : null;
+  const pair = auth
+    ? Buffer.from(auth, 'base64')
+    : username && password
+      ? Buffer.from(`${username}:${password}`)
+      : null;
   if (pair !== null) return { basic: `Basic ${pair.toString('base64')}`, described: `with the login in ${file}` };
   const helper = of(config.credHelpers) ?? config.credsStore;
   const why = helper ? `leaves it to docker-credential-${helper}, which Idunn does not run` : `has none for ${host}`;

@@ -34,7 +34,10 @@ export function openRegistry(access: RegistryAccess, timers: Timers): RegistryPo
       furthest = Math.max(furthest, arrivedBytes);
       asked.at(arrivedBytes, movedBytes);
     };
-    return attempts(() => way(connection, { ...asked, at }), () => furthest);
+    return attempts(
+      () => way(connection, { ...asked, at }),
+      () => furthest,
+    );
   };
 
   return {

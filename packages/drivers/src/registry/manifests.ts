@@ -47,7 +47,11 @@ export async function listReferrers(connection: RegistryConnection, subject: Dig
 export async function putManifest(connection: RegistryConnection, reference: string, bytes: Uint8Array): Promise<void> {
   const put = async (name: string, type: string, body: Uint8Array) => {
     const headers = { 'content-type': type, 'content-length': body.length };
-    const answer = await connection.ask(`manifests/${name}`, { method: 'PUT', headers, body: () => Readable.from([body]) });
+    const answer = await connection.ask(`manifests/${name}`, {
+      method: 'PUT',
+      headers,
+      body: () => Readable.from([body]),
+    });
     return (await connection.expect(answer, `the manifest ${name}`, 201)).resume();
   };
   const answer = await put(reference, OCI_MANIFEST, bytes);

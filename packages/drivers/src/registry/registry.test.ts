@@ -63,8 +63,11 @@ test('the login buys a token, and neither goes to the host of a redirect', async
       seen.push(decodeURIComponent(url), headers.authorization);
       return response.end('{"access_token":"t0ken"}');
     }
-    if (headers.authorization === 'Bearer t0ken') return response.writeHead(307, { location: `http://${storage}` }).end();
-    return response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token",service="s"` }).end();
+    if (headers.authorization === 'Bearer t0ken')
+      return response.writeHead(307, { location: `http://${storage}` }).end();
+    return response
+      .writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token",service="s"` })
+      .end();
   });
   assert.equal(codeOf(await registry.download({ blob: blobOf(bytes), file, at })), 'ok');
   assert.deepEqual(seen, ['/token?service=s&scope=repository:a/b:pull,push', BASIC, undefined]);
@@ -76,7 +79,9 @@ test('a challenge from the host of a redirect is not answered', async (t) => {
     seen.push(headers.authorization);
     response.writeHead(401, { 'www-authenticate': 'Basic' }).end();
   });
-  const { registry } = await clientOf(t, (_, response) => response.writeHead(302, { location: `http://${other}` }).end());
+  const { registry } = await clientOf(t, (_, response) =>
+    response.writeHead(302, { location: `http://${other}` }).end(),
+  );
   assert.equal(codeOf(await registry.manifest('v1')), 'registry-denied');
   assert.deepEqual(seen, [undefined]);
 });
@@ -149,7 +154,9 @@ const indexOf = (...digests: string[]): string => JSON.stringify({ manifests: di
 
 test('referrers are read from every page of the API', async (t) => {
   const { registry } = await clientOf(t, ({ url = '' }, response) =>
-    url === '/more' ? response.end(indexOf(theirs)) : response.setHeader('link', '</more>; rel="next"').end(indexOf(subject)),
+    url === '/more'
+      ? response.end(indexOf(theirs))
+      : response.setHeader('link', '</more>; rel="next"').end(indexOf(subject)),
   );
   assert.deepEqual(await registry.referrers(subject), { ok: true, value: [subject, theirs] });
 });

@@ -141,7 +141,11 @@ export function recordStoreContract(name: string, fresh: () => Promise<RecordSto
       assert.deepEqual(await requiring(target('b'), 1), { kind: 'conflict', key: target('b'), actual: 'absent' });
       assert.deepEqual([await store.get(transaction('t')), await store.history()], [null, []]);
       assert.deepEqual(await requiring(target('a'), 1), { kind: 'committed', stateVersion: 1, generations: [1] });
-      assert.deepEqual(await requiring(target('b'), 'absent'), { kind: 'committed', stateVersion: 1, generations: [2] });
+      assert.deepEqual(await requiring(target('b'), 'absent'), {
+        kind: 'committed',
+        stateVersion: 1,
+        generations: [2],
+      });
       assert.equal((await store.get(target('a')))?.generation, 1);
       await assert.rejects(requiring(target('a b'), 1), TypeError);
     });

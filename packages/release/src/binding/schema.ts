@@ -20,9 +20,9 @@ import {
   word,
 } from '../configuration/fields.ts';
 import { span } from '../configuration/span.ts';
+import { tenantName } from '../fleet/tenants.ts';
 import { PROTECTIONS } from '../model/drivers.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
-import { tenantName } from '../fleet/tenants.ts';
 import { accessShape, origin } from './access.ts';
 import { externalCapability, graphShape } from './graph.ts';
 import { packageShape } from './package.ts';

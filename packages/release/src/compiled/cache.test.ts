@@ -3,7 +3,16 @@ import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { digestBytes, freshSeed, ok, refusal, refused, signEnvelope, signingKeyFromSeed, systemClock } from '@idunn/kernel';
+import {
+  digestBytes,
+  freshSeed,
+  ok,
+  refusal,
+  refused,
+  signEnvelope,
+  signingKeyFromSeed,
+  systemClock,
+} from '@idunn/kernel';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import type { Workbench } from '../contracts/workbench.ts';
 import type { LaunchContract } from '../model/plan.ts';
@@ -55,7 +64,8 @@ async function bench(t: TestContext) {
     } as Partial<LaunchContract> as LaunchContract;
     return cache(asked, release as Partial<SealedRelease> as SealedRelease, t.signal, () => undefined);
   };
-  const fileOf = async (...asked: Parameters<typeof ask>): Promise<string> => valueOf(await ask(...asked))['app/'] ?? '';
+  const fileOf = async (...asked: Parameters<typeof ask>): Promise<string> =>
+    valueOf(await ask(...asked))['app/'] ?? '';
   return { world, compiler, releases, ask, fileOf };
 }
 

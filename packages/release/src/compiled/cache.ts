@@ -39,7 +39,11 @@ export function createCompiledCache(options: CompiledOptions): CompiledCache {
     if (source === null || program.kind !== 'interpreter') throw new TypeError('an unchecked compiled file');
     const compiler =
       program.origin === 'host' ? program.path : join(releaseDirectory(options.releases, release), program.artifact);
-    const limits = { memoryBytes: granted.memoryBytes, processes: granted.processes, cpuMillis: granted.cpuMillis ?? null };
+    const limits = {
+      memoryBytes: granted.memoryBytes,
+      processes: granted.processes,
+      cpuMillis: granted.cpuMillis ?? null,
+    };
     // The compiler as it is now, not as it was planned: a restart may run under a host's newer interpreter (I9).
     const made = { compiler: await options.digests.digest(await realpath(compiler)), args, limits };
     const where = { machine: await options.machine(), key: options.key.keyId };
@@ -48,7 +52,11 @@ export function createCompiledCache(options: CompiledOptions): CompiledCache {
     return byEntry(name, async () => {
       const found = await entries.check(name);
       if (found === 'whole') return ok(entries.fileOf(name));
-      say(found === 'damaged' ? `the compiled ${shown} is not what was signed; it is compiled again` : `compiling ${shown}`);
+      say(
+        found === 'damaged'
+          ? `the compiled ${shown} is not what was signed; it is compiled again`
+          : `compiling ${shown}`,
+      );
       return options.workbench(target, async (bench) => {
         const tool = { id: 'compile', argv: [compiler, ...args], timeoutMs, limits, mounts: [] };
         const output = await compile(bench, tool, { release, artifact, source, shown }, signal);
@@ -84,7 +92,11 @@ async function compile(
   }
   const argv = tool.argv.map((word) => word.replaceAll('{output}', 'output').replaceAll('{input}', () => input));
   const lastLines: string[] = [];
-  const ran = await bench.run({ ...tool, argv }, signal, (line) => void (lastLines.push(line) > 30 && lastLines.shift()));
+  const ran = await bench.run(
+    { ...tool, argv },
+    signal,
+    (line) => void (lastLines.push(line) > 30 && lastLines.shift()),
+  );
   if (ran.ok) return ok(join(bench.directory, 'output'));
   if (ran.refusal.code === 'work-aborted') return ran;
   return refused(refusal('compile-failed', `${from.shown}: ${ran.refusal.reason}`, { detail: { lastLines } }));

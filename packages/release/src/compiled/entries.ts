@@ -2,14 +2,7 @@ import { createPublicKey } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  type Clock,
-  type Digest,
-  envelopeSchema,
-  type SigningKey,
-  signEnvelope,
-  signedBy,
-} from '@idunn/kernel';
+import { type Clock, type Digest, envelopeSchema, type SigningKey, signEnvelope, signedBy } from '@idunn/kernel';
 import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
 
 export const COMPILED_LIMIT_BYTES = 4 * 1_024 ** 3;

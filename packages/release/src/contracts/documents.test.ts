@@ -85,15 +85,20 @@ test('I11: a plan has compiled files only by the binding’s word, and a rollbac
   assert.equal('contracts' in planned(''), false);
   assert.equal(planned(CONTRACT).contracts?.[0]?.id, 'openapi');
   assert.equal('compiled' in planned(compiledBy('node')).launch, false);
-  const allowing = binding(change(docsExample('binding'), '[interpreter.node]\n', '[interpreter.node]\ncompile = true\n'));
+  const allowing = binding(
+    change(docsExample('binding'), '[interpreter.node]\n', '[interpreter.node]\ncompile = true\n'),
+  );
   const plan = planned(compiledBy('node'), allowing);
   assert.deepEqual(plan.launch.compiled?.[0]?.args, ['{input}', '--out={output}']);
-  const withdrawn = [allowing, binding()].map((bound) => withdrawnGrants(plan, fleetOf(bound), bound, hostFacts()).length);
+  const withdrawn = [allowing, binding()].map(
+    (bound) => withdrawnGrants(plan, fleetOf(bound), bound, hostFacts()).length,
+  );
   assert.deepEqual(withdrawn, [0, 1]);
 });
 
 test('faults of contracts, compiled files and checkers name their cause', () => {
-  const faults = (more: string, text = docsExample('recipe')): string => faultLines(parseRecipe(text + more, 'r')).join();
+  const faults = (more: string, text = docsExample('recipe')): string =>
+    faultLines(parseRecipe(text + more, 'r')).join();
   assert.match(faults(CONTRACT + CONTRACT), /two contracts are called "openapi"/);
   assert.match(faults('\n[[contract]]\nkind = "wit"\nartifact = "none"\n'), /no \[\[artifact\]\] has the id "none"/);
   assert.match(faults(CONTRACT, STATIC_RECIPE), /contract: a static release/);

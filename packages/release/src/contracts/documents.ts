@@ -34,7 +34,8 @@ function documentAt(
   const all = artifacts.find(({ id }) => id === artifact)?.files ?? [];
   const one = regularFile(all, path);
   // Checkers tell formats by a file's ending.
-  const name = one === null ? '' : posix.basename(path || (plan.artifacts.find(({ id }) => id === artifact)?.path ?? ''));
+  const name =
+    one === null ? '' : posix.basename(path || (plan.artifacts.find(({ id }) => id === artifact)?.path ?? ''));
   const prefix = path === '' ? '' : `${path}/`;
   const files: [string, ArtifactFile][] = one === null ? [] : [[name, one]];
   for (const entry of one === null ? all.filter((file) => file.path.startsWith(prefix)) : []) {

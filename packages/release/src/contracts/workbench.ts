@@ -28,7 +28,11 @@ export interface WorkbenchTool {
 export interface Bench {
   readonly directory: string;
   /** Copies a sealed file there; `false` if it is not what was sealed (I2). */
-  place(from: { readonly release: Digest; readonly artifact: string }, file: ArtifactFile, to: string): Promise<boolean>;
+  place(
+    from: { readonly release: Digest; readonly artifact: string },
+    file: ArtifactFile,
+    to: string,
+  ): Promise<boolean>;
   run(tool: WorkbenchTool, signal: AbortSignal, line: (text: string) => void): Ran;
 }
 

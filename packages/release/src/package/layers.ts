@@ -26,7 +26,12 @@ export async function packLayer(root: string, of: SealedArtifact, to: string, si
     tar.finalize();
   };
   fill().catch((error: Error) => tar.destroy(error));
-  await pipeline(Readable.from(tar, { objectMode: false }), createZstdCompress(), createWriteStream(to, { mode: 0o600 }), { signal });
+  await pipeline(
+    Readable.from(tar, { objectMode: false }),
+    createZstdCompress(),
+    createWriteStream(to, { mode: 0o600 }),
+    { signal },
+  );
 }
 
 /**

@@ -120,7 +120,14 @@ test('a name has a host, and its port is no tag', () => {
   const digest = digestBytes('');
   assert.deepEqual(parsePackageName('lan:5000/a/b'), { repository: 'lan:5000/a/b', tag: null, digest: null });
   assert.deepEqual(parsePackageName(`[::1]:1/a:v1@${digest}`), { repository: '[::1]:1/a', tag: 'v1', digest });
-  const wrong = ['acme/web', 'ghcr.io/Acme/web', 'https://ghcr.io/a', 'ghcr.io/a/../b', 'ghcr.io/a@sha256:1', 'a:99999/b'];
+  const wrong = [
+    'acme/web',
+    'ghcr.io/Acme/web',
+    'https://ghcr.io/a',
+    'ghcr.io/a/../b',
+    'ghcr.io/a@sha256:1',
+    'a:99999/b',
+  ];
   assert.deepEqual(wrong.filter(parsePackageName), []);
 });
 

@@ -128,7 +128,9 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
       if (!opened.ok) return opened;
       const [asked, found] = [artifacts, opened.value.artifacts].map((all) => all.map(({ id }) => id).join(', '));
       if (asked === found) return ok(undefined);
-      return refused(refusal('package-mismatch', `${target} needs the artifacts ${asked}, and the package has ${found}.`));
+      return refused(
+        refusal('package-mismatch', `${target} needs the artifacts ${asked}, and the package has ${found}.`),
+      );
     },
 
     /** Brings the layers of the frozen digest here. Answers how long that took. */

@@ -113,7 +113,8 @@ export async function pushPackage(
     return Buffer.from(canonicalJson({ schemaVersion: 2, mediaType: OCI_MANIFEST, ...about }));
   });
   let done = await moveBlobs(means, 'upload', place, blobs);
-  for (const bytes of [manifest, ...referring]) if (done.ok) done = await registry.putManifest(digestBytes(bytes), bytes);
+  for (const bytes of [manifest, ...referring])
+    if (done.ok) done = await registry.putManifest(digestBytes(bytes), bytes);
   if (done.ok && tag !== null) done = await registry.putManifest(tag, manifest);
   if (done.ok) await store.usedBy(digest, 'push');
   return done;

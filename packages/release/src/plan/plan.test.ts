@@ -356,7 +356,8 @@ test('a container has its image by digest, and its programs are not looked for o
 });
 
 test('reads_before_grant is in the plan only where it is true', () => {
-  const asking = (value: boolean) => change(recipeText, 'kind = "idunn"', `kind = "idunn"\nreads_before_grant = ${value}`);
+  const asking = (value: boolean) =>
+    change(recipeText, 'kind = "idunn"', `kind = "idunn"\nreads_before_grant = ${value}`);
   const { health } = valueOf(compile());
   assert.deepEqual(valueOf(compile({ recipe: asking(true) })).health, { ...health, readsBeforeGrant: true });
   assert.deepEqual(valueOf(compile({ recipe: asking(false) })).health, health);

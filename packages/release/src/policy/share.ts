@@ -22,7 +22,10 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<Share
   if (plan.region !== undefined) return not('rollout-unsupported', 'it is a service of a region');
   if (plan.replicas !== undefined) return not('rollout-unsupported', 'it has several replicas');
   if (state !== null && !readsBeforeGrant(plan)) {
-    return not('rollout-one-writer', 'it keeps state under a lease, and its candidate answers nothing before the grant');
+    return not(
+      'rollout-one-writer',
+      'it keeps state under a lease, and its candidate answers nothing before the grant',
+    );
   }
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
   if (state !== null) return ok('reads');

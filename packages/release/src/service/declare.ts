@@ -33,7 +33,9 @@ export async function declare(
   const authorized = isSigned ? await ports.authorizations.current(binding) : ok(null);
   const request = authorized.ok ? selectSource(binding, ref, authorized.value) : authorized;
   const ofCommit = async () => (request.ok ? ports.source.resolve(request.value, signal) : request);
-  const resolved = await (binding.source.package === undefined ? ofCommit() : resolvePackage(ports, bound, ref, signal));
+  const resolved = await (binding.source.package === undefined
+    ? ofCommit()
+    : resolvePackage(ports, bound, ref, signal));
   if (!resolved.ok) return resolved;
   const parsed = parseRecipe(Buffer.from(resolved.value.recipe, 'base64'), resolved.value.facts.recipePath);
   if (!parsed.ok) return parsed;

@@ -12,7 +12,9 @@ import { NO_STEPS, type StepsRun } from './steps.ts';
 /** Where a plan's artifacts are in its stage. Prebuilt ones lie side by side, whatever paths the recipe gives. */
 export function stagedArtifacts({ artifacts, prebuilt, package: packaged }: AnyPlan): readonly ArtifactSpec[] {
   if (packaged !== undefined) return artifacts.map(({ id, kind }) => ({ id, kind, path: id }));
-  return artifacts.map((spec) => (prebuilt === undefined || spec.from !== undefined ? spec : { ...spec, path: spec.id }));
+  return artifacts.map((spec) =>
+    prebuilt === undefined || spec.from !== undefined ? spec : { ...spec, path: spec.id },
+  );
 }
 
 /** Fetches the files of a plan's prebuilt artifacts into its stage. Answers how long a network was waited for. */

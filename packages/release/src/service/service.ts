@@ -191,7 +191,8 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
         const context = { ...ports, collector, materialize: () => materialize(planned, stage, signal, progress) };
         const sealed = await seal(context, planned, stage, signal, progress);
         if (!sealed.ok) collector.letGo(planned.target);
-        else if (isPackagePlan(planned)) await ports.packages.store.usedBy(planned.package.digest, sealed.value.release);
+        else if (isPackagePlan(planned))
+          await ports.packages.store.usedBy(planned.package.digest, sealed.value.release);
         return sealed;
       }),
 

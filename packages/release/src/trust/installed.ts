@@ -28,7 +28,10 @@ export function createTrustJudge(releases: string) {
     async judge(policy: NamedPolicy | null, plan: AnyPlan, anew: boolean): Promise<Outcome<TrustFacts>> {
       if (plan.package === undefined) return policy === null ? ok({}) : judgeOwnBuild(policy, plan);
       const { digest } = plan.package;
-      const files = [join(placeOf(packagesDirectory(releases), digest), HELD), policy?.trust?.trusted_root ?? []].flat();
+      const files = [
+        join(placeOf(packagesDirectory(releases), digest), HELD),
+        policy?.trust?.trusted_root ?? [],
+      ].flat();
       const inputs = [digest, policy?.digest, plan.tenant, ...(await Promise.all(files.map(versionOf)))].join(' ');
       const known = anew ? undefined : passed.get(inputs);
       if (known !== undefined) return ok(known);

@@ -94,7 +94,11 @@ test('documents of different builds do not make a package', async () => {
 
 test('sources and refs are compared whole, of a package and of a build made here', async () => {
   const { origin } = plan.source;
-  for (const rule of [`sources = ["${origin.slice(0, -4)}"]`, `sources = ["${origin}x"]`, 'refs = ["refs/heads/mai"]']) {
+  for (const rule of [
+    `sources = ["${origin.slice(0, -4)}"]`,
+    `sources = ["${origin}x"]`,
+    'refs = ["refs/heads/mai"]',
+  ]) {
     assert.equal(codeOf(await judgePackage(trusting(BUILDERS, rule), pushed)), 'source-untrusted');
     assert.equal(codeOf(judgeOwnBuild(trusting(rule), plan)), 'source-untrusted');
   }
@@ -108,7 +112,10 @@ test('sources and refs are compared whole, of a package and of a build made here
 test('a rule that a build cannot be held to refuses it', async () => {
   const prebuilt = { ...plan, prebuilt: { artifacts: [] } } as unknown as typeof plan;
   assert.equal(codeOf(judgeOwnBuild(trusting(...ORIGIN), prebuilt)), 'source-untrusted');
-  assert.equal(codeOf(await judgePackage(trusting(BUILDERS, ...ORIGIN), packageOf(prebuilt, builder))), 'source-untrusted');
+  assert.equal(
+    codeOf(await judgePackage(trusting(BUILDERS, ...ORIGIN), packageOf(prebuilt, builder))),
+    'source-untrusted',
+  );
   for (const rule of ['sbom = {}', 'sbom = { required = false, forbidden = ["pkg:npm/a"] }']) {
     assert.equal(codeOf(judgeOwnBuild(trusting(rule), plan)), 'sbom-missing');
   }

@@ -64,7 +64,9 @@ export function judgeOwnBuild(policy: NamedTrust, plan: AnyPlan): Outcome<TrustF
   const file = policyFile(policy);
   if (trust.sbom !== undefined && (trust.sbom.required || trust.sbom.forbidden.length > 0)) {
     const remedy = 'Give this binding a policy without trust.sbom, or deploy a package that was pushed with --sbom.';
-    return refused(refusal('sbom-missing', `${file} has rules for an SBOM, and a build made here has none.`, { remedy }));
+    return refused(
+      refusal('sbom-missing', `${file} has rules for an SBOM, and a build made here has none.`, { remedy }),
+    );
   }
   const { origin: source, ref } = plan.source;
   const origin = checkOrigin(trust, { source, ref, prebuilt: plan.prebuilt !== undefined }, file);

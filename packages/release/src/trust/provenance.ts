@@ -95,7 +95,9 @@ export function checkOrigin(trust: TrustPolicy, origin: BuildOrigin, file: strin
     if (trust[rule]?.includes(found) ?? true) continue;
     const named = JSON.stringify(found);
     const remedy = `Deploy another build, or add this entry to trust.${rule}: ${named}`;
-    return refused(refusal('source-untrusted', `The build comes from ${named}, which ${file} does not list.`, { remedy }));
+    return refused(
+      refusal('source-untrusted', `The build comes from ${named}, which ${file} does not list.`, { remedy }),
+    );
   }
   return ok({ source, ref });
 }

@@ -7,7 +7,8 @@ export interface Purl {
 }
 
 /** The `@` of an npm scope follows a slash, and many tools leave it unencoded. */
-const FORM = /^pkg:\/*(?<type>[a-z][a-z0-9.+-]*)\/+(?<path>[^?#]+?)(?:(?<!\/)@(?<version>[^@?#]+))?(?:\?(?<query>[^#]*))?(?:#.*)?$/i;
+const FORM =
+  /^pkg:\/*(?<type>[a-z][a-z0-9.+-]*)\/+(?<path>[^?#]+?)(?:(?<!\/)@(?<version>[^@?#]+))?(?:\?(?<query>[^#]*))?(?:#.*)?$/i;
 
 /** `null` for what is no package URL. The subpath is dropped: a part of a package counts as the package. */
 export function parsePurl(text: string): Purl | null {

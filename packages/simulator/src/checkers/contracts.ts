@@ -12,7 +12,9 @@ export function contracts({ world, shapes, deploys }: Judged): readonly Violatio
     if (entry.kind === 'told-admitted') served.set(entry.target, offers.get(entry.incarnation ?? '') ?? null);
     if (entry.kind !== 'started') continue;
     const { target = '', incarnation = '' } = world.activations.get(entry.activation) ?? {};
-    const ref = [...world.refs.values()].find((one) => digestOf(`executable ${commitOf(target, one)}`) === entry.sealed);
+    const ref = [...world.refs.values()].find(
+      (one) => digestOf(`executable ${commitOf(target, one)}`) === entry.sealed,
+    );
     const [old, next] = [served.get(target) ?? null, operationsAt(revisionOf(ref ?? ''))];
     offers.set(incarnation, next);
     if (old === null || old === next || (next !== null && keeps(old, next) && !next.includes('?'))) continue;

@@ -86,7 +86,10 @@ function admittedAllTheSame(world: World, builds: Builds): readonly Found[] {
     if (entry.kind === 'answered' && !entry.repeated && ['up', 'rollback'].includes(entry.command.kind)) {
       for (const since of retired.values()) since.add(entry.transaction ?? '');
     }
-    if (entry.kind === 'told-admitted' && retired.get(builds.ofIncarnation(entry.incarnation))?.has(entry.transaction)) {
+    if (
+      entry.kind === 'told-admitted' &&
+      retired.get(builds.ofIncarnation(entry.incarnation))?.has(entry.transaction)
+    ) {
       tell(`${entry.transaction} deployed a retired build`);
     }
     for (const { key, next } of entry.kind === 'durable' ? entry.mutations : []) {

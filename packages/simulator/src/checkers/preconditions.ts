@@ -32,7 +32,9 @@ export function preconditions({ ledger }: World): readonly Violation[] {
     const changed = Object.fromEntries(desired.map(({ key, next }) => [key.id, next === null ? 0 : stateVersion]));
     const accepted = operation === undefined ? now.accepted : [...now.accepted, operation.key.id];
     now = { stateVersion, generations: { ...now.generations, ...changed }, accepted };
-    return isLate ? `${operation?.key.id} was accepted at ${stateVersion}, and expected ${JSON.stringify(expect)}` : null;
+    return isLate
+      ? `${operation?.key.id} was accepted at ${stateVersion}, and expected ${JSON.stringify(expect)}`
+      : null;
   }
 
   function refused({ command }: Extract<Entry, { kind: 'answered' }>): string | null {

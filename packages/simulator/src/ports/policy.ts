@@ -13,7 +13,7 @@ export function fakePolicies(world: World, shapes: Scenario['shapes']): Pick<Eng
         const rollout = shapes[target]?.rollout;
         if (rollout === undefined) return absent;
         if (world.unreadable.has(`policy ${target}`)) return unknown('permission denied');
-        return seen({ name: target, digest: digestOf(JSON.stringify(rollout)), rollout });
+        return seen({ name: target, digest: digestOf(JSON.stringify(rollout)), rollout, trust: undefined });
       },
       subscribe: () => () => undefined,
     },

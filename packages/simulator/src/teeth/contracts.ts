@@ -8,14 +8,20 @@ export const TEETH_OF_CONTRACTS: readonly Tooth[] = [
     breaks: 'contract',
     scenario: contracting(1, { revision: 7, allows: [1, 4] }),
     decide: (tx, e) =>
-      decide('allowBreaking' in tx.request ? { ...tx, request: { ...tx.request, allowBreaking: pairBetween([1, 7]) } } : tx, e),
+      decide(
+        'allowBreaking' in tx.request ? { ...tx, request: { ...tx.request, allowBreaking: pairBetween([1, 7]) } } : tx,
+        e,
+      ),
   },
   {
     name: 'compares nothing for a rollback',
     breaks: 'contract',
     scenario: contracting(1, 3, { revision: 1, rollback: true }),
     decide: (tx, e) =>
-      decide(tx.request.kind === 'rollback' && tx.state.phase === 'sealed' ? { ...tx, request: { kind: 'restart' } } : tx, e),
+      decide(
+        tx.request.kind === 'rollback' && tx.state.phase === 'sealed' ? { ...tx, request: { kind: 'restart' } } : tx,
+        e,
+      ),
   },
   {
     name: 'takes a checker without a verdict for one that agrees',

@@ -72,7 +72,11 @@ export const TEETH_OF_LIVES: readonly Tooth[] = [
   {
     name: 'rolls back to a retired build',
     breaks: 'I13',
-    scenario: { ...twoDeploys('good'), deploys: [...twoDeploys('good').deploys, third], lives: [about(1, 'retire', 900)] },
+    scenario: {
+      ...twoDeploys('good'),
+      deploys: [...twoDeploys('good').deploys, third],
+      lives: [about(1, 'retire', 900)],
+    },
     decide: (tx, e) => decide(tx, tx.request.kind === 'rollback' ? blind(e) : e),
   },
   {

@@ -15,7 +15,9 @@ export const running = ({ world }: Pick<Report, 'world'>): (string | undefined)[
   world.ledger
     .of('started')
     .filter(({ activation }) => world.processes.get(activation)?.alive)
-    .map(({ sealed }) => [...world.refs.values()].find((ref) => digestOf(`executable ${commitOf('app', ref)}`) === sealed));
+    .map(({ sealed }) =>
+      [...world.refs.values()].find((ref) => digestOf(`executable ${commitOf('app', ref)}`) === sealed),
+    );
 
 /** A run in which no checker finds anything. */
 export async function sound(scenario: Scenario, broken: Broken = {}): Promise<Report> {

@@ -58,7 +58,9 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const needsFiles = plan?.prebuilt !== undefined && !plan.source.authorization?.build;
   const isShown = plan !== null && (!isTied || batch !== null);
   const order =
-    isShown && !needsFiles && typed.trim() === ref ? upOrder(target, plan.package?.digest ?? plan.source.commit, batch, noCache) : null;
+    isShown && !needsFiles && typed.trim() === ref
+      ? upOrder(target, plan.package?.digest ?? plan.source.commit, batch, noCache)
+      : null;
   return (
     <Dialog action={action} order={order} onClose={onClose}>
       <form

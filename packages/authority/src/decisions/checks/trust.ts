@@ -18,7 +18,8 @@ export const policyUnreadable = (because: string): Refusal =>
 
 /** `null`: the target has no rules of trust, and the build needs none. */
 export function verdictOf(policy: NamedPolicy | null, judged: Outcome<TrustFacts>): TrustVerdict | null {
-  if (judged.ok) return policy?.trust === undefined ? null : { kind: 'trusted', policy: policy.name, facts: judged.value };
+  if (judged.ok)
+    return policy?.trust === undefined ? null : { kind: 'trusted', policy: policy.name, facts: judged.value };
   const why = judged.refusal;
   if (why.code === 'trust-unjudged') return { kind: 'unknown', why };
   return { kind: 'refused', why, stops: policy?.trust?.lapsed === 'stop' };

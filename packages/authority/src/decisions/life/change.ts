@@ -35,7 +35,9 @@ export function changeLife(
   const build = shortBuild(record.build);
   if (command.verb === 'retire') {
     const remedy = `To let it run again, admit it first: idunn release admit ${build} --reason TEXT`;
-    return record.state === 'revoked' ? refused(refusal('release-revoked', toldOf(record), { remedy })) : ok(to('retired'));
+    return record.state === 'revoked'
+      ? refused(refusal('release-revoked', toldOf(record), { remedy }))
+      : ok(to('retired'));
   }
   const serving = uses.filter(({ role }) => role === 'serves');
   if (record.state === 'revoked' || serving.length === 0 || command.inUse === 'stop') return ok(to('revoked'));

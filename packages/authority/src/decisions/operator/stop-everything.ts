@@ -47,7 +47,9 @@ export function* stopEverything(
   const replicas = incumbentsOf(e);
   const routed = replicas.find(({ plan }) => planOf(e, plan).route !== null);
   const empty: EffectOf<'empty-route'> | null =
-    routed === undefined || (isTakeOff(tx) && servesAnotherBuild(e)) ? null : { kind: 'empty-route', plan: routed.plan };
+    routed === undefined || (isTakeOff(tx) && servesAnotherBuild(e))
+      ? null
+      : { kind: 'empty-route', plan: routed.plan };
   const what = 'the proxy to empty the route';
   if (empty !== null) yield* bestEffort(e, empty, what);
   for (const replica of replicas) {

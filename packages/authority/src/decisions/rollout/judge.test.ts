@@ -128,7 +128,10 @@ test('neither the rounding of buckets nor less than a millisecond breaks p95_rat
 
 test('what is no evidence gets no verdict, and says why', () => {
   const bad = tally({ failed: 500 });
-  assert.deepEqual(judge(RULES, { ...bad, voidBecause: 'it lapsed' }, ENDED), { verdict: 'void', because: 'it lapsed' });
+  assert.deepEqual(judge(RULES, { ...bad, voidBecause: 'it lapsed' }, ENDED), {
+    verdict: 'void',
+    because: 'it lapsed',
+  });
   assert.equal(judge({ ...RULES, pass: null }, bad, ENDED).verdict, 'unjudged');
   assert.equal(judge(RULES, { ...tally({ good: 500 }), streams: true }, ENDED).verdict, 'unjudged');
   assert.match(judge(RULES, tally({ good: 5, handedBack: 500 }), ENDED).because, /5 of the 200 .* handed 500 back/);

@@ -23,7 +23,8 @@ function* leave(tx: TransactionRecord, e: DeployEvidence, next: Decision): Steps
   const answered = answerTo(e, end);
   if (answered?.effect.kind !== 'share' || answered.effect.order !== null) return yield act(end);
   if (answered.outcome.ok) {
-    if (next.kind === 'act' && next.effect.kind === 'end-process' && mayDrain(tx)) yield* awaitRequests(tx, e, candidate);
+    if (next.kind === 'act' && next.effect.kind === 'end-process' && mayDrain(tx))
+      yield* awaitRequests(tx, e, candidate);
     return next;
   }
   // A share that stood on would send clients to the next launch on this port, before that one is proven (I3).

@@ -42,7 +42,9 @@ export function* passStages(at: RolloutContext): Fallible {
 function* stay(at: Stage): Fallible {
   const { e, record, poll } = at;
   if (e.target.admitted === null || isRevoked(e, record.base.build)) {
-    yield fail(refusal('rollout-aborted', 'Its incumbent was taken off the target.', { remedy: 'Run idunn up again.' }));
+    yield fail(
+      refusal('rollout-aborted', 'Its incumbent was taken off the target.', { remedy: 'Run idunn up again.' }),
+    );
   }
   const verdict = poll === null ? null : verdictOn(at, poll);
   if (verdict?.verdict === 'broken') yield* giveUp(at, verdict.because);

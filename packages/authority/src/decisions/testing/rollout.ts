@@ -47,7 +47,7 @@ export const IN_STAGES: TransactionRecord = { ...warming, staging: 'stages' };
 
 /** The samples' one writer, with a recipe that answers reads before its grant. */
 export function rolling(record: RolloutRecord | null, more: Partial<RolloutEvidence> = {}): Partial<DeployEvidence> {
-  const policy = seen({ ...RECORD.policy, rollout: RULES });
+  const policy = seen({ ...RECORD.policy, rollout: RULES, trust: undefined });
   const plans = plansWith({ health: { kind: 'idunn', path: '/', freshnessMs: 5_000, readsBeforeGrant: true } });
   return { plans, rollout: { record, policy, canShare: true, restartWaits: false, ...more } };
 }

@@ -86,7 +86,9 @@ export class ReleaseBook {
       await journal.commit([creation(firstRecord(build, plan, IDUNN, moment(ports.clock)))], []);
       await this.reread(build);
     };
-    const missing = [...new Map(builds.filter(({ build }) => !this.#held.has(build)).map((b) => [b.build, b])).values()];
+    const missing = [
+      ...new Map(builds.filter(({ build }) => !this.#held.has(build)).map((b) => [b.build, b])).values(),
+    ];
     for (let from = 0; from < missing.length && !this.#core.stopped; from += ADDS_AT_ONCE) {
       await Promise.all(missing.slice(from, from + ADDS_AT_ONCE).map(one));
     }

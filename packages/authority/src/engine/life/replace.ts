@@ -59,7 +59,13 @@ async function replaceOn(
   if (actor.record.value.queue.length > 0 && (actor.head?.result ?? null) === null) {
     const { head } = actor;
     if (head !== null && isInStages(head)) {
-      await rollouts().steer({ ...by, operationId: `${by.operationId}:${head.id}`, target, verb: 'advance', all: true });
+      await rollouts().steer({
+        ...by,
+        operationId: `${by.operationId}:${head.id}`,
+        target,
+        verb: 'advance',
+        all: true,
+      });
     }
     return null;
   }

@@ -37,7 +37,8 @@ export class TakeOffs {
   /** A part of the actor's turn, so that nothing else writes the target meanwhile. `null`: there is nothing to do. */
   turn(actor: TargetActor): Promise<void> | null {
     const held = actor.record;
-    if (held === null || (this.#book.barred === undefined && this.#wishes.size + this.#reported.size === 0)) return null;
+    if (held === null || (this.#book.barred === undefined && this.#wishes.size + this.#reported.size === 0))
+      return null;
     const served = servedBy(held.value).map(({ build }) => build);
     const revoked = served.map((build) => this.#revoked(build)).find((record) => record !== null);
     if (revoked !== undefined) {
@@ -79,7 +80,8 @@ export class TakeOffs {
     const revoked = down === undefined ? null : this.#revoked((down.last ?? flipsOf(record)[0])?.build);
     if (revoked === null && !this.#reported.has(target)) return null;
     return this.#core.journal.read('desired', target).then((desired) => {
-      const detail = revoked !== null && desired?.value.desired === 'up' ? `${target} is down. ${toldOf(revoked)}` : null;
+      const detail =
+        revoked !== null && desired?.value.desired === 'up' ? `${target} is down. ${toldOf(revoked)}` : null;
       if (detail === null) this.#reported.delete(target);
       else this.#reported.add(target);
       this.#core.incidents.report(target, new Map(detail === null ? [] : [['release-revoked', detail]]), 'releases');

@@ -87,7 +87,11 @@ async function follow(at: Context, first: LifeAnswer, untilMs: number): Promise<
   let [life, told] = [first, [] as readonly string[]];
   while (isGoing(life) && environment.nowMs() < untilMs) {
     const lines = unseenLines(life);
-    if (!at.json) printLines(environment.err, [...new Set(lines).difference(new Set(told))]);
+    if (!at.json)
+      printLines(
+        environment.err,
+        lines.filter((line) => !told.includes(line)),
+      );
     told = lines;
     const next = await again(at, untilMs, () => client.life(first.build, LOOK_MS));
     if (!next.ok) return next;

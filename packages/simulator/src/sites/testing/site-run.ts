@@ -184,7 +184,12 @@ export class SiteRun {
       seal: (plan: AnyPlan) =>
         life.effect('seal', () => {
           const like = sealedFor(planFor(TARGET, refOf('good', 0), SHAPE, 'events-v1'));
-          const sealed = { ...like, release: digestJson([plan]), build: digestJson(plan), revision: plan.source.commit };
+          const sealed = {
+            ...like,
+            release: digestJson([plan]),
+            build: digestJson(plan),
+            revision: plan.source.commit,
+          };
           releases.set(sealed.release, sealed);
           return ok({ ...sealed, stepsMs: 1 });
         }),

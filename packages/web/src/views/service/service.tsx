@@ -123,7 +123,12 @@ function Overview({ status, version }: { readonly status: TargetStatus; readonly
     <div className="overview">
       <div className="stack">
         <Batches target={target} linked={query.get('batch')} />
-        <Rollout status={status} transaction={id} hadOne={entries.some(({ kind }) => kind === 'rollout.changed')} version={version} />
+        <Rollout
+          status={status}
+          transaction={id}
+          hadOne={entries.some(({ kind }) => kind === 'rollout.changed')}
+          version={version}
+        />
         <Builds status={status} />
         {status.health === 'down' && !status.down && !transaction && (
           <p className="notice info">
