@@ -110,7 +110,7 @@ function tell(entries: Entries): Told {
       return { what: text(body['title']), outcome: text(body['outcome']) || first.kind.slice('batch.'.length) };
     case 'rollout.changed': {
       const { stage, verdict, because } = objectIn(body['decision']);
-      return { what: `rollout stage ${text(stage)}`, outcome: text(verdict), why: text(because) };
+      return { what: `rollout stage ${text(stage)}`, who: 'idunn', outcome: text(verdict), why: text(because) };
     }
     case 'exec.started':
       return { what: commandOf(body), outcome: last === first ? 'running' : exitOf(bodyOf(last)) };

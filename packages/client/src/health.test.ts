@@ -90,3 +90,13 @@ test('a route with a member that is none of the replicas is not healthy', () => 
   };
   assert.deepEqual([healthWith(2), healthWith(3)], ['healthy', 'degraded']);
 });
+
+test('a rollout does not hide that its incumbent is ill', () => {
+  const waitingOn = { what: 'the window', since: AT, until: null, remedy: 'it ends by itself' };
+  const transaction = { id: 'tx-1', kind: 'deploy', phase: 'warming', since: AT, waitingOn };
+  const during = (target: typeof running, state: string) =>
+    targetHealthOf({ ...target, transaction, staged: { state } as NonNullable<TargetStatus['staged']> });
+  assert.equal(during(running, 'observing'), 'deploying');
+  assert.equal(during(running, 'paused'), 'waiting');
+  assert.equal(during(present({ state: 'failed' }), 'observing'), 'unhealthy');
+});

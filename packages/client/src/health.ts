@@ -1,5 +1,6 @@
 import type { DeepReadonly } from './answer.ts';
 import type { IncarnationStatus, TargetHealth, TargetStatus } from './schemas/status.ts';
+import { isInStages } from './words.ts';
 
 /** One word for a target. Never-run, unknown, waiting and healthy are never confused (I4, I10). */
 export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
@@ -18,6 +19,13 @@ export function targetHealthOf(target: DeepReadonly<Omit<TargetStatus, 'health'>
 }
 
 function healthOfFirst(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
+  const { staged, ...rest } = target;
+  if (staged !== undefined && isInStages(staged)) {
+    // Stages may last for days, and must not hide that the incumbent is ill.
+    const own = healthOfFirst({ ...rest, transaction: null });
+    if (own !== 'healthy') return own;
+    return staged.state === 'paused' || target.freezes.length > 0 ? 'waiting' : 'deploying';
+  }
   if (target.transaction !== null) return target.transaction.waitingOn === null ? 'deploying' : 'waiting';
   if (target.static !== null) return staticHealth(target.static, target.incidents.length > 0);
   if (target.admitted === null) return target.incidents.length > 0 ? 'unhealthy' : neverOrDown(target);

@@ -97,7 +97,8 @@ export function unitOf(shareOf: StagedStatus['shareOf'], { by }: Rules): string 
   return shareOf === 'clients' && by === 'request' ? 'requests' : shareOf;
 }
 
-export const isInStages = ({ state }: StagedStatus): boolean => ['observing', 'draining', 'paused'].includes(state);
+export const isInStages = ({ state }: Pick<StagedStatus, 'state'>): boolean =>
+  ['observing', 'draining', 'paused'].includes(state);
 
 /** `stage 2 of 3: 25 % of clients, 6 min 10 s of 10 min`. */
 export function stageText(rollout: StagedStatus): string {

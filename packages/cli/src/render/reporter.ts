@@ -44,9 +44,10 @@ const ROLLOUT_AGAIN_MS = 30_000;
 /** Answers whether a rollout is worth another entry in a log. */
 function rolloutPace(environment: Environment): (rollout: StagedStatus) => boolean {
   let said = { revision: -1, atMs: 0 };
-  return ({ revision }) => {
+  return ({ revision, state }) => {
     const atMs = environment.nowMs();
-    if (revision === said.revision && atMs - said.atMs < ROLLOUT_AGAIN_MS) return false;
+    const isNews = revision !== said.revision && state !== 'draining';
+    if (!isNews && atMs - said.atMs < ROLLOUT_AGAIN_MS) return false;
     said = { revision, atMs };
     return true;
   };

@@ -87,9 +87,8 @@ export function renderRollout(rollout: StagedStatus, style: Style): string[] {
       ? []
       : [['waits on', printable(`${waitingOn.what}; ${waitingOn.remedy}`)] satisfies [string, string]]),
   ];
-  const decisions = rollout.decisions.flatMap(({ at, stage, verdict, by, because, counts }) => [
-    `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}${by === undefined ? '' : ` by ${by}`}: ` +
-      printable(because),
+  const decisions = rollout.decisions.flatMap(({ at, stage, verdict, because, counts }) => [
+    `  ${style.dim(timeOf(at))}  stage ${stage}  ${style.bold(verdict)}: ${printable(because)}`,
     ...(counts === undefined ? [] : sideLines(rollout, counts).map((line) => `      ${style.dim(line)}`)),
   ]);
   return [
