@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent } from '@idunn/kernel';
 import { alive, evidence, NEW, TARGET } from '../../testing/samples.ts';
-import { old, step } from '../testing/before-fence.ts';
+import { old, step, warming } from '../testing/before-fence.ts';
 import { RECORD, recordIn, rolling } from '../testing/rollout.ts';
 
 const phaseAfter = (...given: Parameters<typeof step>) => {
@@ -25,4 +25,19 @@ test('a dead incumbent skips the stages only if its restart has to wait', () => 
   assert.equal(recordIn(step({ ...rolling(null), slots })).stage, 1);
   const skipped = step({ ...rolling(null, { restartWaits: true }), slots });
   assert.ok(skipped.kind === 'persist' && skipped.staging === 'skipped' && skipped.rollout === undefined);
+});
+
+test('a candidate that drops a schema which its dependents still speak gets no share', () => {
+  const e = rolling(null);
+  const offering = (schema: string, ...compatible: string[]) => ({
+    capabilities: [{ name: 'events', schema, compatible }],
+  });
+  const kindWith = (offer: ReturnType<typeof offering>) => {
+    const changed = Object.entries(e.plans ?? {}).map(([digest, plan]) => {
+      return [digest, { ...plan, ...(digest === NEW.subject.plan ? offer : offering('v1')) }];
+    });
+    const moving = { ...warming, request: { kind: 'up' as const, ref: null, movesWith: ['web'] } };
+    return recordIn(step({ ...e, plans: Object.fromEntries(changed) }, moving)).shareOf;
+  };
+  assert.deepEqual([kindWith(offering('v2')), kindWith(offering('v2', 'v1'))], ['none', 'reads']);
 });

@@ -1,5 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type NamedPolicy, type RolloutPolicy, shareOf } from '@idunn/release';
+import { type NamedPolicy, type Plan, type RolloutPolicy, shareOf } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';
@@ -11,7 +11,7 @@ import { type Fallible, fail } from '../steps/steps.ts';
 import { atStage, paused } from './changes.ts';
 import { incumbentState, passChecks, type RolloutContext } from './checks.ts';
 
-const NO_SHARE = 'the candidate cannot answer beside the incumbent, as its state or its route is another';
+const NO_SHARE = 'the candidate cannot answer beside the incumbent, as its state, route or capabilities differ';
 
 /** Records the rollout once its candidate may have traffic. Returns if the deployment has no stages. */
 export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutEvidence): Fallible {
@@ -46,7 +46,15 @@ function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean):
     const remedy = `Run idunn scale ${tx.target} 1, or take the stages out of its policy.`;
     return refused(refusal('rollout-unsupported', `${tx.target} has several replicas.`, { remedy }));
   }
-  return at.phase === 'warming' ? kind : ok('none');
+  return at.phase === 'warming' && !leavesDependents(at, planOf(e, incumbent.plan)) ? kind : ok('none');
+}
+
+/** The candidate drops a capability's schema, and dependents that need it are to follow only after its admission. */
+function leavesDependents({ tx, plan }: RolloutContext, incumbent: Plan): boolean {
+  if (tx.request.kind !== 'up' || tx.request.movesWith === undefined) return false;
+  const offers = ({ name, schema }: Plan['capabilities'][number]): boolean =>
+    plan.capabilities.some((own) => own.name === name && [own.schema, ...own.compatible].includes(schema));
+  return !incumbent.capabilities.every(offers);
 }
 
 const buildOf = ({ incarnation, build, revision }: Deployable) => ({ incarnation, build, revision });
