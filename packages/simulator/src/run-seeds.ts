@@ -1,6 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { run } from './run.ts';
 import { scenarioOf } from './scenario.ts';
+import { withStages } from './staging-seeds.ts';
 import { NOTHING, type Tally, tallyOf, together } from './tally.ts';
 
 /** Seeds after which a worker tells what came of them. */
@@ -78,7 +79,7 @@ export async function work({ from, seeds, shared }: Share, tell: (told: Told) =>
 /** A simulation that throws is one that fails: every seed has its judgement. */
 async function judged(seed: number): Promise<{ readonly told: readonly string[]; readonly of: Tally }> {
   try {
-    const report = await run(scenarioOf(seed));
+    const report = await run(withStages(scenarioOf(seed)));
     const told = report.violations.slice(0, TOLD_LIMIT).map(({ of, atMs, detail }) => `${of} at ${atMs} ms: ${detail}`);
     return { told, of: tallyOf(report) };
   } catch (fault) {

@@ -30,6 +30,7 @@ import { preconditions } from './preconditions.ts';
 import { related } from './related.ts';
 import { restored } from './restored.ts';
 import { sealed } from './sealed.ts';
+import { stages } from './stages.ts';
 import { twoAuthorities } from './two-authorities.ts';
 
 const ASKED_AGAIN: ReadonlySet<string> = new Set(['collect', 'start-job', 'stop-job', 'keep-revocation']);
@@ -63,6 +64,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...endings(judged),
   ...staysDown(judged),
   ...lives(judged),
+  ...stages(judged),
   ...claimed(judged),
   ...related(judged),
   ...contracts(judged),

@@ -17,6 +17,7 @@ export type Checked =
   | 'I11'
   | 'I12'
   | 'I13'
+  | 'I14'
   | 'R1'
   | 'apart'
   | 'replicas'

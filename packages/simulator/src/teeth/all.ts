@@ -15,6 +15,7 @@ import { TEETH_OF_PROMOTION } from './promotion.ts';
 import { TEETH_OF_RELATIONS } from './relations.ts';
 import { TEETH_OF_RESTORED } from './restored.ts';
 import { TEETH_OF_SPARES } from './spares.ts';
+import { TEETH_OF_STAGES } from './stages.ts';
 import { TEETH_OF_STOPS } from './stops.ts';
 import type { Tooth } from './tooth.ts';
 import { TEETH_OF_TREES } from './trees.ts';
@@ -36,6 +37,7 @@ export const TEETH: readonly Tooth[] = [
   ...TEETH_OF_GRANTS,
   ...TEETH_OF_COMMANDS,
   ...TEETH_OF_LIVES,
+  ...TEETH_OF_STAGES,
   ...TEETH_OF_CLAIMS,
   ...TEETH_OF_MIGRATIONS,
   ...TEETH_OF_RELATIONS,

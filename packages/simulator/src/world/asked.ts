@@ -5,6 +5,17 @@ import type { World } from './world.ts';
 /** The same engine; every command and its answer become a part of the ledger (I12). */
 export const answering = (world: World, engine: EngineApi): EngineApi => ({
   ...engine,
+  rollouts: {
+    view: (target) => engine.rollouts.view(target),
+    async steer(steering) {
+      const { target, operationId: operation, all = false } = steering;
+      const asked = { target, operation, all, atMs: world.time.nowMs, isRefused: false };
+      if (steering.verb === 'advance') world.traffic.advances.push(asked);
+      const answer = await engine.rollouts.steer(steering);
+      asked.isRefused = !answer.ok && answer.refusal.code !== 'intake-uncertain';
+      return answer;
+    },
+  },
   submit: async (command) => {
     const answer = await engine.submit(command);
     world.ledger.note({

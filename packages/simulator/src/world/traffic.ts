@@ -41,6 +41,15 @@ export interface ShareChange {
   readonly ledgerAt: number;
 }
 
+/** An operator has asked to advance. It may take effect without an answer. */
+interface Advance {
+  readonly target: string;
+  readonly operation: string;
+  readonly all: boolean;
+  readonly atMs: number;
+  isRefused: boolean;
+}
+
 interface Share {
   order: ShareOrder;
   readonly run: string;
@@ -68,6 +77,7 @@ export class SharedTraffic {
   clients = 1_000;
   readonly requests: SharedRequest[] = [];
   readonly changes: ShareChange[] = [];
+  readonly advances: Advance[] = [];
 
   constructor(world: World) {
     this.#world = world;

@@ -1,0 +1,151 @@
+import type { RolloutPolicy } from '@idunn/release';
+import type { Entry } from '../world/ledger.ts';
+import type { ShareChange, SharedRequest } from '../world/traffic.ts';
+import type { World } from '../world/world.ts';
+import { mayOvertake } from './calm.ts';
+import type { Judged, Violation } from './judged.ts';
+
+type Ordered = ShareChange & { readonly order: NonNullable<ShareChange['order']> };
+type Found = Omit<Violation, 'of'>;
+
+/** One rollout, as the proxy saw it. */
+interface Course {
+  readonly world: World;
+  readonly id: string;
+  readonly target: string;
+  readonly rules: RolloutPolicy;
+  readonly orders: readonly Ordered[];
+  /** Where its end stands in the ledger. */
+  readonly endAt: number;
+  /** An operator revokes a build of the target with `--replace`, which promotes a candidate at once. */
+  readonly isHurried: boolean;
+}
+
+/** The candidate gets this stage's share. The stage after the last is the lease or the route, for that `activation`. */
+interface Rise {
+  readonly stage: number;
+  readonly atMs: number;
+  readonly activation?: string;
+}
+
+/**
+ * I14: a share rises, and a candidate is promoted, only after a full, drained window in which the rules held, or by an
+ * operator's word. The window that promotes is of that very process. No share is given before Ready, takes the writes
+ * of a single writer, or outlasts its deployment.
+ */
+export function stages({ world, shapes, scenario }: Pick<Judged, 'world' | 'shapes' | 'scenario'>): readonly Violation[] {
+  if (world.traffic.changes.length === 0) return [];
+  const isOvertaken = mayOvertake(scenario) || scenario.oddities?.some(({ fault }) => fault === 'effect-overtaken');
+  const ordered = world.traffic.changes.filter((change): change is Ordered => change.order !== null);
+  return [...Map.groupBy(ordered, ({ order }) => order.rollout)].flatMap(([id, orders]) => {
+    const target = world.activations.get(orders[0]?.order.candidate.activation ?? '')?.target ?? '';
+    const rules = shapes[target]?.rollout;
+    if (rules === undefined) return [{ of: 'I14', atMs: orders[0]?.atMs ?? 0, detail: `${id} has no stages` } as const];
+    const ends = (entry: Entry) => (entry.kind === 'told-admitted' || entry.kind === 'told-ended') && entry.transaction === id;
+    const endAt = world.ledger.entries.findLastIndex(ends);
+    const isHurried = scenario.lives?.some((life) => life.kind === 'replace' && life.target === target) === true;
+    const course = { world, id, target, rules, orders, isHurried, endAt: endAt < 0 ? Infinity : endAt };
+    const found = [...unearned(course), ...unfit(course), ...(isOvertaken ? [] : outlasting(course))];
+    return found.map((one) => ({ of: 'I14', ...one }) as const);
+  });
+}
+
+function unearned(course: Course): readonly Found[] {
+  let [reached, advanced] = [1, 0];
+  for (const rise of risesOf(course)) {
+    for (; reached < rise.stage; reached++) {
+      const why = whyNotEarned(course, reached, rise);
+      if (why === null || (advanced += 1) <= advancesBefore(course, rise.atMs)) continue;
+      return [{ atMs: rise.atMs, detail: `${course.id} left stage ${reached}, and ${why}` }];
+    }
+  }
+  return [];
+}
+
+function risesOf({ world, rules, orders, endAt }: Course): readonly Rise[] {
+  const beyond = rules.stages.length + 1;
+  const shares = orders.map(({ order, atMs }) => {
+    return { stage: rules.stages.findIndex(({ share }) => share >= order.percent) + 1 || beyond, atMs };
+  });
+  const isCandidate = (id: string) => world.activations.get(id)?.incarnation === orders[0]?.order.candidate.incarnation;
+  for (const entry of world.ledger.entries.slice(orders[0]?.ledgerAt, endAt)) {
+    const given = entry.kind === 'granted' ? [entry.activation] : entry.kind === 'routed' ? entry.activations : [];
+    const activation = given.find(isCandidate);
+    if (activation !== undefined) return [...shares, { stage: beyond, atMs: entry.atMs, activation }];
+  }
+  return shares;
+}
+
+/** `null` if one window of the stage has earned the rise. */
+function whyNotEarned(course: Course, stage: number, rise: Rise): string | null {
+  const own = course.orders.filter(({ order, atMs }) => {
+    return order.percent === course.rules.stages[stage - 1]?.share && atMs <= rise.atMs;
+  });
+  const whys = [...Map.groupBy(own, ({ run }) => run).values()].map((window) => whyNoEvidence(course, stage, window, rise));
+  return whys.includes(null) ? null : (whys.at(-1) ?? 'it had no window');
+}
+
+function whyNoEvidence({ world, rules }: Course, stage: number, window: readonly Ordered[], rise: Rise): string | null {
+  const [first, stop] = [window[0], window.find(({ order }) => !order.counting)];
+  if (rules.pass === null) return 'no rule judges it';
+  if (first === undefined || stop === undefined) return 'its window never drained';
+  if (stop.atMs - first.atMs < (rules.stages[stage - 1]?.windowMs ?? 0)) return 'its window was short';
+  if (world.traffic.changes.some(({ run, why, atMs }) => run === first.run && why === 'lapsed' && atMs < stop.atMs)) {
+    return 'its share had lapsed';
+  }
+  const counted = world.traffic.requests.filter(({ run }) => run === first.run);
+  const isSettled = rise.atMs >= stop.atMs + rules.settleMs;
+  if (!isSettled && counted.some(({ end }) => end === null || end.atMs > rise.atMs)) return 'a request was open';
+  const [own = [], other = []] = ['candidate', 'incumbent'].map((name) => counted.filter(({ side }) => side === name));
+  if (Math.min(own.length, other.length) < rules.minRequests) return 'it had too few requests';
+  const takers = (side: readonly SharedRequest[]) => new Set(side.flatMap(({ activation }) => activation ?? []));
+  if (takers(own).size > 1 || takers(other).size > 1) return 'its window was of several processes';
+  const isLast = stage === rules.stages.length && rise.activation !== undefined;
+  if (isLast && !takers(own).has(rise.activation)) return 'another process was judged';
+  return brokenRule(rules.pass, own, other);
+}
+
+/** The judge's own tests cover the fine points; this sees whether it was given the truth. */
+function brokenRule(
+  { success, p95Ratio }: NonNullable<RolloutPolicy['pass']>,
+  own: readonly SharedRequest[],
+  other: readonly SharedRequest[],
+): string | null {
+  const judged = own.filter(({ end, isLate }) => isLate || end?.as !== 'clientErrors');
+  const bad = judged.filter(({ end, isLate }) => isLate || end?.as !== 'good').length;
+  if (bad > 2 && (judged.length - bad) / judged.length < (success ?? 0)) return `${bad} of ${judged.length} were bad`;
+  const [ownMs, otherMs] = [medianMs(own), medianMs(other)];
+  return p95Ratio !== null && ownMs > 2 * p95Ratio * (otherMs + 1) ? `it took ${ownMs} ms beside ${otherMs}` : null;
+}
+
+function medianMs(side: readonly SharedRequest[]): number {
+  const times = side.flatMap(({ end, begunAtMs }) => (end === null || end.as === 'failed' ? [] : end.atMs - begunAtMs));
+  return times.toSorted((a, b) => a - b)[times.length >> 1] ?? 0;
+}
+
+/** The steps that operators have asked for, and were not refused. */
+function advancesBefore({ world, id, target, isHurried }: Course, untilMs: number): number {
+  const fromMs = world.ledger.of('told-phase').find(({ transaction }) => transaction === id)?.atMs ?? 0;
+  const asked = world.traffic.advances.filter((one) => {
+    return one.target === target && !one.isRefused && one.atMs >= fromMs && one.atMs <= untilMs;
+  });
+  return isHurried || asked.some(({ all }) => all) ? Infinity : new Set(asked.map(({ operation }) => operation)).size;
+}
+
+function unfit({ world, id, orders }: Course): readonly Found[] {
+  const why = ({ order, atMs }: Ordered): string | null => {
+    const { activation } = order.candidate;
+    if (world.processes.get(activation)?.stateful === true) return order.readsOnly ? null : 'would get writes';
+    const isReady = world.ledger.of('ready').some((ready) => ready.activation === activation && ready.atMs <= atMs);
+    return isReady ? null : 'got a share before it was Ready';
+  };
+  const wrong = orders.find((one) => why(one) !== null);
+  return wrong === undefined ? [] : [{ atMs: wrong.atMs, detail: `the candidate of ${id} ${why(wrong)}` }];
+}
+
+function outlasting({ world, id, orders, endAt }: Course): readonly Found[] {
+  const last = orders.at(-1);
+  const next = world.traffic.changes.slice(last && world.traffic.changes.indexOf(last) + 1).find(({ route }) => route === last?.route);
+  if (endAt === Infinity || (next !== undefined && next.ledgerAt <= endAt)) return [];
+  return [{ atMs: world.ledger.entries[endAt]?.atMs ?? 0, detail: `${id} has ended, and its share stands` }];
+}

@@ -1,0 +1,63 @@
+import type { RolloutPolicy } from '@idunn/release';
+import type { RolloutVerb, Scenario } from './scenario.ts';
+import { dice } from './seed.ts';
+import { refOf } from './world/sources.ts';
+import type { Answering } from './world/traffic.ts';
+
+/** Stages have dice of their own, so that most seeds keep their scenario. */
+const APART = 0x57a6;
+
+/** Two short stages, for what runs many times. */
+export const BRIEF: RolloutPolicy = {
+  by: 'request',
+  stages: [
+    { share: 30, windowMs: 300 },
+    { share: 50, windowMs: 200 },
+  ],
+  minRequests: 8,
+  settleMs: 100,
+  pass: { success: 0.95, successDrop: null, clientErrorsRise: 0.1, p95Ratio: 2 },
+};
+
+const VERBS: readonly RolloutVerb[] = ['pause', 'resume', 'resume', 'advance', 'advance-all', 'abort'];
+const ANSWERS: readonly Answering[] = [{ errorRate: 0.4 }, { errorRate: 0.03 }, { hangRate: 0.3 }, { takesMs: 60 }];
+
+/** A rollout may wait for an operator for ever, so one comes by for each deployment, when all else is over. */
+export const lateOperator = (target: string, deployments: number, fromMs = 30_000): Scenario['orders'] =>
+  Array.from({ length: deployments }, (_, index) => fromMs + 20_000 * index).flatMap((atMs) => [
+    { atMs, kind: 'advance-all', target },
+    { atMs: atMs + 10_000, kind: 'abort', target },
+  ]);
+
+/** Some scenarios give `app` stages, a further build for them, builds that answer badly, and operators who steer. */
+export function withStages(scenario: Scenario, chance = 0.15): Scenario {
+  const roll = dice(scenario.seed ^ APART);
+  const { app } = scenario.shapes;
+  const canShare = app?.routed === true && app.alone !== true && (app.stores === 0 || app.attended !== true);
+  if (!roll.hits(chance) || !canShare || scenario.rival !== undefined) return scenario;
+  const target = 'app';
+  const further = [
+    { target, atMs: 5, behaviour: 'good', revision: 4 },
+    { target, atMs: roll.between(100, 6_000), behaviour: 'good', revision: 5 },
+  ] as const;
+  // A build that knows nothing of Idunn cannot read before its grant.
+  const deploys = [...scenario.deploys.map((one) => (one.target === target ? { ...one, otherKind: false } : one)), ...further];
+  const own = deploys.filter((one) => one.target === target);
+  const soon = (): number => roll.pick(own).atMs + roll.between(50, 900);
+  const several = <T>(make: () => T): T[] => Array.from({ length: roll.hits(0.5) ? roll.between(1, 3) : 0 }, make);
+  const rollout = roll.hits(0.15) ? { ...BRIEF, pass: null } : BRIEF;
+  const bad = own.filter(() => roll.hits(0.25));
+  return {
+    ...scenario,
+    shapes: { ...scenario.shapes, app: { ...app, rollout, ...(app.stores > 0 ? { reads: true } : {}) } },
+    deploys,
+    answering: Object.fromEntries(bad.map(({ behaviour, revision }) => [refOf(behaviour, revision), roll.pick(ANSWERS)])),
+    kills: [...scenario.kills, ...several(() => ({ target, atMs: soon() })).slice(1)],
+    proxyRestarts: several(() => ({ atMs: soon() })),
+    orders: [
+      ...scenario.orders,
+      ...several(() => ({ atMs: soon(), kind: roll.pick(VERBS), target })),
+      ...lateOperator(target, own.length),
+    ],
+  };
+}
