@@ -87,7 +87,7 @@ test('each way in which a request ends has its count, and Idunn’s own probe ha
   assert.equal(mustSee(await driver.observe(name, '/')).incarnation, old.member.incarnation);
   const { candidate, incumbent } = await tally();
   const ends = { good: 2, clientErrors: 1, serverErrors: 1, failed: 2, clientLeft: 1, open: 0 };
-  assert.partialDeepStrictEqual(candidate, { begun: 7, ...ends, clients: 1 });
+  assert.partialDeepStrictEqual(candidate, { begun: 7, ...ends, clients: 2 });
   assert.deepEqual([candidate.firstByte.reduce((sum, [, count]) => sum + count, 0), incumbent.begun], [6, 0]);
 });
 

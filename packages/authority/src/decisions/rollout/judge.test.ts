@@ -91,6 +91,12 @@ test('each comparison is broken by a clearly worse candidate, and by no side tha
   assert.deepEqual([slight.verdict, /chance/.test(slight.because)], ['too-few', true]);
 });
 
+test('a candidate that answers 404 to all, or whose clients all leave, does not pass on success alone', () => {
+  const verdict = (...sides: Parameters<typeof tally>) => judge(only({ success: 0.99 }), tally(...sides), ENDED).verdict;
+  assert.deepEqual([verdict({ clientErrors: 500 }), verdict({ good: 9, clientLeft: 500 })], ['too-few', 'too-few']);
+  assert.equal(verdict({ good: 100, clientErrors: 400 }, { good: 120, clientErrors: 380 }), 'pass');
+});
+
 test('two samples of one service pass, and break no comparison while they grow', () => {
   let state = 21;
   const roll = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;

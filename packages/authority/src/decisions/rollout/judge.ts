@@ -65,6 +65,10 @@ export function judge(
   if (lack !== null) return { verdict: 'too-few', because: lack };
   const open = tally.candidate.open + tally.incumbent.open;
   if (!isDrained || open > 0) return { verdict: 'open', because: `the window drains: ${open} open` };
+  if (pass.clientErrorsRise === null && isMostlyRefused(candidate, tally.incumbent)) {
+    const most = `${refused(candidate)} of the candidate's ${answered(candidate)} requests got a 4xx or lost their client`;
+    return { verdict: 'too-few', because: `${most}, far more than of the incumbent's` };
+  }
   const doubt = measures.find(exceeds);
   if (doubt !== undefined) return { verdict: 'too-few', because: `${doubt.says}; that may still be chance` };
   const requests = `${answered(candidate)} requests of the candidate and ${answered(tally.incumbent)} of the incumbent`;
@@ -116,6 +120,10 @@ function isBroken(measure: Measure): boolean {
   const pooled = (bad + base.part * base.of) / (of + base.of);
   return bad / of - allowed > CHANCE * Math.sqrt(pooled * (1 - pooled) * (1 / of + 1 / base.of));
 }
+
+/** `success` leaves these out, so without this a candidate would pass that answers 404 to all, or nothing to anybody. */
+const isMostlyRefused = (own: SideTally, other: SideTally): boolean =>
+  refused(own) >= LEAST_BAD && judged(own) / answered(own) < judged(other) / answered(other) / 2;
 
 function lackOf({ by, minRequests }: RolloutPolicy, name: 'candidate' | 'incumbent', tally: Tally): string | null {
   const side = tally[name];
