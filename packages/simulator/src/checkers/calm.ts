@@ -26,7 +26,8 @@ export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], misfor
   );
 }
 
-export const isEveryBuildGood = ({ deploys }: Scenario): boolean =>
+export const isEveryBuildGood = ({ deploys, answering = {} }: Scenario): boolean =>
+  Object.keys(answering).length === 0 &&
   deploys.every(({ behaviour, newSchema }) => behaviour === 'good' && newSchema !== true);
 
 export const isEveryBuildOnce = ({ deploys }: Scenario, target: string): boolean => {

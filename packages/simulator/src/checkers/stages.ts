@@ -1,3 +1,4 @@
+import type { TransactionRecord } from '@idunn/authority';
 import type { RolloutPolicy } from '@idunn/release';
 import type { Entry } from '../world/ledger.ts';
 import type { ShareChange, SharedRequest } from '../world/traffic.ts';
@@ -85,7 +86,8 @@ function whyNotEarned(course: Course, stage: number, rise: Rise): string | null 
   return whys.includes(null) ? null : (whys.at(-1) ?? 'it had no window');
 }
 
-function whyNoEvidence({ world, rules }: Course, stage: number, window: readonly Ordered[], rise: Rise): string | null {
+function whyNoEvidence(course: Course, stage: number, window: readonly Ordered[], rise: Rise): string | null {
+  const { world, rules } = course;
   const [first, stop] = [window[0], window.find(({ order }) => !order.counting)];
   if (rules.pass === null) return 'no rule judges it';
   if (first === undefined || stop === undefined) return 'its window never drained';
@@ -101,8 +103,21 @@ function whyNoEvidence({ world, rules }: Course, stage: number, window: readonly
   const takers = (side: readonly SharedRequest[]) => new Set(side.flatMap(({ activation }) => activation ?? []));
   if (takers(own).size > 1 || takers(other).size > 1) return 'its window was of several processes';
   const isLast = stage === rules.stages.length && rise.activation !== undefined;
-  if (isLast && !takers(own).has(rise.activation)) return 'another process was judged';
+  const [judged] = takers(own);
+  if (isLast && judged !== rise.activation && !diedInHandover(course, judged)) return 'another process was judged';
   return brokenRule(rules.pass, own, other);
+}
+
+/** A handover whose intent is durable is finished after a reboot, by a new launch of the same release (I6). */
+function diedInHandover({ world, id }: Course, activation: string | undefined): boolean {
+  const isIntent = (entry: Entry): boolean =>
+    entry.kind === 'durable' &&
+    entry.mutations.some(({ key, next }) => {
+      return key.kind === 'transaction' && key.id === id && next !== null && 'passage' in (next as unknown as TransactionRecord).state;
+    });
+  const intentAt = world.ledger.entries.findIndex(isIntent);
+  const after = intentAt < 0 ? [] : world.ledger.entries.slice(intentAt);
+  return after.some((entry) => entry.kind === 'ended' && entry.activation === activation && !entry.asked);
 }
 
 /** The judge's own tests cover the fine points; this sees whether it was given the truth. */
