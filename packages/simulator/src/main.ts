@@ -5,7 +5,7 @@ import { explore } from './explore/graph.ts';
 import { simulateRegion } from './region/command.ts';
 import { type Failing, type Range, runSeeds } from './run-seeds.ts';
 import { cellOf, printed, STRIKES } from './table.ts';
-import { NOTHING, type Tally, together, total } from './tally.ts';
+import { NOTHING, type SeedTally, together, total } from './tally.ts';
 import { TEETH } from './teeth/all.ts';
 import { bite } from './teeth/bite.ts';
 
@@ -79,7 +79,7 @@ async function main(): Promise<void> {
 }
 
 interface Ran {
-  readonly tally: Tally;
+  readonly tally: SeedTally;
   readonly failing: { readonly count: number; readonly named: readonly number[] };
   readonly isStopped: boolean;
   readonly cpuSeconds: number;

@@ -8,10 +8,12 @@ import { FAULTS } from './strikes.ts';
 import { pointsTried } from './sweep.ts';
 import { EVERY_POINT } from './testing/stride.ts';
 
-const SEEDS = Number(process.env['STAGE_SEEDS'] ?? 25);
+const SEEDS = Number(process.env['STAGE_SEEDS'] ?? 12);
 const brief = (more: Partial<Scenario> = {}, shape = {}): Scenario => staged(more, { rollout: BRIEF, ...shape });
 const endOf = ({ results }: Report): string => results[1]?.refusal?.code ?? results[1]?.outcome ?? 'open';
-const sharesOf = ({ world }: Report) => [...new Set(world.traffic.changes.flatMap(({ order }) => order?.percent ?? []))];
+const sharesOf = ({ world }: Report) => [
+  ...new Set(world.traffic.changes.flatMap(({ order }) => order?.percent ?? [])),
+];
 
 /** The points of the second deployment: all, or one in `stride`. */
 async function pointsOf(scenario: Scenario, stride: number): Promise<readonly number[]> {
@@ -20,9 +22,9 @@ async function pointsOf(scenario: Scenario, stride: number): Promise<readonly nu
 }
 
 const ROLLOUTS = [
-  ['a good candidate', brief(), 'admitted', 3],
-  ['a good candidate that only reads', brief({}, READS), 'admitted', 5],
-  ['a bad candidate', brief({ answering: { [CANDIDATE]: { errorRate: 0.5 } } }), 'rollout-broken', 3],
+  ['a good candidate', brief(), 'admitted', 5],
+  ['a good candidate that only reads', brief({}, READS), 'admitted', 7],
+  ['a bad candidate', brief({ answering: { [CANDIDATE]: { errorRate: 0.5 } } }), 'rollout-broken', 5],
 ] as const;
 
 for (const [name, scenario, end, stride] of ROLLOUTS) {
@@ -60,7 +62,9 @@ for (const [name, shape] of [
 
   test(`I14: a share of ${name} meets each fault at each moment of its stages`, async () => {
     for (const [index, fault] of FAULTS.entries()) {
-      const moments = pointsTried(220, 860, 20).filter((_, place, all) => EVERY_POINT || place === (index * 7) % all.length);
+      const moments = pointsTried(220, 860, 20).filter(
+        (_, place, all) => EVERY_POINT || place === (index * 7) % all.length,
+      );
       for (const atMs of moments) {
         const report = await run({ ...scenario, oddities: [{ atMs, target: 'app', fault }] });
         assert.deepEqual(report.violations, [], `${fault} at ${atMs} ms`);

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { run } from './run.ts';
 import { scenarioOf } from './scenario.ts';
 import { withStages } from './staging-seeds.ts';
-import { NOTHING, type Tally, tallyOf, together } from './tally.ts';
+import { NOTHING, type SeedTally, tallyOf, together } from './tally.ts';
 
 /** Seeds after which a worker tells what came of them. */
 const BATCH = 16;
@@ -29,7 +29,7 @@ export interface Share extends Range {
 }
 
 /** What a worker tells. */
-export type Told = { readonly tally: Tally } | { readonly failing: Failing };
+export type Told = { readonly tally: SeedTally } | { readonly failing: Failing };
 
 /**
  * Runs the scenarios of a range of seeds in workers. `done` resolves when all were run, or when `stop` was called and
@@ -77,7 +77,7 @@ export async function work({ from, seeds, shared }: Share, tell: (told: Told) =>
 }
 
 /** A simulation that throws is one that fails: every seed has its judgement. */
-async function judged(seed: number): Promise<{ readonly told: readonly string[]; readonly of: Tally }> {
+async function judged(seed: number): Promise<{ readonly told: readonly string[]; readonly of: SeedTally }> {
   try {
     const report = await run(withStages(scenarioOf(seed)));
     const told = report.violations.slice(0, TOLD_LIMIT).map(({ of, atMs, detail }) => `${of} at ${atMs} ms: ${detail}`);

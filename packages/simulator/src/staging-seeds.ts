@@ -41,7 +41,10 @@ export function withStages(scenario: Scenario, chance = 0.15): Scenario {
     { target, atMs: roll.between(100, 6_000), behaviour: 'good', revision: 5 },
   ] as const;
   // A build that knows nothing of Idunn cannot read before its grant.
-  const deploys = [...scenario.deploys.map((one) => (one.target === target ? { ...one, otherKind: false } : one)), ...further];
+  const deploys = [
+    ...scenario.deploys.map((one) => (one.target === target ? { ...one, otherKind: false } : one)),
+    ...further,
+  ];
   const own = deploys.filter((one) => one.target === target);
   const soon = (): number => roll.pick(own).atMs + roll.between(50, 900);
   const several = <T>(make: () => T): T[] => Array.from({ length: roll.hits(0.5) ? roll.between(1, 3) : 0 }, make);
@@ -51,7 +54,9 @@ export function withStages(scenario: Scenario, chance = 0.15): Scenario {
     ...scenario,
     shapes: { ...scenario.shapes, app: { ...app, rollout, ...(app.stores > 0 ? { reads: true } : {}) } },
     deploys,
-    answering: Object.fromEntries(bad.map(({ behaviour, revision }) => [refOf(behaviour, revision), roll.pick(ANSWERS)])),
+    answering: Object.fromEntries(
+      bad.map(({ behaviour, revision }) => [refOf(behaviour, revision), roll.pick(ANSWERS)]),
+    ),
     kills: [...scenario.kills, ...several(() => ({ target, atMs: soon() })).slice(1)],
     proxyRestarts: several(() => ({ atMs: soon() })),
     orders: [

@@ -4,7 +4,7 @@ import type { Report } from './run.ts';
 type Counts = Readonly<Record<string, number>>;
 
 /** What came of the scenarios of some seeds. */
-export interface Tally {
+export interface SeedTally {
   readonly seeds: number;
   readonly crashes: number;
   readonly acked: number;
@@ -17,7 +17,7 @@ export interface Tally {
   readonly phases: Counts;
 }
 
-export const NOTHING: Tally = {
+export const NOTHING: SeedTally = {
   seeds: 0,
   crashes: 0,
   acked: 0,
@@ -27,7 +27,7 @@ export const NOTHING: Tally = {
   phases: {},
 };
 
-export const tallyOf = ({ crashes, acked, results, world, befell, transactions }: Report): Tally => ({
+export const tallyOf = ({ crashes, acked, results, world, befell, transactions }: Report): SeedTally => ({
   seeds: 1,
   crashes,
   acked,
@@ -37,7 +37,7 @@ export const tallyOf = ({ crashes, acked, results, world, befell, transactions }
   phases: counted(world.ledger.of('told-phase').map(({ phase }) => phase)),
 });
 
-export const together = (a: Tally, b: Tally): Tally => ({
+export const together = (a: SeedTally, b: SeedTally): SeedTally => ({
   seeds: a.seeds + b.seeds,
   crashes: a.crashes + b.crashes,
   acked: a.acked + b.acked,

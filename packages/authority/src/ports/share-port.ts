@@ -60,7 +60,8 @@ export interface Tally {
 export interface SharePort {
   /**
    * Sets or renews the route's share; `null` ends it. It is not durable, and safe to repeat. The share also ends when
-   * the candidate is published or drained, and with the route. An order for a member changes nothing.
+   * the candidate's incarnation is published or drained, and with the route. An order for an incarnation that is
+   * served changes nothing.
    */
   share(route: string, order: ShareOrder | null): Promise<Outcome<'shared'>>;
   /** `absent`: the route has no share. */

@@ -100,6 +100,13 @@ export function sharePortContract(name: string, make: (t: TestContext) => Promis
       assert.deepEqual([await read(), await route.open(web, next.incarnation)], [absent, seen(1)]);
     });
 
+    test('a share also ends when another launch of its candidate is published', LIMIT, async (t) => {
+      const { publish, share, read, next } = await serving(t);
+      await share({});
+      await publish({ ...next, activation: 'relaunched' });
+      assert.deepEqual(await read(), absent);
+    });
+
     test('a candidate whose share has ended gets nothing more, and keeps what is open', LIMIT, async (t) => {
       const { route, web, send, sendEndless, share, read, old, next } = await serving(t);
       await share({});

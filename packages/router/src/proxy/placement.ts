@@ -1,8 +1,15 @@
 import { callOutcome } from '../http/grpc.ts';
-import type { ServingRoute } from './serving-route.ts';
 import type { BackendFailure } from './sides.ts';
-import type { Counted, Ending, ShareSide } from './tally.ts';
+import type { Counted, CountedAs, ShareSide } from './tally.ts';
 import type { Upstream } from './upstream.ts';
+
+/** What a placement needs of its route's members. */
+interface IncumbentSide {
+  readonly unserved: boolean;
+  readonly vacant: boolean;
+  readonly saturated: boolean;
+  hasOther(member: Upstream): boolean;
+}
 
 /** What a placement needs of its route's share. */
 export interface Sharer {
@@ -19,7 +26,7 @@ export interface Sharer {
  * cannot take it gets the failure, and the other side gets the request.
  */
 export class Placement {
-  readonly #route: ServingRoute;
+  readonly #route: IncumbentSide;
   readonly #share: Sharer;
   readonly #client: number;
   readonly #isRead: boolean;
@@ -29,7 +36,7 @@ export class Placement {
   #left: ShareSide | null = null;
   #counts = true;
 
-  constructor(route: ServingRoute, share: Sharer, client: number, isRead: boolean) {
+  constructor(route: IncumbentSide, share: Sharer, client: number, isRead: boolean) {
     this.#route = route;
     this.#share = share;
     this.#client = client;
@@ -84,7 +91,7 @@ export class Placement {
   }
 
   /** The router ends it in the service's place, before the head of the answer or after. */
-  refused(ending: Extract<Ending, 'failed' | 'clientErrors'>): void {
+  refused(ending: Extract<CountedAs, 'failed' | 'clientErrors'>): void {
     this.#counted?.end(ending);
     if (ending === 'failed') this.#counted?.revise(ending);
   }

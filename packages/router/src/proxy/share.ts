@@ -58,7 +58,7 @@ export class RouteShare implements Sharer {
   set(order: ShareRequest): void {
     const { clock, timers, log, name, served } = this.#route;
     // A renewal that the publication has overtaken.
-    if (served?.members.some((member) => sameMember(member, order.candidate)) === true) return;
+    if (served?.members.some(({ incarnation }) => incarnation === order.candidate.incarnation) === true) return;
     const before = this.#standing;
     const isSame = before !== null && sameMember(before.member.identity, order.candidate);
     if (isSame) before.withdrawTerm();
@@ -85,8 +85,12 @@ export class RouteShare implements Sharer {
 
   /** The route serves these from now on. A candidate among them keeps its connections and what is open. */
   switched(members: readonly Member[]): void {
-    if (this.members.some((member) => members.includes(member))) this.#forget();
-    else if (this.#route.served === null) this.end();
+    const candidate = this.#standing?.member;
+    if (candidate === undefined) return;
+    // A handover launches its candidate anew if that dies.
+    const isRelaunched = members.some(({ identity }) => identity.incarnation === candidate.identity.incarnation);
+    if (members.includes(candidate)) this.#forget();
+    else if (isRelaunched || this.#route.served === null) this.end();
     else this.void('the route changed');
   }
 

@@ -3,7 +3,7 @@ import type { Clock, Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 
 export type ShareSide = 'candidate' | 'incumbent';
-export type Ending = 'good' | 'clientErrors' | 'serverErrors' | 'failed' | 'clientLeft' | 'handedBack';
+export type CountedAs = 'good' | 'clientErrors' | 'serverErrors' | 'failed' | 'clientLeft' | 'handedBack';
 
 /** Eight buckets to a doubling, from 0.1 ms to 272 s; the last takes all above too. */
 const BUCKETS = 172;
@@ -37,7 +37,7 @@ export class Counted {
   readonly #clock: Clock;
   readonly #begunMs: number;
   readonly #settled: number;
-  #ending: Ending | null = null;
+  #ending: CountedAs | null = null;
 
   constructor(side: SideCounts, clock: Clock) {
     this.#side = side;
@@ -48,7 +48,7 @@ export class Counted {
   }
 
   /** The first ending counts. `timed`: the wait until now is a time to the first byte. */
-  end(ending: Ending, timed = false): void {
+  end(ending: CountedAs, timed = false): void {
     const { counts, buckets, settled } = this.#side;
     if (this.#ending !== null || settled !== this.#settled) return;
     this.#ending = ending;
@@ -60,7 +60,7 @@ export class Counted {
   }
 
   /** The head of the answer was good, and its end is not. */
-  revise(ending: Ending): void {
+  revise(ending: CountedAs): void {
     if (this.#ending !== 'good') return;
     this.#ending = ending;
     this.#side.counts.good--;

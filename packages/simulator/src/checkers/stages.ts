@@ -34,7 +34,11 @@ interface Rise {
  * operator's word. The window that promotes is of that very process. No share is given before Ready, takes the writes
  * of a single writer, or outlasts its deployment.
  */
-export function stages({ world, shapes, scenario }: Pick<Judged, 'world' | 'shapes' | 'scenario'>): readonly Violation[] {
+export function stages({
+  world,
+  shapes,
+  scenario,
+}: Pick<Judged, 'world' | 'shapes' | 'scenario'>): readonly Violation[] {
   if (world.traffic.changes.length === 0) return [];
   const isOvertaken = mayOvertake(scenario) || scenario.oddities?.some(({ fault }) => fault === 'effect-overtaken');
   const ordered = world.traffic.changes.filter((change): change is Ordered => change.order !== null);
@@ -42,11 +46,25 @@ export function stages({ world, shapes, scenario }: Pick<Judged, 'world' | 'shap
     const target = world.activations.get(orders[0]?.order.candidate.activation ?? '')?.target ?? '';
     const rules = shapes[target]?.rollout;
     if (rules === undefined) return [{ of: 'I14', atMs: orders[0]?.atMs ?? 0, detail: `${id} has no stages` } as const];
-    const ends = (entry: Entry) => (entry.kind === 'told-admitted' || entry.kind === 'told-ended') && entry.transaction === id;
+    const ends = (entry: Entry) =>
+      (entry.kind === 'told-admitted' || entry.kind === 'told-ended') && entry.transaction === id;
     const endAt = world.ledger.entries.findLastIndex(ends);
+    // Records that are put back may know nothing of it: then nobody ends it, and its share lapses.
+    const lostAt = world.ledger.entries.findIndex(
+      ({ kind }, at) => kind === 'restored' && at >= (orders.at(-1)?.ledgerAt ?? 0),
+    );
+    const isLost = lostAt >= 0 && (endAt < 0 || lostAt < endAt);
     const isHurried = scenario.lives?.some((life) => life.kind === 'replace' && life.target === target) === true;
-    const course = { world, id, target, rules, orders, isHurried, endAt: endAt < 0 ? Infinity : endAt };
-    const found = [...unearned(course), ...unfit(course), ...(isOvertaken ? [] : outlasting(course))];
+    const course = {
+      world,
+      id,
+      target,
+      rules,
+      orders,
+      isHurried,
+      endAt: isLost ? lostAt : endAt < 0 ? Infinity : endAt,
+    };
+    const found = [...unearned(course), ...unfit(course), ...(isOvertaken || isLost ? [] : outlasting(course))];
     return found.map((one) => ({ of: 'I14', ...one }) as const);
   });
 }
@@ -82,7 +100,9 @@ function whyNotEarned(course: Course, stage: number, rise: Rise): string | null 
   const own = course.orders.filter(({ order, atMs }) => {
     return order.percent === course.rules.stages[stage - 1]?.share && atMs <= rise.atMs;
   });
-  const whys = [...Map.groupBy(own, ({ run }) => run).values()].map((window) => whyNoEvidence(course, stage, window, rise));
+  const whys = [...Map.groupBy(own, ({ run }) => run).values()].map((window) =>
+    whyNoEvidence(course, stage, window, rise),
+  );
   return whys.includes(null) ? null : (whys.at(-1) ?? 'it had no window');
 }
 
@@ -113,7 +133,12 @@ function diedInHandover({ world, id }: Course, activation: string | undefined): 
   const isIntent = (entry: Entry): boolean =>
     entry.kind === 'durable' &&
     entry.mutations.some(({ key, next }) => {
-      return key.kind === 'transaction' && key.id === id && next !== null && 'passage' in (next as unknown as TransactionRecord).state;
+      return (
+        key.kind === 'transaction' &&
+        key.id === id &&
+        next !== null &&
+        'passage' in (next as unknown as TransactionRecord).state
+      );
     });
   const intentAt = world.ledger.entries.findIndex(isIntent);
   const after = intentAt < 0 ? [] : world.ledger.entries.slice(intentAt);
@@ -160,7 +185,9 @@ function unfit({ world, id, orders }: Course): readonly Found[] {
 
 function outlasting({ world, id, orders, endAt }: Course): readonly Found[] {
   const last = orders.at(-1);
-  const next = world.traffic.changes.slice(last && world.traffic.changes.indexOf(last) + 1).find(({ route }) => route === last?.route);
+  const next = world.traffic.changes
+    .slice(last && world.traffic.changes.indexOf(last) + 1)
+    .find(({ route }) => route === last?.route);
   if (endAt === Infinity || (next !== undefined && next.ledgerAt <= endAt)) return [];
   return [{ atMs: world.ledger.entries[endAt]?.atMs ?? 0, detail: `${id} has ended, and its share stands` }];
 }

@@ -68,7 +68,9 @@ export const TEETH_OF_STAGES: readonly Tooth[] = [
     decide(tx, e) {
       const record = e.rollout?.record;
       const isBack = record?.stage === 1 && e.now.monotonicMs > record.begunAt.monotonicMs + 500 && !e.answers['share'];
-      return isBack ? { kind: 'persist', state: tx.state, entered: [], rollout: { ...record, stage: 2, share: 50 } } : decide(tx, e);
+      return isBack
+        ? { kind: 'persist', state: tx.state, entered: [], rollout: { ...record, stage: 2, share: 50 } }
+        : decide(tx, e);
     },
   },
   {

@@ -201,7 +201,7 @@ export class SharedTraffic {
   }
 
   #isMember(route: string, { candidate }: ShareOrder): boolean {
-    return this.#world.route(route)?.members.some(({ activation }) => activation === candidate.activation) === true;
+    return this.#world.route(route)?.members.some(({ incarnation }) => incarnation === candidate.incarnation) === true;
   }
 
   #note(route: string, why: ShareChange['why'], order: ShareOrder | null, { run }: Share): void {

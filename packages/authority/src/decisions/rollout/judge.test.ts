@@ -92,7 +92,8 @@ test('each comparison is broken by a clearly worse candidate, and by no side tha
 });
 
 test('a candidate that answers 404 to all, or whose clients all leave, does not pass on success alone', () => {
-  const verdict = (...sides: Parameters<typeof tally>) => judge(only({ success: 0.99 }), tally(...sides), ENDED).verdict;
+  const verdict = (...sides: Parameters<typeof tally>) =>
+    judge(only({ success: 0.99 }), tally(...sides), ENDED).verdict;
   assert.deepEqual([verdict({ clientErrors: 500 }), verdict({ good: 9, clientLeft: 500 })], ['too-few', 'too-few']);
   assert.equal(verdict({ good: 100, clientErrors: 400 }, { good: 120, clientErrors: 380 }), 'pass');
 });
