@@ -7,11 +7,11 @@ import type { RouteHarness } from './route-port-contract.ts';
 
 export interface ShareHarness extends Pick<RouteHarness, 'route' | 'contracts' | 'members'> {
   /** One read of that client through the first route; resolves, once it is answered, with who served it. */
-  send(client: number): Promise<string>;
+  readonly send: (client: number) => Promise<string>;
   /** Resolves once somebody works on a read of that client. It is never answered. */
-  sendEndless(client: number): Promise<void>;
+  readonly sendEndless: (client: number) => Promise<void>;
   /** Lets time pass until it holds. */
-  until(holds: () => Promise<boolean>): Promise<void>;
+  readonly until: (holds: () => Promise<boolean>) => Promise<void>;
 }
 
 const CLIENTS = Array.from({ length: 60 }, (_, index) => index + 1);

@@ -88,7 +88,10 @@ export const TEETH_OF_STAGES: readonly Tooth[] = [
       const { share, tally } = ports.route as Required<EnginePorts['route']>;
       const route: EnginePorts['route'] = {
         ...ports.route,
-        share: async (name, order) => ((isEnded = order === null) ? ok('shared') : share(name, order)),
+        async share(name, order) {
+          isEnded = order === null;
+          return isEnded ? ok('shared') : share(name, order);
+        },
         tally: async (name) => (isEnded ? absent : tally(name)),
       };
       return { ...ports, route };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RolloutPolicy } from '@idunn/release';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SideTally, Tally } from '../../ports/share-port.ts';
 import { judge, summaryOf } from './judge.ts';
 

@@ -66,8 +66,8 @@ export function judge(
   const open = tally.candidate.open + tally.incumbent.open;
   if (!isDrained || open > 0) return { verdict: 'open', because: `the window drains: ${open} open` };
   if (pass.clientErrorsRise === null && isMostlyRefused(candidate, tally.incumbent)) {
-    const most = `${refused(candidate)} of the candidate's ${answered(candidate)} requests got a 4xx or lost their client`;
-    return { verdict: 'too-few', because: `${most}, far more than of the incumbent's` };
+    const most = `${refused(candidate)} of the candidate's ${answered(candidate)} requests`;
+    return { verdict: 'too-few', because: `${most} got a 4xx or lost their client, far more than the incumbent's` };
   }
   const doubt = measures.find(exceeds);
   if (doubt !== undefined) return { verdict: 'too-few', because: `${doubt.says}; that may still be chance` };
@@ -121,7 +121,7 @@ function isBroken(measure: Measure): boolean {
   return bad / of - allowed > CHANCE * Math.sqrt(pooled * (1 - pooled) * (1 / of + 1 / base.of));
 }
 
-/** `success` leaves these out, so without this a candidate would pass that answers 404 to all, or nothing to anybody. */
+/** `success` leaves these out, so a candidate would pass that answers 404 to all, or nothing to anybody. */
 const isMostlyRefused = (own: SideTally, other: SideTally): boolean =>
   refused(own) >= LEAST_BAD && judged(own) / answered(own) < judged(other) / answered(other) / 2;
 
