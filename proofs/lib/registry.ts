@@ -61,7 +61,7 @@ export async function startRegistry(scope: Scope, login: 'token' | 'password') {
   const realm = login === 'token' ? `http://127.0.0.1:${await tokenService(scope)}/token` : 'proof';
   const configuration = {
     version: '0.1',
-    log: { level: 'panic', accesslog: { disabled: true } },
+    log: { level: 'error', accesslog: { disabled: true } },
     storage: { filesystem: { rootdirectory: directory } },
     http: {
       addr: `127.0.0.1:${port}`,

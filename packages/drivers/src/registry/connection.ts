@@ -83,7 +83,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
     throw new RegistryFault('registry-denied', `${realm.host} gave no token for ${repository} ${described}.`);
   }
 
-  /** `path` is relative to the repository, or a Location that the registry gave. The answer's `url` is where it came from. */
+  /** `path` is relative to the repository, or a Location of the registry's. The answer's `url` is its own. */
   async function ask(path: string, request: RegistryRequest): Promise<IncomingMessage> {
     let url = new URL(path, base);
     for (let redirects = 0, isLoggedIn = false; redirects <= REDIRECTS; ) {

@@ -1,6 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import type { BuildContent } from '../seal/seal.ts';
-import type { AnyPlan } from './site.ts';
+import type { SourceFacts } from './source-facts.ts';
 
 /** A plan with this has no steps and no runners: its artifacts and its recipe come from a package. */
 export interface PackageContract {
@@ -11,9 +10,18 @@ export interface PackageContract {
   /** The build that sealing must come to. */
   readonly build: Digest;
   /** What the builder fetched and ran. It is a part of the build's digest, and nothing here does it again. */
-  readonly made: Pick<BuildContent, 'inputs' | 'steps'>;
+  readonly made: {
+    readonly inputs: readonly { readonly id: string; readonly sha256: Digest }[];
+    readonly steps: readonly {
+      readonly id: string;
+      readonly stage: string;
+      readonly profile: string;
+      readonly argv: readonly string[];
+      readonly cwd: string;
+    }[];
+  };
 }
 
 /** The `ref` that plans the very same source again. */
-export const pinnedRef = (plan: Pick<AnyPlan, 'package' | 'source'>): string =>
+export const pinnedRef = (plan: { readonly package?: PackageContract; readonly source: SourceFacts }): string =>
   plan.package?.digest ?? plan.source.commit;

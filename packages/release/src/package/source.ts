@@ -77,7 +77,7 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
     layers,
     open,
 
-    /** `wanted` is the binding's own tag, the commit that this must hold, or with a tag any digest of the repository. */
+    /** `wanted` is the binding's own tag, the commit that this must hold, or under a tag any digest. */
     async resolve(
       bound: BindingDocument,
       wanted: string | undefined,
