@@ -6,17 +6,19 @@ const LOOK_MS = 1_000;
 /** The counts have no event, so they are read each second while the transaction is warming. Answers how to stop. */
 export function followRollout({ environment, client }: Context, reporter: Reporter): () => void {
   let stopped = false;
+  let asking = false;
   const isWarming = (): boolean => !stopped && reporter.progress.phases.at(-1)?.phase === 'warming';
   async function look(): Promise<void> {
     const { target, transaction, lost } = reporter.progress;
-    const answer = isWarming() && lost === null ? await client.rollout(target) : null;
-    if (answer?.ok === true && answer.value.transaction === transaction && isWarming()) {
-      const { schema: _, ...rollout } = answer.value;
-      reporter.told({ kind: 'rollout', rollout });
-    }
-    if (!stopped) cancel = environment.after(LOOK_MS, () => void look());
+    if (asking || lost !== null || !isWarming()) return;
+    asking = true;
+    const answer = await client.rollout(target);
+    asking = false;
+    if (!answer.ok || answer.value.transaction !== transaction || !isWarming()) return;
+    const { schema: _, ...rollout } = answer.value;
+    reporter.told({ kind: 'rollout', rollout });
   }
-  let cancel = environment.after(LOOK_MS, () => void look());
+  const cancel = environment.every(LOOK_MS, () => void look());
   return () => {
     stopped = true;
     cancel();
