@@ -72,11 +72,13 @@ test('I13: no job of a revoked build starts', async () => {
 test('I13: a service does not come back to a machine that has revoked its build', async () => {
   const moves = [
     { atMs: 500, what: 'leaves' },
-    { atMs: 2_000, what: 'arrives' },
+    { atMs: 1_000, what: 'arrives' },
+    { atMs: 2_000, what: 'leaves' },
+    { atMs: 3_000, what: 'arrives' },
   ] as const;
   const home = moving({ stores: 1, routed: true }, moves);
   const arrived = running(await sound(home));
-  const lives = [{ ...about(1, 'revoke', 1_500), ref: arrived[0] ?? assert.fail() }];
+  const lives = [{ ...about(1, 'revoke', 2_500), ref: arrived[0] ?? assert.fail() }];
   const report = await sound({ ...home, lives });
   const failed = report.world.ledger.of('move').find(({ step }) => step === 'failed');
   assert.deepEqual([answers(report), failed?.code, running(report)], [['revoked'], 'release-revoked', []]);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type Report, run } from '../run.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Broken } from '../simulation.ts';
-import { commitOf, digestOf } from '../world/sources.ts';
+import { digestOf } from '../world/sources.ts';
 
 /** What the operator of the builds was told, in order. */
 export const answers = ({ world }: Report): string[] => world.ledger.of('life').map(({ said, code }) => code ?? said);
@@ -12,12 +12,10 @@ export const endings = ({ results }: Report): (string | undefined)[] =>
 
 /** The ref of each process that lives. */
 export const running = ({ world }: Pick<Report, 'world'>): (string | undefined)[] =>
-  world.ledger
-    .of('started')
-    .filter(({ activation }) => world.processes.get(activation)?.alive)
-    .map(({ sealed }) =>
-      [...world.refs.values()].find((ref) => digestOf(`executable ${commitOf('app', ref)}`) === sealed),
-    );
+  [...world.processes.values()]
+    .filter(({ alive }) => alive)
+    .map(({ activation }) => world.sealedAs.get(activation.incarnation))
+    .map((sealed) => [...world.refs].find(([commit]) => digestOf(`executable ${commit}`) === sealed)?.[1]);
 
 /** A run in which no checker finds anything. */
 export async function sound(scenario: Scenario, broken: Broken = {}): Promise<Report> {
