@@ -100,7 +100,8 @@ export const proof: Proof = {
         for (const [way, kills] of WAYS.flatMap((one) => [false, true].map((kill) => [one, kill] as const))) {
           const one = await revokeOne(fleet, way, kills, `${way}-${kills ? 'killed' : 'whole'}-${round}`);
           all.push(one);
-          const times = `no request after ${Math.round(one.noRequestMs)} ms, no process after ${Math.round(one.noProcessMs)}`;
+          const [noRequest, noProcess] = [one.noRequestMs, one.noProcessMs].map(Math.round);
+          const times = `no request after ${noRequest} ms, no process after ${noProcess}`;
           note(`${round} --${way}${kills ? ', daemon killed' : ''}: ${times} ms${one.isGone ? '' : `; ${one.err}`}`);
         }
       }

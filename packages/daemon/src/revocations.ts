@@ -6,8 +6,8 @@ import { type Digest, replaceFile, syncToDisk } from '@idunn/kernel';
 import { namesIn } from './maintenance/site.ts';
 
 /**
- * One file for each revoked build, beside the releases. Neither a restore of the fleet nor `upgrade --back` touches that
- * directory, and without it there is no build left to start.
+ * One file for each revoked build, beside the releases. Neither a restore of the fleet nor `upgrade --back` touches
+ * that directory, and without it there is no build left to start.
  */
 export function revocationFiles(releases: string, warn: (text: string) => void): RevocationPort {
   const directory = join(releases, REVOCATIONS);

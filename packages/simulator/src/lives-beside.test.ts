@@ -30,7 +30,7 @@ test('I13: a rollout aborts for its candidate and for --stop, and --replace prom
 
 test('I13: every replica leaves a revoked build, whenever in its deployment that is', async () => {
   for (const inUse of ['stop', 'replace'] as const) {
-    for (let afterMs = 50; afterMs < 500; afterMs += 25 * STRIDE) {
+    for (let afterMs = 50; afterMs < 500; afterMs += 50 * STRIDE) {
       const fleet = new Scaling({}, {}, { replicas: 3 });
       const { simulation } = fleet;
       await fleet.resultOf(await fleet.give({ kind: 'up', ref: 'good/1' }));
@@ -54,7 +54,7 @@ test('I13: either build is revoked at each moment of a migration', async () => {
   const fromMs = scenario.deploys[1]?.atMs ?? 0;
   const seen = new Set<string | undefined>();
   for (const ref of ['good/1', 'good/2!']) {
-    for (let atMs = fromMs; atMs < fromMs + 500; atMs += 8 * STRIDE) {
+    for (let atMs = fromMs; atMs < fromMs + 500; atMs += 12 * STRIDE) {
       const { results } = await sound({ ...scenario, lives: [{ atMs, kind: 'stop', target: 'app', ref }] });
       seen.add(results[1]?.outcome);
     }

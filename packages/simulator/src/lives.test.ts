@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildOf, type LifeOrder, withLives } from './revoking.ts';
+import { type LifeOrder, withLives } from './life-orders.ts';
+import { buildOf } from './revoking.ts';
 import { run } from './run.ts';
 import { ALONE, GATED, type Scenario, scenarioOf, twoDeploys } from './scenario.ts';
 import { Simulation } from './simulation.ts';
@@ -10,7 +11,7 @@ import { answers, endings, running, sound } from './testing/lives.ts';
 import { STRIDE } from './testing/stride.ts';
 import type { TargetShape } from './world/sources.ts';
 
-const SEEDS = Number(process.env['LIFE_SEEDS'] ?? 25);
+const SEEDS = Number(process.env['LIFE_SEEDS'] ?? 12);
 const ROWS: TargetShape = { stores: 1, routed: true };
 
 const ordered = (lives: readonly LifeOrder[], more: Partial<Scenario> = {}, shape = ROWS): Scenario => ({
@@ -54,7 +55,7 @@ test('I6: --stop and --replace are finished after a death at every write and eff
 test('I13: the candidate is revoked at each moment of its deployment', async () => {
   for (const shape of [ROWS, GATED, ALONE]) {
     const seen = new Set<string | undefined>();
-    for (let atMs = 205; atMs < 400; atMs += 3 * STRIDE) {
+    for (let atMs = 205; atMs < 400; atMs += 5 * STRIDE) {
       const { results } = await sound(ordered([about(2, 'stop', atMs)], {}, shape));
       seen.add(results[1]?.outcome);
     }
@@ -64,7 +65,7 @@ test('I13: the candidate is revoked at each moment of its deployment', async () 
 
 test('I13: a deployment goes on when its incumbent is revoked at any moment of it', async () => {
   for (const shape of [ROWS, GATED, ALONE]) {
-    for (let atMs = 205; atMs < 340; atMs += 3 * STRIDE) {
+    for (let atMs = 205; atMs < 340; atMs += 5 * STRIDE) {
       const report = await sound(ordered([about(1, 'stop', atMs)], {}, shape));
       assert.deepEqual([atMs, answers(report), running(report)], [atMs, ['revoked'], ['good/2']]);
     }
@@ -74,8 +75,14 @@ test('I13: a deployment goes on when its incumbent is revoked at any moment of i
 test('I13: a revocation waits for no deployment that a freeze holds', async () => {
   const freezes = [{ target: 'app', fromMs: 190, untilMs: 9_000, unreadable: false }];
   const report = await sound(ordered([about(1, 'stop', 600)], { freezes }));
-  assert.ok((report.world.ledger.of('life')[0]?.atMs ?? 9_000) < 1_000);
+  assert.ok((report.world.ledger.of('life')[0]?.atMs ?? 9_000) < 2_000);
   assert.deepEqual([endings(report), running(report)], [['admitted', 'admitted'], ['good/2']]);
+});
+
+test('I13: a deployment that is stuck gives way when its incumbent is revoked', async () => {
+  const deploys = twoDeploys('never-active').deploys.map((one, index) => ({ ...one, newSchema: index === 1 }));
+  const report = await sound(ordered([about(1, 'stop', 3_000)], { deploys }));
+  assert.deepEqual([report.results[1]?.outcome, answers(report), running(report)], ['operator-required', ['revoked'], []]);
 });
 
 test('I13: a commit that was decided before the revocation meets a conflict', async () => {

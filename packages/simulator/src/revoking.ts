@@ -1,31 +1,9 @@
 import type { EngineApi, ReleaseView } from '@idunn/authority';
 import { type Digest, digestJson, type Outcome, StoreFault } from '@idunn/kernel';
 import { LostAnswer } from './ports/life.ts';
-import type { Scenario } from './scenario.ts';
-import { dice } from './seed.ts';
-import { commitOf, refOf } from './world/sources.ts';
+import type { LifeDeed, LifeOrder } from './life-orders.ts';
+import { commitOf } from './world/sources.ts';
 import type { World } from './world/world.ts';
-
-/** An operator's word about the build of one ref. `stop` and `replace` are `revoke` with that option. */
-export interface LifeOrder {
-  readonly atMs: number;
-  readonly kind: 'revoke' | 'stop' | 'replace' | 'retire' | 'admit';
-  readonly target: string;
-  readonly ref: string;
-  /** How long the answer of a revocation may wait; `WAITS_MS` by default. */
-  readonly waitsMs?: number;
-}
-
-/** What the operator was told, or is about to ask for. */
-export interface LifeDeed {
-  readonly kind: 'life';
-  readonly build: Digest;
-  /** `admitting` is noted before the command, which may take effect without an answer. */
-  readonly said: 'revoked' | 'retired' | 'admitting' | 'refused';
-  readonly code: string | null;
-  /** The targets that the answer named as unseen. */
-  readonly unseen: readonly string[];
-}
 
 const WAITS_MS = 30_000;
 const AGAIN_MS = 40;
@@ -100,19 +78,3 @@ async function ask({ releases }: EngineApi, order: LifeOrder, build: Digest): Pr
   return taken.ok ? releases.show(build, waitsMs) : taken;
 }
 
-/** Keeps this roll apart from the others, so that a seed's scenario is otherwise the same. */
-const APART = 0x11fe;
-const KINDS: readonly LifeOrder['kind'][] = ['revoke', 'stop', 'stop', 'replace', 'replace', 'retire', 'admit'];
-
-/** Orders about the builds that the scenario deploys, many of them while that is under way. */
-export function withLives(scenario: Scenario, chance = 0.15): Scenario {
-  const roll = dice(scenario.seed ^ APART);
-  if (!roll.hits(chance)) return scenario;
-  const lives = Array.from({ length: roll.between(1, 3) }, (): LifeOrder => {
-    const { target, behaviour, revision, newSchema, otherKind } = roll.pick(scenario.deploys);
-    const ref = `${refOf(behaviour, revision)}${newSchema === true ? '!' : ''}${otherKind === true ? '~' : ''}`;
-    const atMs = roll.pick(scenario.deploys).atMs + (roll.hits(0.5) ? roll.between(0, 250) : roll.between(0, 4_000));
-    return { atMs, kind: roll.pick(KINDS), target, ref, ...(roll.hits(0.2) ? { waitsMs: roll.between(0, 50) } : {}) };
-  });
-  return { ...scenario, lives };
-}

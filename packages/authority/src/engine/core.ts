@@ -10,7 +10,8 @@ import type { EngineEvent } from './api.ts';
 import type { IncidentBook } from './incident-book.ts';
 import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
-import type { Releases } from './life/releases.ts';
+import type { ReleaseBook } from './life/release-book.ts';
+import type { TakeOffs } from './life/take-offs.ts';
 import type { TrustWatch } from './trust-watch.ts';
 
 /** What every actor shares. */
@@ -26,7 +27,7 @@ export interface EngineCore {
   /** Reads other targets for a transaction; `null` if it asks nothing of them. */
   readonly graph?: { evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null };
   /** Without it, every build is admitted and has no record. */
-  readonly releases?: Pick<Releases, 'book' | 'takeOffs'>;
+  readonly releases?: { readonly book: ReleaseBook; readonly takeOffs: TakeOffs };
   /** Without it, no rule of trust is looked at. */
   readonly trust?: Pick<TrustWatch, 'evidence' | 'judged' | 'whyNoneTrusts'>;
   fresh(): DeployEvidence['fresh'];

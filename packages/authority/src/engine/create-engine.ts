@@ -28,7 +28,7 @@ import { takeIn } from './intake.ts';
 import { JobBook } from './job-book.ts';
 import { Journal } from './journal.ts';
 import { Library } from './library.ts';
-import { Releases } from './life/releases.ts';
+import { ReleaseDesk } from './life/release-desk.ts';
 import { LinkWatch } from './link-watch.ts';
 import { MoveBook } from './move-book.ts';
 import { troubleReporter } from './region-troubles.ts';
@@ -146,7 +146,7 @@ export function createEngine(
   };
 
   const replicas = new ReplicaBook(core, { actors, actorOf, submit: (command) => api.submit(command) });
-  const releases: Releases = new Releases({
+  const releases: ReleaseDesk = new ReleaseDesk({
     core,
     actors,
     submit: (command) => api.submit(command),

@@ -9,7 +9,7 @@ export const lifeErrors = entries({
   },
   'release-retired': {
     reason: 'The build is retired: it may go on running, but it is not deployed again.',
-    remedy: 'Deploy another build, or allow this one again: idunn release admit BUILD --reason TEXT',
+    remedy: 'Deploy another build, or allow this one again with idunn release admit BUILD --reason TEXT.',
     blame: 'user',
     retry: 'final',
   },

@@ -1,6 +1,6 @@
 import { type DeployEvidence, decide, decideContinuity, type EnginePorts } from '@idunn/authority';
 import { pause } from '@idunn/kernel';
-import type { LifeOrder } from '../revoking.ts';
+import type { LifeOrder } from '../life-orders.ts';
 import { type Scenario, twoDeploys } from '../scenario.ts';
 import type { Tooth } from './tooth.ts';
 

@@ -2,7 +2,7 @@ import type { Command, HomeStanding, OutcomeName, Withdrawal } from '@idunn/auth
 import type { Batch } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
-import type { LifeDeed } from '../revoking.ts';
+import type { LifeDeed } from '../life-orders.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { MigrationDeed } from './migrations.ts';
 import type { Pace } from './pace.ts';

@@ -10,7 +10,7 @@ import { type Fallible, failOn } from '../steps/steps.ts';
 import { whyNotTrusted } from './trust.ts';
 
 /** `deploy` brings a build to a target or gives it a larger share. `restart` keeps what was allowed going. */
-export type Purpose = 'deploy' | 'restart';
+export type PermitPurpose = 'deploy' | 'restart';
 
 export interface PermitContext {
   readonly tx: TransactionRecord;
@@ -24,7 +24,7 @@ type Barred = Pick<CommonEvidence, 'barred'>;
  * Every decision that leads to a launch, to traffic or to the lease passes this step (I13). The engine makes each
  * commit of the transaction require the build's record as this decision saw it.
  */
-export function* passPermit({ tx, e, subject }: PermitContext, purpose: Purpose): Fallible {
+export function* passPermit({ tx, e, subject }: PermitContext, purpose: PermitPurpose): Fallible {
   yield* failOn(whyNotPermitted(e, subject.build, purpose));
   if (e.trust?.plan !== subject.plan) return;
   const { verdict } = e.trust;
@@ -37,7 +37,7 @@ export function* passPermit({ tx, e, subject }: PermitContext, purpose: Purpose)
 
 export const isRevoked = ({ barred }: Barred, build: Digest): boolean => barred?.[build]?.state === 'revoked';
 
-export function whyNotPermitted({ barred }: Barred, build: Digest, purpose: Purpose): Refusal | null {
+export function whyNotPermitted({ barred }: Barred, build: Digest, purpose: PermitPurpose): Refusal | null {
   const record = barred?.[build];
   if (record === undefined || (record.state === 'retired' && purpose === 'restart')) return null;
   const code = record.state === 'revoked' ? 'release-revoked' : 'release-retired';

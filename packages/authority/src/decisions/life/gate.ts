@@ -1,7 +1,8 @@
 import { refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
-import { type PermitContext, passPermit, whyNotPermitted, whySourceRevoked } from '../checks/permit.ts';
+import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { isRevoked, type PermitContext, passPermit, whyNotPermitted, whySourceRevoked } from '../checks/permit.ts';
 import { type HandoverContext, mayAbort, mayBeTorn } from '../handover/progress.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
@@ -57,7 +58,7 @@ export function* checkPermit(h: HandoverContext): Steps {
   if (mayBeTorn(h)) return;
   const { tx, e, state, kind, handover } = h;
   const next = decideBy(passPermit({ tx, e, subject: handover.successor.subject }, 'restart'));
-  if (next === undefined) return;
+  if (next === undefined) return yield* leaveIfStuck(h);
   if (next.kind !== 'failure') return yield next;
   if (kind === 'restart' || !h.persistent) return yield yield* abandon(h, next.why, !mayAbort(h));
   // No way back is left. The transaction frees the target, and the build is then taken off it.
@@ -65,4 +66,16 @@ export function* checkPermit(h: HandoverContext): Steps {
   yield* endProcess(e, state.candidate.launch, planOf(e, state.candidate.subject.plan));
   const reason = `${state.why.reason} There is no way back: ${next.why.reason}`;
   yield yield* supersede(h, state.why.code === next.why.code ? next.why : { ...next.why, reason }, 'aborted');
+}
+
+/** A handover that is stuck may last for ever, and the build that it leaves keeps the route meanwhile. */
+function* leaveIfStuck(h: HandoverContext): Steps {
+  const { e, state } = h;
+  if (state.stuck === null) return;
+  if (state.phase === 'returning') {
+    const { subject, launch } = state.candidate;
+    if (isRevoked(e, subject.build)) yield* endProcess(e, launch, planOf(e, subject.plan));
+  } else if (incumbentsOf(e).some(({ build }) => isRevoked(e, build))) {
+    yield yield* supersede(h, state.stuck, 'operator-required');
+  }
 }

@@ -1,4 +1,5 @@
 import {
+  type BatchGuards,
   type Digest,
   type HistoryDraft,
   type Mutation,
@@ -13,21 +14,33 @@ import type { DeployEvidence } from '../../decisions/steps/evidence.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { askedEntry } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { EngineCore } from '../core.ts';
-import { put, unchanged, type Versioned } from '../journal.ts';
+import type { FleetPorts } from '../../ports/engine-ports.ts';
+import type { IncidentBook } from '../incident-book.ts';
+import type { Library } from '../library.ts';
+import { type Journal, put, unchanged, type Versioned } from '../journal.ts';
+
+/** What of the engine's core the records need. */
+export interface LifeCore {
+  readonly ports: FleetPorts;
+  readonly journal: Journal;
+  readonly library: Library;
+  readonly incidents: IncidentBook;
+  readonly stopped: boolean;
+  fault(fault: unknown, target: string): void;
+}
 
 /** Wait after the store could not be read. */
 const PAUSE_MS = 500;
 
 /** The `release` records, all in memory, so that no decision reads one. The store checks them in every commit. */
 export class ReleaseBook {
-  readonly #core: EngineCore;
+  readonly #core: LifeCore;
   readonly #held = new Map<Digest, Versioned<ReleaseRecord>>();
   readonly #onChange: (build: Digest) => void;
   /** Another object after each change, so that an actor can tell whether its evidence is still true. */
   barred: BarredBuilds | undefined;
 
-  constructor(core: EngineCore, onChange: (build: Digest) => void) {
+  constructor(core: LifeCore, onChange: (build: Digest) => void) {
     this.#core = core;
     this.#onChange = onChange;
   }
@@ -157,7 +170,7 @@ export class ReleaseBook {
 interface WriteOptions {
   /** Whose history gets the entry. */
   readonly targets?: readonly string[];
-  readonly guards?: Parameters<EngineCore['journal']['commit']>[2];
+  readonly guards?: BatchGuards;
   /** It comes from the copy outside the store. */
   readonly recovered?: true;
 }

@@ -6,10 +6,18 @@ import { isFurther, targetOf } from '../../model/replica-name.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { askedEntry, type Requester, requesterIn } from '../../records/requester.ts';
 import { flipsOf, type TargetRecord } from '../../records/target.ts';
-import type { TargetActor } from '../actor.ts';
-import type { EngineCore } from '../core.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import { put, type Versioned } from '../journal.ts';
-import type { ReleaseBook } from './release-book.ts';
+import type { LifeCore, ReleaseBook } from './release-book.ts';
+
+/** The actor of a target. */
+interface Host {
+  readonly target: string;
+  readonly record: Versioned<TargetRecord> | null;
+  invalidate(): void;
+  dropReadings(): void;
+  began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void;
+}
 
 type Wish = Requester & { readonly build: Digest };
 
@@ -18,13 +26,13 @@ type Wish = Requester & { readonly build: Digest };
  * compares it with its own in every turn, so neither a crash nor a handover that ends late leaves one running.
  */
 export class TakeOffs {
-  readonly #core: EngineCore;
+  readonly #core: LifeCore;
   readonly #book: ReleaseBook;
   readonly #wishes = new Map<string, Wish>();
   /** Targets that have the incident. */
   readonly #reported = new Set<string>();
 
-  constructor(core: EngineCore, book: ReleaseBook) {
+  constructor(core: LifeCore, book: ReleaseBook) {
     this.#core = core;
     this.#book = book;
   }
@@ -35,7 +43,7 @@ export class TakeOffs {
   }
 
   /** A part of the actor's turn, so that nothing else writes the target meanwhile. `null`: there is nothing to do. */
-  turn(actor: TargetActor): Promise<void> | null {
+  turn(actor: Host): Promise<void> | null {
     const held = actor.record;
     if (held === null || (this.#book.barred === undefined && this.#wishes.size + this.#reported.size === 0))
       return null;
@@ -55,7 +63,7 @@ export class TakeOffs {
     return record?.state === 'revoked' ? record : null;
   }
 
-  async #begin(actor: TargetActor, held: Versioned<TargetRecord>, by: Requester): Promise<void> {
+  async #begin(actor: Host, held: Versioned<TargetRecord>, by: Requester): Promise<void> {
     const { ports, journal } = this.#core;
     const now = moment(ports.clock);
     const begun = beginTakeOff(held.value, ports.ids.fresh('tx'), by, now);

@@ -18,7 +18,7 @@ import { TakeOffs } from './take-offs.ts';
 const PAUSE_MS = 500;
 
 /** The commands about the life of builds, and what finishes them. While no build is barred, a turn costs nothing. */
-export class Releases implements ReleasesApi {
+export class ReleaseDesk implements ReleasesApi {
   readonly book: ReleaseBook;
   readonly takeOffs: TakeOffs;
   readonly #at: LifeContext;
