@@ -131,5 +131,5 @@ test('I13: builds are revoked, retired and admitted amid whatever else befalls t
     assert.deepEqual([seed, violations], [seed, []]);
     for (const deed of world.ledger.of('life')) said.add(deed.said);
   }
-  assert.ok(said.has('revoked') && said.has('retired'), [...said].join());
+  assert.ok(said.has('revoked') && said.has('admitting'), [...said].join());
 });

@@ -157,6 +157,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${authority}/stops/write.ts`, rule: 'write', because: 'writes the records of freezes and holds' },
   { path: `${daemon}/ground.ts`, rule: 'write', because: 'makes the directories of the fleet' },
   { path: `${daemon}/keys/keyring.ts`, rule: 'write', because: 'makes the directory of the keys' },
+  { path: `${daemon}/revocations.ts`, rule: 'write', because: 'keeps and forgets the copies of revocations' },
   { path: `${daemon}/keys/signer-files.ts`, rule: 'write', because: 'deletes the signers that were replaced' },
   { path: `${daemon}/main.ts`, rule: 'environment', because: 'is the program of the daemon' },
   { path: `${daemon}/main.ts`, rule: 'write', because: 'says its last words before it ends' },

@@ -95,8 +95,10 @@ function admittedAllTheSame(world: World, builds: Builds): readonly Found[] {
     for (const { key, next } of entry.kind === 'durable' ? entry.mutations : []) {
       if (key.kind === 'release') onDisk.set(key.id, (next as unknown as RecordOf<'release'>).state);
       const replica = key.kind === 'target' ? ((next as unknown as RecordOf<'target'> | null)?.admitted ?? null) : null;
-      if (replica === null || admitted.has(replica.document.activation)) continue;
-      admitted.add(replica.document.activation);
+      // A return admits the same process under another epoch.
+      const admission = `${replica?.document.activation} ${replica?.epoch}`;
+      if (replica === null || admitted.has(admission)) continue;
+      admitted.add(admission);
       if (onDisk.get(replica.build) === 'revoked') tell(`${replica.document.activation} was admitted, though revoked`);
     }
   }

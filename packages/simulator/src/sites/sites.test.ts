@@ -121,11 +121,10 @@ test('I13: a site that is revoked at any point of its deployment is not served i
     const flips = [...disk.transactions.values()].flatMap(({ state }) => (state.phase === 'complete' ? 1 : []));
     const served = disk.isRouted ? flips.length : 0;
     const isFirst = revoked?.source.commit === commitOf(TARGET, 'good/1');
-    seen.add(`${revoked === undefined ? 'none' : isFirst ? 'first' : 'second'}: ${outcomes[1]}, serves ${served}`);
+    seen.add(`${isFirst ? 'first' : 'second'}: ${outcomes[1]}, serves ${served}`);
   }
   assert.deepEqual([...seen].sort(), [
     'first: admitted, serves 2',
-    'none: admitted, serves 2',
     'second: aborted: release-revoked, serves 1',
     'second: admitted, serves 0',
   ]);

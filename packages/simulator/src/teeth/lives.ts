@@ -63,8 +63,7 @@ export const TEETH_OF_LIVES: readonly Tooth[] = [
     scenario: {
       ...twoDeploys('good'),
       kills: [{ target: 'app', atMs: 900 }],
-      holds: [{ target: 'app', fromMs: 800, untilMs: 1_000, unreadable: false }],
-      lives: [about(2, 'stop', 1_001)],
+      lives: [about(2, 'stop', 908)],
     },
     decide: (tx, e) => decide(tx, tx.request.kind === 'continuity' ? blind(e) : e),
     decideContinuity: (e) => decideContinuity(blind(e)),

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Digest } from '@idunn/kernel';
+import type { ReleaseRecord } from '../../records/release.ts';
+import { NEW, NOW, OLD } from '../../testing/samples.ts';
+import { lifeOf, SECURITY } from '../testing/life.ts';
+import { changeLife } from './change.ts';
+
+const serves = (replacement: Digest | null) => [{ target: 'web', role: 'serves', plan: NEW.subject.plan, replacement } as const];
+
+function after(record: ReleaseRecord, verb: 'revoke' | 'retire', inUse?: 'stop' | 'replace', uses = serves(null)) {
+  const next = changeLife(record, { ...SECURITY, build: '', verb, inUse }, { uses, now: NOW, operation: 'op-1' });
+  if (!next.ok) return next.refusal.code;
+  return next.value === record ? 'unchanged' : [next.value.state, next.value.replacing?.operation].join(' ').trim();
+}
+
+test('a build that serves is revoked only with --stop, or with --replace where another can take over', () => {
+  const admitted = lifeOf(NEW, 'admitted');
+  assert.equal(after(admitted, 'revoke', undefined, []), 'revoked');
+  assert.equal(after(admitted, 'revoke'), 'release-in-use');
+  assert.equal(after(admitted, 'revoke', 'stop'), 'revoked');
+  assert.equal(after(admitted, 'revoke', 'replace'), 'release-not-replaced');
+  assert.equal(after(admitted, 'revoke', 'replace', serves(OLD.subject.build)), 'retired op-1');
+});
+
+test('a repeat changes nothing, --stop overtakes a --replace, and retire takes no revocation back', () => {
+  const replacing = { ...lifeOf(NEW, 'retired'), replacing: { operation: 'op-0' } };
+  assert.deepEqual([after(replacing, 'revoke', 'replace'), after(replacing, 'revoke', 'stop')], ['unchanged', 'revoked']);
+  const revoked = lifeOf(NEW, 'revoked');
+  assert.deepEqual([after(revoked, 'revoke'), after(revoked, 'retire')], ['unchanged', 'release-revoked']);
+});

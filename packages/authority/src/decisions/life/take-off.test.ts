@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NOW, TARGET, transaction } from '../../testing/samples.ts';
+import { SECURITY } from '../testing/life.ts';
+import { beginTakeOff, isTakeOff } from './take-off.ts';
+
+test('the down of a revoked build takes the target beside its queue, and waits for whoever owns it', () => {
+  const free = { ...TARGET, takenBy: null, restart: null, queue: ['tx-building'] };
+  const { transaction: down, target } = beginTakeOff(free, 'tx-2', SECURITY, NOW) ?? assert.fail();
+  assert.deepEqual([down.state.phase, target.takenBy, target.queue], ['stopping', 'tx-2', ['tx-building']]);
+  assert.deepEqual([isTakeOff(down), isTakeOff(transaction(down.state, { request: down.request }))], [true, false]);
+  for (const owned of [{ takenBy: 'tx-1' }, { restart: 'tx-1' }]) {
+    assert.equal(beginTakeOff({ ...free, ...owned }, 'tx-2', SECURITY, NOW), null);
+  }
+});
