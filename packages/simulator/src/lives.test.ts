@@ -82,7 +82,10 @@ test('I13: a revocation waits for no deployment that a freeze holds', async () =
 test('I13: a deployment that is stuck gives way when its incumbent is revoked', async () => {
   const deploys = twoDeploys('never-active').deploys.map((one, index) => ({ ...one, newSchema: index === 1 }));
   const report = await sound(ordered([about(1, 'stop', 3_000)], { deploys }));
-  assert.deepEqual([report.results[1]?.outcome, answers(report), running(report)], ['operator-required', ['revoked'], []]);
+  assert.deepEqual(
+    [report.results[1]?.outcome, answers(report), running(report)],
+    ['operator-required', ['revoked'], []],
+  );
 });
 
 test('I13: a commit that was decided before the revocation meets a conflict', async () => {

@@ -1,7 +1,7 @@
 import type { EngineApi, ReleaseView } from '@idunn/authority';
 import { type Digest, digestJson, type Outcome, StoreFault } from '@idunn/kernel';
-import { LostAnswer } from './ports/life.ts';
 import type { LifeDeed, LifeOrder } from './life-orders.ts';
+import { LostAnswer } from './ports/life.ts';
 import { commitOf } from './world/sources.ts';
 import type { World } from './world/world.ts';
 
@@ -77,4 +77,3 @@ async function ask({ releases }: EngineApi, order: LifeOrder, build: Digest): Pr
   const taken = await releases.change({ ...BY, build, verb: 'revoke', inUse: kind === 'revoke' ? undefined : kind });
   return taken.ok ? releases.show(build, waitsMs) : taken;
 }
-

@@ -1,7 +1,7 @@
 import { withAdversity } from './adversity.ts';
 import type { HomeScenario } from './home.ts';
-import { type Restoration, type RivalScenario, withRarer } from './rarer.ts';
 import { type LifeOrder, withLives } from './life-orders.ts';
+import { type Restoration, type RivalScenario, withRarer } from './rarer.ts';
 import { type Dice, dice } from './seed.ts';
 import type { FaultName, Strike } from './strikes.ts';
 import type { Behaviour } from './world/behaviour.ts';

@@ -30,7 +30,8 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
   const violated = ({ atMs }: Entry, detail: string): void => void found.push({ of: 'I8', atMs, detail });
   // The operator's own restarts, a deployment of the same build and one that returns launch what is admitted as well.
   const only =
-    scenario.orders.length + (scenario.lives?.length ?? 0) === 0 && Object.keys(scenario.shapes).every((one) => isEveryBuildOnce(scenario, one));
+    scenario.orders.length + (scenario.lives?.length ?? 0) === 0 &&
+    Object.keys(scenario.shapes).every((one) => isEveryBuildOnce(scenario, one));
   // Good builds that nothing but a stop holds up are never late.
   const held = { spans: ['freezes', 'holds'], strikes: ['frozen', 'held', 'observer-gone'] } as const;
   const unhurried = isCalmBut(scenario, held) && isEveryBuildGood(scenario);

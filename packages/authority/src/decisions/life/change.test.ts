@@ -6,7 +6,9 @@ import { NEW, NOW, OLD } from '../../testing/samples.ts';
 import { lifeOf, SECURITY } from '../testing/life.ts';
 import { changeLife } from './change.ts';
 
-const serves = (replacement: Digest | null) => [{ target: 'web', role: 'serves', plan: NEW.subject.plan, replacement } as const];
+const serves = (replacement: Digest | null) => [
+  { target: 'web', role: 'serves', plan: NEW.subject.plan, replacement } as const,
+];
 
 function after(record: ReleaseRecord, verb: 'revoke' | 'retire', inUse?: 'stop' | 'replace', uses = serves(null)) {
   const next = changeLife(record, { ...SECURITY, build: '', verb, inUse }, { uses, now: NOW, operation: 'op-1' });
@@ -25,7 +27,10 @@ test('a build that serves is revoked only with --stop, or with --replace where a
 
 test('a repeat changes nothing, --stop overtakes a --replace, and retire takes no revocation back', () => {
   const replacing = { ...lifeOf(NEW, 'retired'), replacing: { operation: 'op-0' } };
-  assert.deepEqual([after(replacing, 'revoke', 'replace'), after(replacing, 'revoke', 'stop')], ['unchanged', 'revoked']);
+  assert.deepEqual(
+    [after(replacing, 'revoke', 'replace'), after(replacing, 'revoke', 'stop')],
+    ['unchanged', 'revoked'],
+  );
   const revoked = lifeOf(NEW, 'revoked');
   assert.deepEqual([after(revoked, 'revoke'), after(revoked, 'retire')], ['unchanged', 'release-revoked']);
 });

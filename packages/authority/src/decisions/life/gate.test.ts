@@ -16,5 +16,8 @@ test('I13: a revoked candidate that has the lease gives it back, but not to a re
   const { state } = written(transaction(HANDOVER), { ...moved, ...barring(NEW, 'revoked') });
   assert.equal(state.phase, 'returning');
   const { result, target } = written(transaction(state), { ...moved, ...barring(OLD, 'revoked') });
-  assert.deepEqual([result?.outcome, result?.refusal?.code, target?.takenBy], ['aborted', 'release-revoked', null]);
+  assert.deepEqual(
+    [result?.outcome, result?.refusal?.code, target?.takenBy],
+    ['operator-required', 'release-revoked', null],
+  );
 });

@@ -65,7 +65,7 @@ export function* checkPermit(h: HandoverContext): Steps {
   if (state.phase !== 'returning') return yield yield* supersede(h, next.why, 'operator-required');
   yield* endProcess(e, state.candidate.launch, planOf(e, state.candidate.subject.plan));
   const reason = `${state.why.reason} There is no way back: ${next.why.reason}`;
-  yield yield* supersede(h, state.why.code === next.why.code ? next.why : { ...next.why, reason }, 'aborted');
+  yield yield* supersede(h, state.why.code === next.why.code ? next.why : { ...next.why, reason }, 'operator-required');
 }
 
 /** A handover that is stuck may last for ever, and the build that it leaves keeps the route meanwhile. */

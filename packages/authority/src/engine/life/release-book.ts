@@ -11,13 +11,13 @@ import {
 import { firstRecord } from '../../decisions/life/change.ts';
 import { subjectOf } from '../../decisions/life/gate.ts';
 import type { DeployEvidence } from '../../decisions/steps/evidence.ts';
+import type { FleetPorts } from '../../ports/engine-ports.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { askedEntry } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import type { FleetPorts } from '../../ports/engine-ports.ts';
 import type { IncidentBook } from '../incident-book.ts';
-import type { Library } from '../library.ts';
 import { type Journal, put, unchanged, type Versioned } from '../journal.ts';
+import type { Library } from '../library.ts';
 
 /** What of the engine's core the records need. */
 export interface LifeCore {
