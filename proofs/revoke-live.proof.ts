@@ -21,9 +21,9 @@ const lives = (pid: number): boolean => existsSync(`/proc/${pid}/fd/1`);
 function watch(port: number, { pid, revision }: VersionAnswer) {
   const agent = new Agent({ keepAlive: true });
   const seen = { lastAnswerMs: 0, lastAliveMs: 0, answers: 0, lastStatus: 0 };
-  let isOver = false;
+  const over = new AbortController();
   const read = async (): Promise<void> => {
-    for (; !isOver; await pause(4)) {
+    for (; !over.signal.aborted; await pause(4)) {
       if (lives(pid)) seen.lastAliveMs = performance.now();
       const answer = await send({ agent, port, method: 'GET', path: '/version' }).catch(() => null);
       seen.lastStatus = answer?.status ?? 0;
@@ -37,7 +37,7 @@ function watch(port: number, { pid, revision }: VersionAnswer) {
   return {
     seen,
     async stop(): Promise<void> {
-      isOver = true;
+      over.abort();
       clearInterval(look);
       await readers;
       agent.destroy();
@@ -64,7 +64,13 @@ async function revokeOne(fleet: Fleet, way: Way, kills: boolean, name: string) {
   const { acked, failures } = await load.stop();
   const { lastAnswerMs, lastAliveMs, answers, lastStatus } = watching.seen;
   return {
-    ...{ way, kills, wasCut, acked, failures, answers, err },
+    way,
+    kills,
+    wasCut,
+    acked,
+    failures,
+    answers,
+    err,
     isGone: code === 0 && !wasAlive && lastAnswerMs < answeredMs,
     isAsSaid: lastStatus === (way === 'stop' ? 503 : 200),
     staysOut: again[0].outcome.refusal?.code === 'source-revoked' && again[1].out.includes('"release-revoked"'),

@@ -37,12 +37,15 @@ export class Revoker {
     this.#world.time.after(AGAIN_MS, () => this.#look());
     const engine = this.#engine();
     if (engine === null || engine === this.#asking) return;
+    void this.#ask(engine, order);
+  }
+
+  async #ask(engine: EngineApi, order: LifeOrder): Promise<void> {
     this.#asking = engine;
-    void this.#give(engine, order).then((isAnswered) => {
-      if (engine !== this.#engine()) return;
-      this.#asking = null;
-      if (isAnswered) this.#due.shift();
-    });
+    const isAnswered = await this.#give(engine, order);
+    if (engine !== this.#engine()) return;
+    this.#asking = null;
+    if (isAnswered) this.#due.shift();
   }
 
   async #give(engine: EngineApi, order: LifeOrder): Promise<boolean> {

@@ -86,13 +86,14 @@ export class TakeOffs {
   #report(record: TargetRecord): Promise<void> | null {
     const { target, down } = record;
     const revoked = down === undefined ? null : this.#revoked((down.last ?? flipsOf(record)[0])?.build);
-    if (revoked === null && !this.#reported.has(target)) return null;
-    return this.#core.journal.read('desired', target).then((desired) => {
-      const detail =
-        revoked !== null && desired?.value.desired === 'up' ? `${target} is down. ${toldOf(revoked)}` : null;
-      if (detail === null) this.#reported.delete(target);
-      else this.#reported.add(target);
-      this.#core.incidents.report(target, new Map(detail === null ? [] : [['release-revoked', detail]]), 'releases');
-    });
+    return revoked === null && !this.#reported.has(target) ? null : this.#reportNow(target, revoked);
+  }
+
+  async #reportNow(target: string, revoked: ReleaseRecord | null): Promise<void> {
+    const desired = await this.#core.journal.read('desired', target);
+    const detail = revoked !== null && desired?.value.desired === 'up' ? `${target} is down. ${toldOf(revoked)}` : null;
+    if (detail === null) this.#reported.delete(target);
+    else this.#reported.add(target);
+    this.#core.incidents.report(target, new Map(detail === null ? [] : [['release-revoked', detail]]), 'releases');
   }
 }
