@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { test } from 'node:test';
 import { follow, GENESIS } from '../src/event.js';
+import { createWorld } from '../src/server.js';
 import { call, start, streamOf } from '../testing/world.js';
 
 test('an event is kept once: 201, then 200 with the first answer', async (t) => {
@@ -127,4 +128,14 @@ test('F25: SIGTERM ends it at once, with streams and idle connections open, the 
   assert.deepEqual(await exited, [0, null]);
   const tookMs = (process.hrtime.bigint() - asked) / 1_000_000n;
   assert.ok(tookMs < 2_000n, `${tookMs} ms`);
+});
+
+test('while it warms it answers reads, and hands a stream back to the writer', async (t) => {
+  const { server, stop } = createWorld({ head: () => GENESIS }, { isWarming: () => true });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(stop);
+  const origin = `http://127.0.0.1:${server.address().port}`;
+  assert.deepEqual((await call(origin, 'GET', '/head')).value, GENESIS);
+  const { status, headers } = await call(origin, 'GET', '/stream');
+  assert.deepEqual([status, headers.get('idunn-rejected')], [503, 'before-effect']);
 });
