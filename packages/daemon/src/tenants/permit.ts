@@ -70,6 +70,8 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'POST /v1/commands'(asked) {
     const { kind, transaction } = asked.body;
     if (kind === 'cancel' || kind === 'expire') return { id: transaction };
+    // The clients that it would break may be another tenant's.
+    if ('allowBreaking' in asked.body) return null;
     return ['up', 'restart', 'rollback', 'scale', 'down'].some((one) => one === kind) ? unlessFetching(asked) : null;
   },
 };
