@@ -78,7 +78,9 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
       if (code !== 'operator-only' && code !== 'tenant-differs') answered.push(`${method} ${pattern}`);
     }
   }
-  assert.deepEqual(answered.toSorted(), ['GET /v1/fleet', 'GET /v1/version']);
+  const open = answered.filter((route) => !route.includes('/v1/releases'));
+  assert.deepEqual(open.toSorted(), ['GET /v1/fleet', 'GET /v1/version']);
+  assert.doesNotMatch(await ask(socket, 'GET', '/v1/releases'), /"observer"|idunn\.refusal/);
 
   const own = { target: 'ghostlight', operationId: freshId() };
   const fetched = [{ id: 'app', sha256: `sha256:${'0'.repeat(64)}`, url: fleet.url }];

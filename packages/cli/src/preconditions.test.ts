@@ -45,7 +45,7 @@ test('the batch that deploys a target’s providers keeps them', async (t) => {
 test('preconditions that cannot be kept are a usage error, and are never dropped', async (t) => {
   const { environment, asked } = await stage(t, {
     'GET /v1/fleet': { fleet: 'test', profiles: {} },
-    'GET /v1/targets/ghostlight/removal': { target: 'ghostlight', deleteState: false, stores: [{}], leaves: [] },
+    'GET /v1/targets/ghostlight/removal?deleteState=false': { target: 'ghostlight', deleteState: false, stores: [{}], leaves: [] },
   });
   const commands = [
     ['up', 'ghostlight', '--if-state', '7'],
