@@ -6,8 +6,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { RECORD_KINDS } from '@idunn/authority';
-import { BOOTSTRAP_KIND } from '@idunn/drivers';
-import { openRecordStore, systemClock } from '@idunn/kernel';
+import { BOOTSTRAP_KIND, SECRET_KINDS } from '@idunn/drivers';
+import { openRecordStore, type RecordKind, systemClock } from '@idunn/kernel';
 import { OBSERVER_KINDS } from '@idunn/observer';
 import { AUTHORIZATION_KIND } from '@idunn/release';
 import { ROOT } from './lib/repository.ts';
@@ -26,24 +26,42 @@ function countsOf(file: string) {
   };
 }
 
+/** Opens a golden store, which must give every record and the whole history. Answers them, and its format now. */
+async function opened(program: string, name: string, kinds: readonly RecordKind[]) {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-golden-'));
+  const file = join(directory.path, name);
+  writeFileSync(file, gunzipSync(readFileSync(join(ROOT, 'packages', program, 'golden', `${name}.gz`))));
+  const { format, ...written } = countsOf(file);
+  assert.ok(written.records > 0);
+  const store = await openRecordStore({ file, kinds, clock: systemClock() });
+  const read = async () => ({
+    records: (await Promise.all(kinds.map(({ space, kind }) => store.list(space, kind)))).flat(),
+    history: await store.verifyHistory(),
+  });
+  const { records, history } = await read().finally(() => store.close());
+  assert.deepEqual({ records: records.length, history }, written);
+  return { records, format, newest: countsOf(file).format };
+}
+
 for (const [program, kinds] of Object.entries(KINDS)) {
   test(`${program}: a golden store of each format opens, with every record and the whole history`, async () => {
-    using directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-golden-'));
     // An opened store has the newest format, so a new format fails here until it has its golden store.
     for (let format = 1, newest = 1; format <= newest; format++) {
-      const name = `store-format-${format}.sqlite`;
-      const file = join(directory.path, name);
-      writeFileSync(file, gunzipSync(readFileSync(join(ROOT, 'packages', program, 'golden', `${name}.gz`))));
-      const written = countsOf(file);
-      assert.ok(written.records > 0);
-      const store = await openRecordStore({ file, kinds, clock: systemClock() });
-      try {
-        const records = await Promise.all(kinds.map(({ space, kind }) => store.list(space, kind)));
-        assert.deepEqual({ format, records: records.flat().length, history: await store.verifyHistory() }, written);
-      } finally {
-        await store.close();
-      }
-      newest = countsOf(file).format;
+      const found = await opened(program, `store-format-${format}.sqlite`, kinds);
+      assert.equal(found.format, format);
+      newest = found.newest;
     }
   });
 }
+
+// Of format 1 too. A tenant deployed twice with preconditions, paused the rollout, and revoked the older build.
+test('daemon: the golden store with releases, a rollout and preconditions opens', async () => {
+  const { records } = await opened('daemon', 'store-rollouts.sqlite', [...KINDS.daemon, ...SECRET_KINDS]);
+  const has = (kind: string, field: string, value?: string): boolean =>
+    records.some(
+      (one) => one.key.kind === kind && field in one.value && (value ?? one.value[field]) === one.value[field],
+    );
+  assert.ok(has('release', 'state', 'admitted') && has('release', 'state', 'revoked'));
+  assert.ok(has('rollout', 'decisions'));
+  assert.ok(has('operation', 'expect') && has('operation', 'result') && has('operation', 'tenant', 'acme'));
+});

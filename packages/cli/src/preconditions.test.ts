@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
 import { run } from './run.ts';
-import { refuseWith, stage } from './testing/stage.ts';
+import { RECEIPT, refuseWith, stage } from './testing/stage.ts';
 
 const BOTH = ['--if-generation', '0', '--if-state', '7'];
 const changed = refuseWith(refusal('state-changed', 'It is 8.'));
@@ -31,6 +31,12 @@ test('every command sends its preconditions, and a change is exit 3', async (t) 
   }
 });
 
+test('the line that follows a command again repeats them, so that it is the same request', async (t) => {
+  const { environment, err } = await stage(t, { 'POST /v1/commands': RECEIPT });
+  assert.equal(await run(environment(['up', 'ghostlight', '--detach', ...BOTH])), 4);
+  assert.match(err.join(''), /idunn up ghostlight --if-generation 0 --if-state 7 --operation-id /);
+});
+
 test('the batch that deploys a target’s providers keeps them', async (t) => {
   const lacking = refuseWith(refusal('providers-needed', 'It needs db.'));
   const answers = { 'POST /v1/commands': lacking, 'POST /v1/batches': changed };
@@ -45,7 +51,12 @@ test('the batch that deploys a target’s providers keeps them', async (t) => {
 test('preconditions that cannot be kept are a usage error, and are never dropped', async (t) => {
   const { environment, asked } = await stage(t, {
     'GET /v1/fleet': { fleet: 'test', profiles: {} },
-    'GET /v1/targets/ghostlight/removal?deleteState=false': { target: 'ghostlight', deleteState: false, stores: [{}], leaves: [] },
+    'GET /v1/targets/ghostlight/removal?deleteState=false': {
+      target: 'ghostlight',
+      deleteState: false,
+      stores: [{}],
+      leaves: [],
+    },
   });
   const commands = [
     ['up', 'ghostlight', '--if-state', '7'],

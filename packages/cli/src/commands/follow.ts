@@ -85,19 +85,23 @@ const ended = ({ progress }: Reporter, followed: Followed): OutcomeEvent | null 
 export type Leaving = 'detached' | 'interrupted' | 'timeout' | 'daemon-gone' | 'server-gone';
 
 function leave(
-  { environment, json, server }: Context,
+  { environment, json, server, located }: Context,
   { request, target, transaction }: Taken,
   because: Leaving,
 ): OutcomeNameAnswer {
   const about = 'target' in request ? target : transaction;
-  const idunn = server?.idunn ?? 'idunn';
+  const idunn =
+    server?.idunn ?? (located.by === '--socket' ? `idunn --socket ${shellQuoted(located.directory)}` : 'idunn');
+  const { expect } = request;
+  const seen = expect === undefined ? '' : ` --if-generation ${expect.generation} --if-state ${expect.stateVersion}`;
+  const again = `${request.kind} ${about}${choiceOf(request)}${seen} --operation-id ${request.operationId}`;
   if (json) printJson(environment, stillGoing(target, transaction, environment.nowMs()));
   else {
     environment.err.write(
       `${sentenceOf(because)} ${target} continues in ${transaction}.\n` +
         (because === 'server-gone' ? `  last try:    ${server?.whyDown()?.reason}\n` : '') +
         (because === 'daemon-gone' ? '  start it:    idunn daemon --detach\n' : '') +
-        `  look again:  ${idunn} ${request.kind} ${about}${choiceOf(request)} --operation-id ${request.operationId}\n` +
+        `  look again:  ${idunn} ${again}\n` +
         `  or:          ${idunn} status --watch\n`,
     );
   }

@@ -36,7 +36,7 @@ export async function run(
   if (asSealed !== undefined) environment.err.write(`${target} restarts as it was sealed. ${printable(asSealed)}\n`);
   environment.err.write(behind(receipt.value) + (await left));
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
-  const exit = exitOfOutcome(await followTransaction(context, { request, target, transaction }, options));
+  const exit = exitOfOutcome(await followTransaction(context, { request: asked, target, transaction }, options));
   return request.kind === 'up' && exit === EXIT.done ? awaitCertificates(context, target, untilMs) : exit;
 }
 

@@ -3,7 +3,7 @@ import { entries } from './entry.ts';
 export const preconditionsErrors = entries({
   'state-changed': {
     reason: 'The generation or the state version is no longer the one that the command names. Nothing was done.',
-    remedy: 'Read idunn status --json again, and decide anew whether the command is still right.',
+    remedy: 'Look again with idunn status --json, or release show for a build, and decide anew.',
     blame: 'user',
     retry: 'final',
   },
