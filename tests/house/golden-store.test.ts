@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { RECORD_KINDS } from '@idunn/authority';
 import { BOOTSTRAP_KIND, SECRET_KINDS } from '@idunn/drivers';
-import { openRecordStore, type RecordKind, systemClock } from '@idunn/kernel';
+import { openRecordStore, type RecordKind, type StoredRecord, systemClock } from '@idunn/kernel';
 import { OBSERVER_KINDS } from '@idunn/observer';
 import { AUTHORIZATION_KIND } from '@idunn/release';
 import { ROOT } from './lib/repository.ts';
@@ -34,12 +34,13 @@ async function opened(program: string, name: string, kinds: readonly RecordKind[
   const { format, ...written } = countsOf(file);
   assert.ok(written.records > 0);
   const store = await openRecordStore({ file, kinds, clock: systemClock() });
-  const read = async () => ({
-    records: (await Promise.all(kinds.map(({ space, kind }) => store.list(space, kind)))).flat(),
-    history: await store.verifyHistory(),
-  });
-  const { records, history } = await read().finally(() => store.close());
-  assert.deepEqual({ records: records.length, history }, written);
+  const records: StoredRecord[] = [];
+  try {
+    for (const { space, kind } of kinds) records.push(...(await store.list(space, kind)));
+    assert.deepEqual({ records: records.length, history: await store.verifyHistory() }, written);
+  } finally {
+    await store.close();
+  }
   return { records, format, newest: countsOf(file).format };
 }
 

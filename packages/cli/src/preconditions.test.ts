@@ -24,7 +24,7 @@ test('every command sends its preconditions, and a change is exit 3', async (t) 
   for (const words of commands) {
     assert.equal(await run(environment([...words, ...BOTH])), 3, words.join(' '));
     assert.deepEqual(
-      (asked.pop()?.body as { expect?: unknown }).expect,
+      (asked.pop()?.body as { expect?: unknown } | undefined)?.expect,
       { generation: 0, stateVersion: 7 },
       words.join(' '),
     );
