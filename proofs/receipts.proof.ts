@@ -113,9 +113,9 @@ async function repeat(caller: Caller, given: readonly Given[], times: number, ki
   const work = async (): Promise<void> => {
     for (let n = next++; n < times; n = next++) {
       if (n % (times / kills) === Math.floor(times / kills / 2)) await caller.kill();
-      const { request, receipt } = given[n % given.length] as Given;
-      const answer = await caller.ask(request);
-      if (isDeepStrictEqual(answer, { ok: true, value: { ...receipt, repeated: true } })) same += 1;
+      const one = given.at(n % given.length);
+      const answer = one && (await caller.ask(one.request));
+      if (isDeepStrictEqual(answer, { ok: true, value: { ...one?.receipt, repeated: true } })) same += 1;
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, work));
@@ -174,10 +174,11 @@ class Caller {
     await death;
     const news = answers.filter((one) => one.ok && !one.value.repeated);
     if (new Set(answers.map(wordOf)).size !== 1 || news.length > 1) this.disagreements += 1;
-    const [first] = answers;
+    const first = answers.at(0);
+    if (first === undefined) throw new Error('nobody asked');
     // The daemon's own command for its observer may have come between. The history shows that this one never ran.
-    if (first?.ok === false && first.refusal.code === 'state-changed') return this.give(wish);
-    if (first?.ok !== true) throw new Error(JSON.stringify(first));
+    if (wordOf(first) === 'state-changed') return this.give(wish);
+    if (!first.ok) throw new Error(JSON.stringify(first));
     for (;;) {
       const view = await this.#answered(() => this.fleet.client.transaction(first.value.transaction));
       if (!view.ok || view.value.result !== null) return { request, receipt: first.value };

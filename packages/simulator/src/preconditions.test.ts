@@ -24,11 +24,11 @@ function fleet() {
         stateVersion: await engine.stateVersion(),
         generation: (await engine.target('app'))?.generation ?? -1,
       })),
-    async codeOf(command: Command | Withdrawal) {
+    codeOf: async (command: Command | Withdrawal) => {
       const taken = await submit(command);
       return taken.ok ? 'accepted' : taken.refusal.code;
     },
-    async done(command: Command) {
+    done: async (command: Command) => {
       const taken = await submit(command);
       assert.ok(taken.ok, JSON.stringify(taken));
       await simulation.resultOf(taken.value.transaction);
