@@ -51,7 +51,7 @@ export class Rival {
     this.#store = fakeStore(RECORD_KINDS, {
       beforeWrite: () => (this.#dies() ? 'die' : 'go'),
       afterWrite: ({ mutations }) => {
-        world.ledger.note({ kind: 'durable', mutations });
+        world.ledger.note({ kind: 'durable', mutations, isRivals: true });
         return this.#dies() ? 'die' : 'go';
       },
     });

@@ -22,8 +22,8 @@ export function preconditions({ ledger }: World): readonly Violation[] {
   const holds = ({ generation, stateVersion }: Preconditions, target: string): boolean =>
     stateVersion === now.stateVersion && generation === (now.generations[target] ?? 0);
 
-  function written({ mutations }: Extract<Entry, { kind: 'durable' }>): string | null {
-    if (mutations.every(({ key }) => key.space !== 'catalogue')) return null;
+  function written({ mutations, isRivals }: Extract<Entry, { kind: 'durable' }>): string | null {
+    if (isRivals || mutations.every(({ key }) => key.space !== 'catalogue')) return null;
     const operation = mutations.find(({ key, next }) => key.kind === 'operation' && next !== null);
     const expect = operation && asked.get(operation.key.id);
     const isLate = expect !== undefined && !holds(expect, operation?.next?.['target'] as string);

@@ -85,7 +85,7 @@ export type Deed =
   /** Something to look at was told to have begun or ended. */
   | { readonly kind: 'told-incident'; readonly target: string; readonly code: string; readonly open: boolean }
   /** The disk under the record store has it: what the next engine will find. */
-  | { readonly kind: 'durable'; readonly mutations: Batch['mutations'] }
+  | { readonly kind: 'durable'; readonly mutations: Batch['mutations']; readonly isRivals?: true }
   /** A clock stood still, or jumped over a suspend: nothing is done in time then. */
   | { readonly kind: 'clock' }
   /** An operator's stop was engaged or cleared. */
