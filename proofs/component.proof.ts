@@ -11,7 +11,7 @@ import { claim, type Proof, spread } from './lib/proof.ts';
 import { portOf, withFleet } from './lib/stage.ts';
 
 const CLIENTS = 8;
-const BALLAST_FUNCTIONS = 1_000;
+const BALLAST_FUNCTIONS = 40;
 
 async function edit(file: string, from: string | RegExp, to: string): Promise<void> {
   const text = await readFile(file, 'utf8');

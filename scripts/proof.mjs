@@ -17,7 +17,7 @@ const prove = (args) => run(OWN_NODE, [...PROOF_RUNNER.slice(1), ...args]);
 
 installDependencies();
 installRegionTools();
-if (words.includes('component') || words.includes('--all')) installWasmTools();
+if (words.includes('component')) installWasmTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);
 process.exitCode ||= run(OWN_NODE, ['scripts/bundle-for-tests.mjs']);

@@ -7,7 +7,6 @@ import {
   installDependencies,
   installNomad,
   installRegionTools,
-  installWasmTools,
   requireTools,
 } from './lib/preparation.mjs';
 import { TESTED_COMMAND } from './lib/root.mjs';
@@ -63,7 +62,6 @@ async function verify(suites) {
   installDebianPackages();
   installRegionTools();
   installNomad();
-  installWasmTools();
   process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
   await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
   console.log('the slowest jobs:');

@@ -13,7 +13,8 @@ const find = (name: string): string =>
 const [WASMTIME, WASM_TOOLS] = [find('wasmtime'), find('wasm-tools')];
 
 export const NO_WASM =
-  (WASMTIME === '' || WASM_TOOLS === '') && 'wasmtime or wasm-tools is not on PATH, and micromamba brought none';
+  (WASMTIME === '' || WASM_TOOLS === '') &&
+  'wasmtime or wasm-tools is not on PATH; npm run proof -- component builds them';
 
 /** The example as a repository of its own, bound to the fleet's stable port in ghostlight's place. */
 export async function addLantern(fleet: Fleet, port: number): Promise<{ repository: string; binding: string }> {
@@ -65,7 +66,8 @@ mounts = ["${dirname(WASM_TOOLS)}"]
 /** Functions that nothing calls, so that compiling takes as long as for a program of some size. */
 export function ballast(functions: number): string {
   const round = (seed: number): string =>
-    `(if (i32.and (local.get 0) (i32.const ${seed})) (then (local.set 0 (i32.mul (i32.load (local.get 0)) (i32.const ${seed})))))`;
+    `(if (i32.and (local.get 0) (i32.const ${seed})) ` +
+    `(then (local.set 0 (i32.mul (i32.load (local.get 0)) (i32.const ${seed})))))`;
   return Array.from({ length: functions }, (_, index) => {
     const body = Array.from({ length: 20 }, (__, step) => round(index * 20 + step + 3)).join(' ');
     return `  (func (export "ballast-${index}") (param i32) (result i32) ${body} (local.get 0))\n`;
