@@ -24,6 +24,8 @@ function notResumed({ world, results, deploys, scenario }: Judged): readonly Vio
     if (result === null || result.outcome === 'admitted' || result.outcome === 'unchanged') return [];
     // One of two conflicting deployments ends so without a death too.
     if (result.refusal?.code === 'target-conflict') return [];
+    // So does one that breaks a contract; `contracts.test.ts` sees that an allowed one is admitted.
+    if (result.refusal?.code === 'contract-breaking') return [];
     const why = `${result.outcome} (${result.refusal?.code})`;
     const detail = `deploy ${index} of ${deploys[index]?.target} ended ${why} for a death of Idunn`;
     return [{ of: 'I6', atMs: world.time.nowMs, detail }];

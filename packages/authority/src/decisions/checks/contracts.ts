@@ -39,14 +39,14 @@ export function* passContracts(
   const told = `contracts: ${verdicts.map(({ id, verdict }) => `${id} ${verdict}`).join(', ')}`;
   if (verdicts.every(({ verdict }) => verdict === 'compatible')) return told;
   if (request.allowBreaking === pair) return `${told}; ${tx.actor} allowed ${pair}`;
-  return yield fail(whyRefused(compared, old, subject, request.allowBreaking));
+  return yield fail(whyRefused(tx, compared, old, subject));
 }
 
 function whyRefused(
+  { target, request }: TransactionRecord,
   { pair, verdicts }: ContractComparison,
   old: Deployable,
   subject: Deployable,
-  allowed: Digest | undefined,
 ): Refusal {
   const failed = verdicts.filter(({ verdict }) => verdict !== 'compatible');
   const isBreaking = failed.some(({ verdict }) => verdict === 'breaking');
@@ -55,12 +55,15 @@ function whyRefused(
     ...failed.map(({ id, verdict, because }) =>
       verdict === 'breaking' ? `Contract ${id} breaks.` : `Contract ${id} cannot be compared: ${because}.`,
     ),
-    ...(allowed === undefined ? [] : ['--allow-breaking names another pair.']),
+    ...('allowBreaking' in request ? ['--allow-breaking names another pair.'] : []),
   ].join(' ');
   const words = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
   const mend = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
+  // A rollback may have been ordered by a revocation, so it is spelled out.
+  const again =
+    request.kind === 'rollback' ? `idunn rollback ${target} --to ${subject.release.slice(7, 19)}` : 'repeat the command with';
   return refusal(isBreaking ? 'contract-breaking' : 'contract-uncomparable', reason, {
     detail: { pair, ...(words.length === 0 ? {} : { checkers: Object.fromEntries(words) }) },
-    remedy: `${mend}, or accept exactly this change: repeat the command with --allow-breaking ${pair}`,
+    remedy: `${mend}, or accept exactly this change: ${again} --allow-breaking ${pair}`,
   });
 }
