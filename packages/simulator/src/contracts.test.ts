@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { contracting, pairBetween } from './contracting.ts';
 import { run } from './run.ts';
 import type { Scenario } from './scenario.ts';
-import { sweep } from './sweep.ts';
+import { misfortunes } from './sweep.ts';
 import { STRIDE } from './testing/stride.ts';
 
 /** How each deployment ended, in a run that breaks nothing. */
@@ -82,11 +82,12 @@ test('I6: wherever the daemon dies, a break is refused, and an allowed one admit
     [4, 'aborted'],
     [{ revision: 4, allows: [1, 4] }, 'admitted'],
   ] as const) {
-    const { failing, outcomes } = await sweep(contracting(1, last), {}, STRIDE);
+    const struck = await misfortunes(contracting(1, last), 'death', outcome === 'aborted' ? 1 : STRIDE);
     assert.deepEqual(
-      failing.map(({ crashAt, report }) => [crashAt, report.violations]),
+      struck.flatMap(({ violations }) => violations),
       [],
     );
-    assert.deepEqual([...outcomes], [outcome]);
+    assert.deepEqual([...new Set(struck.map((one) => one.outcome))], [outcome]);
+    assert.ok(struck.some(({ phase }) => phase === 'sealed'));
   }
 });

@@ -17,11 +17,10 @@ export const TEETH_OF_CONTRACTS: readonly Tooth[] = [
     name: 'compares nothing for a rollback',
     breaks: 'contract',
     scenario: contracting(1, 3, { revision: 1, rollback: true }),
-    decide: (tx, e) =>
-      decide(
-        tx.request.kind === 'rollback' && tx.state.phase === 'sealed' ? { ...tx, request: { kind: 'restart' } } : tx,
-        e,
-      ),
+    decide(tx, e) {
+      const bare = Object.entries(e.plans).map(([digest, { contracts: _, ...plan }]) => [digest, plan] as const);
+      return decide(tx, tx.request.kind === 'rollback' ? { ...e, plans: Object.fromEntries(bare) } : e);
+    },
   },
   {
     name: 'takes a checker without a verdict for one that agrees',

@@ -61,7 +61,9 @@ function whyRefused(
   const mend = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
   // A rollback may have been ordered by a revocation, so it is spelled out.
   const again =
-    request.kind === 'rollback' ? `idunn rollback ${target} --to ${subject.release.slice(7, 19)}` : 'repeat the command with';
+    request.kind === 'rollback'
+      ? `idunn rollback ${target} --to ${subject.release.slice(7, 19)}`
+      : 'repeat the command with';
   return refusal(isBreaking ? 'contract-breaking' : 'contract-uncomparable', reason, {
     detail: { pair, ...(words.length === 0 ? {} : { checkers: Object.fromEntries(words) }) },
     remedy: `${mend}, or accept exactly this change: ${again} --allow-breaking ${pair}`,
