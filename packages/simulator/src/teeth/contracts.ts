@@ -18,7 +18,10 @@ export const TEETH_OF_CONTRACTS: readonly Tooth[] = [
     breaks: 'contract',
     scenario: contracting(1, 3, { revision: 1, rollback: true }),
     decide(tx, e) {
-      const bare = Object.entries(e.plans).map(([digest, { contracts: _, ...plan }]) => [digest, plan] as const);
+      const bare = Object.entries(e.plans).map(([digest, plan]) => {
+        const { contracts: _, ...rest } = plan;
+        return [digest, rest] as const;
+      });
       return decide(tx, tx.request.kind === 'rollback' ? { ...e, plans: Object.fromEntries(bare) } : e);
     },
   },
