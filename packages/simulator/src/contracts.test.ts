@@ -29,7 +29,7 @@ test('equal documents need no checker, nor does a first or a new one', async () 
   );
 });
 
-test('the refusal names the pair, which allows that change in that direction only, and the log names who did', async () => {
+test('the named pair allows that change in that direction only, and the log says who did', async () => {
   const allows = [1, 4] as const;
   const { results, violations, world } = await run(
     contracting(1, 4, { revision: 7, allows }, { revision: 4, allows }, { revision: 1, rollback: true, allows }),

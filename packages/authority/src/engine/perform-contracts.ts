@@ -1,6 +1,11 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import { type ContractChange, type ContractVerdict, contractChanges, pairOf } from '@idunn/release';
-import type { ContractComparison } from '../decisions/checks/contracts.ts';
+import {
+  type ContractChange,
+  type ContractComparison,
+  type ContractVerdict,
+  contractChanges,
+  pairOf,
+} from '@idunn/release';
 import type { EffectOf } from '../decisions/steps/effects.ts';
 import { type Performing, planOf } from './performing.ts';
 

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { type Digest, digestJson, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
-import type { Bench, Workbench, WorkbenchTool } from '../contracts/workbench.ts';
+import type { Workbench, WorkbenchStage, WorkbenchTool } from '../contracts/workbench.ts';
 import type { CompiledFile } from '../model/contract.ts';
 import type { LaunchContract } from '../model/plan.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
@@ -81,7 +81,7 @@ export function createCompiledCache(options: CompiledOptions): CompiledCache {
 
 /** Answers where the compiler was told to leave its result. */
 async function compile(
-  bench: Bench,
+  bench: WorkbenchStage,
   tool: WorkbenchTool,
   from: { readonly release: Digest; readonly artifact: string; readonly source: ArtifactFile; readonly shown: string },
   signal: AbortSignal,

@@ -54,7 +54,8 @@ export function whyDocumentsUnfit(plan: Declaring, artifacts: readonly SealedArt
   for (const contract of plan.contracts ?? []) {
     const found = documentAt(contract, plan, artifacts);
     if (typeof found !== 'string') continue;
-    const reason = `The document of contract ${contract.id}, ${posix.join(contract.artifact, contract.path)}, ${found}.`;
+    const place = posix.join(contract.artifact, contract.path);
+    const reason = `The document of contract ${contract.id}, ${place}, ${found}.`;
     const remedy = 'Let the build leave the document there, or correct [[contract]] in the recipe.';
     return refusal('contract-uncomparable', reason, { remedy });
   }

@@ -25,7 +25,7 @@ export interface WorkbenchTool {
 }
 
 /** An empty directory, and a sandbox without network that starts in it. */
-export interface Bench {
+export interface WorkbenchStage {
   readonly directory: string;
   /** Copies a sealed file there; `false` if it is not what was sealed (I2). */
   place(
@@ -36,7 +36,7 @@ export interface Bench {
   run(tool: WorkbenchTool, signal: AbortSignal, line: (text: string) => void): Ran;
 }
 
-export type Workbench = <T>(target: string, work: (bench: Bench) => Promise<T>) => Promise<T>;
+export type Workbench = <T>(target: string, work: (bench: WorkbenchStage) => Promise<T>) => Promise<T>;
 
 /** Runs tools over sealed files. `runner` works in `stages`, which nobody else uses. */
 export function createWorkbench(options: {

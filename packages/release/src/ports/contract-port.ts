@@ -1,4 +1,4 @@
-import type { Outcome } from '@idunn/kernel';
+import type { Digest, Outcome } from '@idunn/kernel';
 import type { ContractDocument } from '../contracts/documents.ts';
 
 export interface ContractVerdict {
@@ -7,6 +7,12 @@ export interface ContractVerdict {
   readonly because: string;
   /** The last lines that the checker wrote. */
   readonly words: readonly string[];
+}
+
+/** One verdict for each document that differs, by its id; `pair` names exactly those documents. */
+export interface ContractComparison {
+  readonly pair: Digest;
+  readonly verdicts: readonly (ContractVerdict & { readonly id: string })[];
 }
 
 /** Runs the fleet's checker over two documents of one kind. It changes nothing, so it can be repeated. */

@@ -1,17 +1,11 @@
-import { type Digest, type Refusal, refusal } from '@idunn/kernel';
-import type { ContractVerdict } from '@idunn/release';
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { ContractComparison } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { deadlineMs, isPast } from '../steps/deadline.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail } from '../steps/steps.ts';
-
-/** One verdict for each document that differs, by its id; `pair` names exactly those documents. */
-export interface ContractComparison {
-  readonly pair: Digest;
-  readonly verdicts: readonly (ContractVerdict & { readonly id: string })[];
-}
 
 /**
  * `sealed`: holds the candidate's documents against those of the build that served last, before anything starts (I7).

@@ -1,6 +1,6 @@
 import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type { BuildChoices, Plan, SealedRelease } from '@idunn/release';
+import type { BuildChoices, ContractComparison, Plan, SealedRelease } from '@idunn/release';
 import type { SiteEffectShapes } from '../../model/site-effects.ts';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
@@ -17,7 +17,6 @@ import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { Requester } from '../../records/requester.ts';
-import type { ContractComparison } from '../checks/contracts.ts';
 
 /** What Idunn collects about a failed process before it removes it, so that the refusal can show why. */
 export interface Autopsy {
