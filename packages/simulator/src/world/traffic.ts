@@ -1,6 +1,16 @@
-import type { ShareOrder, SideTally, Tally } from '@idunn/authority';
+import type { RouteMember, ShareOrder, SideTally, Tally } from '@idunn/authority';
+import type { Dice } from '../seed.ts';
+import type { VirtualTime } from '../virtual-time.ts';
 import type { Process } from './process.ts';
-import type { World } from './world.ts';
+
+/** What the traffic needs of its world. */
+interface World {
+  readonly time: VirtualTime;
+  readonly dice: Dice;
+  readonly ledger: { readonly entries: readonly unknown[] };
+  readonly processes: ReadonlyMap<string, Process>;
+  route(name: string): { readonly members: readonly RouteMember[]; readonly holdUntilMs: number } | undefined;
+}
 
 /** How a build answers. What is left out is as a good one does. */
 export interface Answering {
