@@ -61,11 +61,11 @@ export function raised(versions: Versions, batch: EncodedBatch): Versions {
   return { catalogue: versions.catalogue + touches('catalogue'), journal: versions.journal + touches('journal') };
 }
 
-/** The first precondition that does not hold, and what is there instead. */
+/** The first precondition that does not hold, and what is there instead. Without a version, none is met. */
 export function conflictOf(
   batch: EncodedBatch,
   generationOf: (key: RecordKey) => number | 'absent',
-  stateVersion: number,
+  stateVersion = -1,
 ): { readonly key: RecordKey; readonly actual: number | 'absent' } | null {
   if ((batch.atStateVersion ?? stateVersion) !== stateVersion) return { key: STATE_VERSION_KEY, actual: stateVersion };
   for (const { key, generation } of batch.requires ?? []) {
