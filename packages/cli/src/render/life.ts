@@ -26,6 +26,17 @@ export function renderLives({ builds }: LifeList, style: Style): string[] {
   return table([heads, ...rows]).map((line) => line.trimEnd());
 }
 
+function trustRows({ target, trust }: BuildLife['uses'][number]): string[][] {
+  if (trust === undefined) return [];
+  const name = `trust of ${target}`;
+  if (trust.kind !== 'trusted') {
+    const { code, reason, remedy } = trust.why;
+    return [[name, printable(`${trust.kind} (${code}): ${reason} ${remedy}`)]];
+  }
+  const facts = Object.entries(trust.facts).map(([fact, value]) => [`  ${fact}`, printable(value)]);
+  return [[name, `passes the policy ${trust.policy}`], ...facts];
+}
+
 export function renderLife(life: LifeAnswer, style: Style): string[] {
   const { build, source, actor, reason, since, failure, sameSource } = life;
   const why = reason === null ? '' : `: ${reason}`;
@@ -36,6 +47,7 @@ export function renderLife(life: LifeAnswer, style: Style): string[] {
     ['source', `tree ${short(source.tree)}, recipe ${short(source.recipe)}`],
     ['package', life.package ?? ''],
     ['targets', usesOf(life) || 'none'],
+    ...life.uses.flatMap(trustRows),
     ['same source', sameSource.map((one) => short(one)).join(', ')],
     ['not replaced', printable(failure?.reason ?? '')],
     ['generation', `${life.generation}, at state version ${life.stateVersion}`],

@@ -7,6 +7,19 @@ export const RELEASE_WAIT_LIMIT_MS = 600_000;
 
 export const lifeState = z.enum(['admitted', 'retired', 'revoked']);
 
+const fact = z.exactOptional(z.string());
+
+/** What a target's policy says of a build now. A fact is absent where no rule verified it. */
+const trustVerdict = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('trusted'),
+    policy: z.string(),
+    facts: z.object({ publisher: fact, builder: fact, source: fact, ref: fact, sbom: fact }),
+  }),
+  z.object({ kind: z.literal('refused'), why: refusal, stops: z.boolean() }),
+  z.object({ kind: z.literal('unknown'), why: refusal }),
+]);
+
 /** The life of one build. */
 export const buildLife = z.object({
   build: digest,
@@ -31,6 +44,8 @@ export const buildLife = z.object({
       role: z.enum(['serves', 'ending', 'candidate', 'retained']),
       /** What `--replace` would promote. */
       replacement: digest.nullable(),
+      /** Only in the answer about one build, and only where a rule of trust concerns it. */
+      trust: z.exactOptional(trustVerdict),
     }),
   ),
   /** Of a build that is revoked or being replaced: each target where it is not yet seen to be gone. */

@@ -37,7 +37,12 @@ export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
     const sameSource = all
       .filter((one) => one !== view && one.state !== 'revoked' && hasSourceOf(one, view))
       .flatMap((one) => (one.uses.some(({ target }) => sees(target)) ? one.build : []));
-    const answer = { schema: 'idunn.release-life/v1', stateVersion, ...lifeOf(view, sees), sameSource } as const;
+    const uses = view.uses.map((use) => {
+      const trust = found.value.uses.find(({ plan }) => plan === use.plan)?.trust;
+      return trust === undefined ? use : { ...use, trust };
+    });
+    const life = lifeOf({ ...view, uses }, sees);
+    const answer = { schema: 'idunn.release-life/v1', stateVersion, ...life, sameSource } as const;
     return ok<DeepReadonly<LifeAnswer>>(answer);
   }
 
