@@ -16,7 +16,9 @@ const skip = !existsSync('/usr/bin/docker-registry') && 'docker-registry is not 
 test('a package is deployed, kept and stopped as its policy says', { skip }, async (t) => {
   const [fleet, registry] = await Promise.all([makeFleet(t), startRegistry(t, 'token')]);
   const host = `127.0.0.1:${registry.port}`;
-  const [logins = '', key = '', sbom = '', draft = ''] = ['logins', 'key', 'sbom', 'draft'].map((one) => join(fleet.work, one));
+  const [logins = '', key = '', sbom = '', draft = ''] = ['logins', 'key', 'sbom', 'draft'].map((one) =>
+    join(fleet.work, one),
+  );
   await writeFile(logins, JSON.stringify({ auths: { [host]: LOGIN } }));
   await writeFile(sbom, JSON.stringify(SBOM));
   await appendFile(join(fleet.directory, 'fleet.toml'), `[registry]\nauth_file = "${logins}"\n`);
@@ -60,7 +62,10 @@ test('a package is deployed, kept and stopped as its policy says', { skip }, asy
   await trust(publishers, builders, ...origin, 'sbom = {}');
   await said('up', TARGET);
   const build = (await status())?.admitted?.build ?? '';
-  assert.match(await said('release', 'show', build), /passes the policy web\n.*publisher[^]*urn:idunn:fleet:[^]*1 components/);
+  assert.match(
+    await said('release', 'show', build),
+    /passes the policy web\n.*publisher[^]*urn:idunn:fleet:[^]*1 components/,
+  );
 
   await trust(publishers, FORBIDDEN);
   await incident('trust-lapsed');
@@ -73,7 +78,10 @@ test('a package is deployed, kept and stopped as its policy says', { skip }, asy
   await incident('policy-unreadable');
   const before = await pid();
   process.kill(before, 'SIGKILL');
-  const after = await until(() => pid().catch(() => before), (one) => one !== before);
+  const after = await until(
+    () => pid().catch(() => before),
+    (one) => one !== before,
+  );
 
   await trust('lapsed = "stop"', publishers, FORBIDDEN);
   const stopped = await until(status, (one) => one?.down !== undefined);

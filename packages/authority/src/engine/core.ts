@@ -12,7 +12,7 @@ import type { Journal } from './journal.ts';
 import type { Library } from './library.ts';
 import type { ReleaseBook } from './life/release-book.ts';
 import type { TakeOffs } from './life/take-offs.ts';
-import type { TrustWatch } from './trust-watch.ts';
+import type { TrustQuestions } from './trust-questions.ts';
 
 /** What every actor shares. */
 export interface EngineCore {
@@ -29,7 +29,7 @@ export interface EngineCore {
   /** Without it, every build is admitted and has no record. */
   readonly releases?: { readonly book: ReleaseBook; readonly takeOffs: TakeOffs };
   /** Without it, no rule of trust is looked at. */
-  readonly trust?: Pick<TrustWatch, 'evidence' | 'judged' | 'whyNoneTrusts'>;
+  readonly trust?: TrustQuestions;
   fresh(): DeployEvidence['fresh'];
   emit(event: EngineEvent): void;
   fault(fault: unknown, target: string): void;

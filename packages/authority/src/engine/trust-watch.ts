@@ -10,6 +10,7 @@ import type { TransactionRecord } from '../records/transaction.ts';
 import type { TargetActor } from './actor.ts';
 import type { EngineCore } from './core.ts';
 import type { ReleasesApi, ReleaseUse } from './releases-api.ts';
+import type { TrustQuestions } from './trust-questions.ts';
 
 /** Nothing tells that a trusted root or a package's documents can be read again. */
 const LOOK_AGAIN_MS = 10_000;
@@ -26,7 +27,7 @@ interface Around {
  * Judges what serves, one build at a time: at the start, when a policy changes, and after each transaction. The policy
  * file is the durable intent of a stop (I6), so the next engine finds what this one left undone.
  */
-export class TrustWatch {
+export class TrustWatch implements TrustQuestions {
   readonly #core: EngineCore;
   readonly #around: Around;
   readonly #due = new Set<string>();
@@ -63,14 +64,12 @@ export class TrustWatch {
     for (const cancel of this.#timers.values()) cancel();
   }
 
-  /** For the build that a transaction brings; `null` if it brings none. */
   evidence(tx: TransactionRecord): Promise<TrustEvidence | null> | null {
     const plan = this.#core.ports.trust === undefined ? undefined : subjectOf(tx)?.plan;
     if (plan === undefined) return null;
     return this.#verdict(targetOf(tx.target), plan, false).then((verdict) => verdict && { plan, verdict });
   }
 
-  /** Each use of a build with what its target's policy says now. */
   async judged(uses: readonly ReleaseUse[]): Promise<readonly ReleaseUse[]> {
     const all: ReleaseUse[] = [];
     for (const use of uses) {
@@ -80,7 +79,6 @@ export class TrustWatch {
     return all;
   }
 
-  /** Why none of the targets that have a build would take it. Each is asked again before its own grants. */
   async whyNoneTrusts(uses: readonly ReleaseUse[]): Promise<Refusal | null> {
     const whys = (await this.judged(uses)).map(({ trust }) => (trust && 'why' in trust ? trust.why : null));
     return whys.includes(null) ? null : (whys[0] ?? null);

@@ -69,7 +69,7 @@ test('a signature counts only for its own package, by its own key, and only as w
 });
 
 test('a provenance counts only if the key of the builder that it names signed it', async () => {
-  const both = `builders = [{ id = "${id}", key = "${publicOf(builder)}" }, { id = "x", key = "${publicOf(stranger)}" }]`;
+  const both = BUILDERS.replace(']', `, { id = "other", key = "${publicOf(stranger)}" }]`);
   const { code, reason } = refusalOf(await judgePackage(trusting(both), packageOf(plan, stranger)));
   assert.equal(code, 'builder-untrusted');
   assert.match(reason, /no key that policies\/web.toml gives for it/);

@@ -28,10 +28,17 @@ const directory = mkdtempSync(join(tmpdir(), 'idunn trüst '));
 after(() => rmSync(directory, { recursive: true }));
 const file = join(directory, 'trusted_root.json');
 
-function judge(all: readonly Bundle[], more: Partial<Record<'issuer' | 'subject' | 'root' | 'text' | 'rule', string>> = {}) {
+function judge(
+  all: readonly Bundle[],
+  more: Partial<Record<'issuer' | 'subject' | 'root' | 'text' | 'rule', string>> = {},
+) {
   const { issuer = ISSUER, subject = SUBJECT, text = manifest, rule = '' } = more;
   writeFileSync(file, more.root ?? JSON.stringify(root), { mode: 0o644 });
-  const policy = trusting(`publishers = [{ issuer = "${issuer}", subject = "${subject}" }]`, `trusted_root = "${file}"`, rule);
+  const policy = trusting(
+    `publishers = [{ issuer = "${issuer}", subject = "${subject}" }]`,
+    `trusted_root = "${file}"`,
+    rule,
+  );
   const referrers = all.map((one) => ({ artifactType: one.mediaType, bytes: Buffer.from(JSON.stringify(one)) }));
   const documents = { manifest: Buffer.from(text), statement: Buffer.from('{}'), provenance: Buffer.from('') };
   return judgePackage(policy, { digest: digestBytes(text), ...documents, referrers });

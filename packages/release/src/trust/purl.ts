@@ -6,12 +6,17 @@ export interface Purl {
   readonly qualifiers: ReadonlyMap<string, string>;
 }
 
+const PURL_LIMIT = 8_192;
 /** The `@` of an npm scope follows a slash, and many tools leave it unencoded. */
-const FORM =
-  /^pkg:\/*(?<type>[a-z][a-z0-9.+-]*)\/+(?<path>[^?#]+?)(?:(?<!\/)@(?<version>[^@?#]+))?(?:\?(?<query>[^#]*))?(?:#.*)?$/i;
+const NAME_AND_VERSION = String.raw`(?<path>[^?#]+?)(?:(?<!/)@(?<version>[^@?#]+))?`;
+const FORM = new RegExp(
+  String.raw`^pkg:/*(?<type>[a-z][a-z0-9.+-]*)/+${NAME_AND_VERSION}(?:\?(?<query>[^#]*))?(?:#.*)?$`,
+  'i',
+);
 
 /** `null` for what is no package URL. The subpath is dropped: a part of a package counts as the package. */
 export function parsePurl(text: string): Purl | null {
+  if (text.length > PURL_LIMIT) return null;
   const { type, path, version, query = '' } = FORM.exec(text.trim())?.groups ?? {};
   if (type === undefined || path === undefined) return null;
   const whole = `${type}/${decoded(path)}`.split('/').filter(Boolean).join('/').toLowerCase();

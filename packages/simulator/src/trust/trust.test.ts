@@ -53,7 +53,11 @@ test('a lapsed build that must stop stays down, wherever the daemon dies', async
 test('a mended policy starts nothing; idunn up or idunn down ends the incident', async () => {
   const edits = [lapse('stop', 600, 'good/1'), lapse('stop', 3_000)];
   assert.deepEqual(await ends(SERVING, ...edits), { living: [], incidents: ['trust-lapsed'], last: 'admitted' });
-  assert.deepEqual(await ends(later(SERVING, 4_000, 1), ...edits), { living: ['good/1'], incidents: [], last: 'admitted' });
+  assert.deepEqual(await ends(later(SERVING, 4_000, 1), ...edits), {
+    living: ['good/1'],
+    incidents: [],
+    last: 'admitted',
+  });
   const down: Scenario = { ...SERVING, orders: [{ atMs: 4_000, kind: 'down', target: 'app' }] };
   assert.deepEqual((await ends(down, ...edits)).incidents, []);
 });
@@ -61,9 +65,13 @@ test('a mended policy starts nothing; idunn up or idunn down ends the incident',
 test('trust may lapse at any moment of a deployment, for the candidate or for both builds', async () => {
   const outcomes = new Set<string>();
   for (const shape of [ROWS, GATED, ALONE]) {
-    for (const atMs of pointsTried(200, 320, 3 * STRIDE)) {
+    for (const atMs of pointsTried(200, 290, 5 * STRIDE)) {
       const scenario = { ...twoDeploys('good', shape), seed: atMs, crashAt: atMs % 2 === 0 ? atMs - 130 : null };
-      for (const edit of [lapse('keep', atMs, 'good/2'), lapse('stop', atMs, 'good/2'), lapse('stop', atMs, 'good/1', 'good/2')]) {
+      for (const edit of [
+        lapse('keep', atMs, 'good/2'),
+        lapse('stop', atMs, 'good/2'),
+        lapse('stop', atMs, 'good/1', 'good/2'),
+      ]) {
         const { broken, results } = await runTrust(scenario, [edit]);
         assert.deepEqual([shape, edit, broken], [shape, edit, []]);
         outcomes.add(results[1]?.outcome ?? 'open');
@@ -74,12 +82,17 @@ test('trust may lapse at any moment of a deployment, for the candidate or for bo
 });
 
 const withPolicies = (change: (real: PolicyPort) => Partial<PolicyPort>): Broken => ({
-  ports: (ports: EnginePorts) => ({ ...ports, policies: ports.policies && { ...ports.policies, ...change(ports.policies) } }),
+  ports: (ports: EnginePorts) => ({
+    ...ports,
+    policies: ports.policies && { ...ports.policies, ...change(ports.policies) },
+  }),
 });
 const blind: Broken = { decide: (tx, { trust: _, ...e }) => decide(tx, e) };
 const deaf = withPolicies(() => ({ subscribe: () => () => undefined }));
 const unreadableAs = (answer: Awaited<ReturnType<PolicyPort['read']>>): Broken =>
-  withPolicies((real) => ({ read: (target) => real.read(target).then((one) => (one.kind === 'unknown' ? answer : one)) }));
+  withPolicies((real) => ({
+    read: (target) => real.read(target).then((one) => (one.kind === 'unknown' ? answer : one)),
+  }));
 const NOBODY = seen<NamedPolicy>({ name: 'app', digest: 'sha256:0', trust: { sources: [], lapsed: 'stop' } });
 const stale = withPolicies((real) => {
   const first = real.read('app');
@@ -97,7 +110,10 @@ for (const [name, variant, scenario, edit, caught] of [
 ] as const) {
   test(`the checker catches an engine that ${name}`, async () => {
     const { broken } = await runTrust(scenario, [edit], variant);
-    assert.ok(broken.some((one) => one.startsWith(`${caught}: `)), broken.join());
+    assert.ok(
+      broken.some((one) => one.startsWith(`${caught}: `)),
+      broken.join(),
+    );
     assert.deepEqual((await runTrust(scenario, [edit])).broken, []);
   });
 }

@@ -93,7 +93,10 @@ function whileInForce({ ledger, processes }: World, edits: readonly Edit[]): str
     if (entry.kind === 'started' && bars(stops, entry.activation)) found.push(`started: ${entry.activation}`);
     if (entry.kind !== 'durable') continue;
     const tx = entry.mutations.find(({ key }) => key.kind === 'transaction')?.next as TransactionRecord | undefined;
-    if (tx?.state.phase === 'stopping' && !edits.some((one) => one.atMs <= entry.atMs && REFS.some((ref) => stops(one, ref)))) {
+    if (
+      tx?.state.phase === 'stopping' &&
+      !edits.some((one) => one.atMs <= entry.atMs && REFS.some((ref) => stops(one, ref)))
+    ) {
       found.push(`stopped: ${tx.id}`);
     }
     if (tx?.state.phase !== 'incumbent-fenced' || begun.has(tx.id)) continue;
