@@ -6,7 +6,7 @@ import { decideBy } from '../steps/steps.ts';
 import { type PermitContext, passPermit } from './permit.ts';
 import { policyUnreadable, type TrustVerdict, verdictOf } from './trust.ts';
 
-const bare: NamedPolicy = { name: 'web', digest: 'sha256:0' };
+const bare: NamedPolicy = { name: 'web', digest: 'sha256:0', trust: undefined };
 const policy = (lapsed: 'keep' | 'stop'): NamedPolicy => ({ ...bare, trust: { lapsed } });
 const why = refusal('publisher-untrusted', 'Nobody signed it.');
 const UNREADABLE: TrustVerdict = { kind: 'unknown', why: policyUnreadable('line 3.') };
