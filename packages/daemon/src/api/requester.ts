@@ -18,7 +18,7 @@ interface Visitor extends Requester {
   whyNotListed(request: FastifyRequest): Refusal | null;
   whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
   /** Whether it is told the events of a target. Absent: of all. */
-  sees?(target: string): boolean;
+  readonly sees?: (target: string) => boolean;
 }
 
 /** The requests that came through the page's gate or a tenant's. All others came from the operator. */

@@ -87,7 +87,12 @@ const withPolicies = (change: (real: PolicyPort) => Partial<PolicyPort>): Broken
     policies: ports.policies && { ...ports.policies, ...change(ports.policies) },
   }),
 });
-const blind: Broken = { decide: (tx, { trust: _, ...e }) => decide(tx, e) };
+const blind: Broken = {
+  decide(tx, e) {
+    const { trust: _trust, ...rest } = e;
+    return decide(tx, rest);
+  },
+};
 const deaf = withPolicies(() => ({ subscribe: () => () => undefined }));
 const unreadableAs = (answer: Awaited<ReturnType<PolicyPort['read']>>): Broken =>
   withPolicies((real) => ({
