@@ -3,7 +3,7 @@ import { entries } from './entry.ts';
 export const rolloutsErrors = entries({
   'no-rollout': {
     reason: 'The target has no rollout in its stages.',
-    remedy: 'idunn status shows what is at work; idunn up begins a rollout if the policy has stages.',
+    remedy: 'Run idunn status to see what is at work; idunn up begins a rollout if the policy has stages.',
     blame: 'user',
     retry: 'final',
   },
@@ -15,25 +15,25 @@ export const rolloutsErrors = entries({
   },
   'rollout-aborted': {
     reason: 'Idunn aborted a rollout in one of its stages. The incumbent has all traffic again.',
-    remedy: 'idunn rollout status TARGET says why. The incident closes when the next command for the target begins.',
+    remedy: 'Read why in idunn rollout status TARGET. The incident closes when the next command for the target begins.',
     blame: 'user',
     retry: 'final',
   },
   'rollout-broken': {
     reason: 'The candidate broke a rule of its policy, and Idunn gave all traffic back to the incumbent.',
-    remedy: 'idunn rollout status TARGET shows the counts of both sides. Mend the build, and run idunn up again.',
+    remedy: 'Read both sides’ counts in idunn rollout status TARGET. Mend the build, and run idunn up again.',
     blame: 'user',
     retry: 'final',
   },
   'rollout-cannot-steer': {
     reason: 'The state of the rollout does not allow this command.',
-    remedy: 'idunn rollout status TARGET shows its state, and the commands that apply.',
+    remedy: 'Run idunn rollout status TARGET to see its state, and the commands that apply.',
     blame: 'user',
     retry: 'final',
   },
   'rollout-stalled': {
     reason: 'A rollout cannot reach a verdict, and waits for an operator.',
-    remedy: 'idunn rollout status TARGET says why. Then run idunn rollout resume, advance --all or abort.',
+    remedy: 'Read why in idunn rollout status TARGET. Then run idunn rollout resume, advance --all or abort.',
     blame: 'user',
     retry: 'retryable',
   },

@@ -3,10 +3,10 @@ import type { SideTally, Tally } from '../../ports/share-port.ts';
 import { DECISION_LIMIT, type RolloutDecision, type RolloutRecord, type SideCounts } from '../../records/rollout.ts';
 import { summaryOf } from './judge.ts';
 
-export type Said = Omit<RolloutDecision, 'stage' | 'window' | 'at'>;
+export type NewDecision = Omit<RolloutDecision, 'stage' | 'window' | 'at'>;
 
 /** Adds a decision about the window at hand, and ends that window. */
-export function decided(record: RolloutRecord, said: Said, at: Moment): RolloutRecord {
+export function decided(record: RolloutRecord, said: NewDecision, at: Moment): RolloutRecord {
   const { stage, window } = record;
   const decisions = [...record.decisions, { ...said, because: said.because.slice(0, 4_096), stage, window, at }];
   const state = record.state === 'paused' ? 'paused' : 'observing';

@@ -15,10 +15,10 @@ export interface RolloutContext extends CandidateContext {
 }
 
 /** What a move records of the checks that let it pass. */
-export type Clearance = Pick<Persist, 'freeze'>;
+export type PassedChecks = Pick<Persist, 'freeze'>;
 
 /** Everything that must hold before a share is given or raised, and before the promotion. */
-export function* passChecks(at: RolloutContext, shareOf: RolloutRecord['shareOf']): Fallible<Clearance> {
+export function* passChecks(at: RolloutContext, shareOf: RolloutRecord['shareOf']): Fallible<PassedChecks> {
   const [freeze] = yield* together([
     passFreeze(at.tx, at.e, at.phase),
     awaitObserver(at),

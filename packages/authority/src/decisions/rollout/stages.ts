@@ -7,8 +7,8 @@ import { isPast, nextLookMs } from '../steps/deadline.ts';
 import { act, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
 import { type Fallible, fail, type Steps } from '../steps/steps.ts';
 import { beginRollout } from './begin.ts';
-import { atStage, countsIn, decided, paused, type Said, stageNote } from './changes.ts';
-import { type Clearance, incumbentState, passChecks, type RolloutContext, readiness } from './checks.ts';
+import { atStage, countsIn, decided, type NewDecision, paused, stageNote } from './changes.ts';
+import { incumbentState, type PassedChecks, passChecks, type RolloutContext, readiness } from './checks.ts';
 import { judge, type WindowVerdict } from './judge.ts';
 import { lastPoll, nextPollMs, type Poll, pollOf, whyVoid, windowMs } from './window.ts';
 
@@ -81,10 +81,10 @@ function* giveUp(at: Stage, because: string): Steps {
 }
 
 /** An operator needs no evidence and no incumbent, and passes every other check. */
-function* followOperator(at: Stage, clearance: Clearance): Steps {
+function* followOperator(at: Stage, passed: PassedChecks): Steps {
   if (at.record.advance === undefined) return;
   const { to, by, operation } = at.record.advance;
-  yield forward(at, { verdict: 'advanced', because: `${by} advanced it`, by, operation }, to, clearance);
+  yield forward(at, { verdict: 'advanced', because: `${by} advanced it`, by, operation }, to, passed);
 }
 
 function* awaitIncumbent(at: Stage): Steps<Wait | null> {
@@ -99,12 +99,12 @@ function* awaitIncumbent(at: Stage): Steps<Wait | null> {
 }
 
 /** Acts on the window. Only a stage that rules judge moves by itself. */
-function* move(at: Stage, judged: WindowVerdict | null, clearance: Clearance): Steps {
+function* move(at: Stage, judged: WindowVerdict | null, passed: PassedChecks): Steps {
   const { record, poll } = at;
   if (judged === null || poll === null || isByHand(record)) return;
   const { verdict, because } = judged;
   if (verdict === 'void' || verdict === 'too-few') yield again(at, verdict, because);
-  if (verdict === 'pass') yield forward(at, { verdict, because }, record.stage + 1, clearance);
+  if (verdict === 'pass') yield forward(at, { verdict, because }, record.stage + 1, passed);
   if (record.state === 'observing' && poll.clock.elapsedMs >= windowMs(record)) {
     yield save(at, { ...record, state: 'draining' });
   }
@@ -153,7 +153,7 @@ function restingIn({ tx, e, record }: Stage): Wait {
 }
 
 /** The record after a decision about its window, which keeps what was counted. */
-function after({ e, record, poll }: Stage, said: Said): RolloutRecord {
+function after({ e, record, poll }: Stage, said: NewDecision): RolloutRecord {
   const tally = poll?.tally ?? null;
   return decided(record, tally === null ? said : { ...said, counts: countsIn(tally) }, e.now);
 }
@@ -166,9 +166,9 @@ function again(at: Stage, verdict: 'void' | 'too-few', because: string): Persist
 }
 
 /** The phase's deadline begins anew with the promotion. */
-function forward(at: Stage, said: Said, to: number, clearance: Clearance): Persist {
+function forward(at: Stage, said: NewDecision, to: number, passed: PassedChecks): Persist {
   const next = atStage(after(at, said), to);
-  return save(at, next, { ...clearance, ...(next.state === 'promoting' ? { clock: 'restart' } : {}) });
+  return save(at, next, { ...passed, ...(next.state === 'promoting' ? { clock: 'restart' } : {}) });
 }
 
 const save = ({ tx }: Stage, rollout: RolloutRecord, more: Partial<Omit<Persist, 'kind' | 'state'>> = {}): Persist =>

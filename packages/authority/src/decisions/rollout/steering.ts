@@ -9,7 +9,7 @@ interface Asked extends Pick<SteerRequest, 'all'> {
   readonly reason?: string | undefined;
 }
 
-/** The record of a rollout in its stages, after an operator's word. `advance` raises nothing: the engine checks first. */
+/** The record after an operator's word. `advance` raises nothing, because the engine checks first. */
 export function steered(record: RolloutRecord, asked: Asked, now: Moment): Outcome<RolloutRecord> {
   const { verb, by, operation, reason } = asked;
   const { target, state, stage, shareOf, rules } = record;
