@@ -14,7 +14,8 @@ export function decided(record: RolloutRecord, said: NewDecision, at: Moment): R
 }
 
 /** Observes this stage from its beginning. The stage after the last is the handover. */
-export function atStage({ pause: _, advance: __, ...record }: RolloutRecord, stage: number): RolloutRecord {
+export function atStage(before: RolloutRecord, stage: number): RolloutRecord {
+  const { pause: _pause, advance: _advance, ...record } = before;
   const share = record.rules.stages[stage - 1]?.share;
   if (share === undefined) return { ...record, state: 'promoting' };
   return { ...record, state: 'observing', stage, share, undecided: 0 };
