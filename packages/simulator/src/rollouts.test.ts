@@ -237,11 +237,12 @@ const REVOKED = [
 for (const [side, inUse, expected] of REVOKED) {
   test(`the ${side} is revoked${inUse ? ` with --${inUse}` : ''} in a stage: ${expected}`, async () => {
     const simulation = new Simulation(staged({}, { rollout: BY_HAND }));
-    simulation.time.after(1_000, async () => {
+    const revoke = async (): Promise<void> => {
       const { rollouts, releases } = simulation.engine ?? assert.fail('no engine');
       const { build } = (await rollouts.view(target))?.[side] ?? assert.fail('no rollout');
       await releases.change({ verb: 'revoke', build, inUse, actor: 'ada', tenant: 'local', reason: 'a flaw' });
-    });
+    };
+    simulation.time.after(1_000, () => void revoke());
     const { results, world, faults } = await simulation.run();
     assert.deepEqual([results[1]?.refusal?.code ?? results[1]?.outcome, faults], [expected, []]);
     assert.equal(world.traffic.tally(target), null);
@@ -252,7 +253,10 @@ for (const [side, inUse, expected] of REVOKED) {
 test('what cannot be shared is refused before any traffic moves', async () => {
   assert.equal((await course(staged({}, { stores: 1 }))).end, 'rollout-one-writer');
   assert.equal((await course(staged({}, { alone: true }))).end, 'rollout-cannot-overlap');
-  const ports: Broken['ports'] = ({ route: { share: _, ...route }, ...rest }) => ({ ...rest, route });
+  const ports: Broken['ports'] = (given) => {
+    const { share: _share, ...route } = given.route;
+    return { ...given, route };
+  };
   assert.equal((await course(staged(), {}, { ports })).end, 'route-cannot-share');
   const scale = { kind: 'scale', replicas: 2, target, operationId: 'n-1', actor: 'ada', tenant: 'local' } as const;
   const simulation = new Simulation(staged());

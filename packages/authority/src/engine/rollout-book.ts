@@ -37,7 +37,14 @@ export class RolloutBook implements RolloutsApi {
     const run = this.#actors.get(target)?.runs.get(id);
     const waiting = state === 'promoted' ? null : (run?.waiting ?? null);
     return {
-      ...{ transaction: id, target, base, candidate, policy, rules, shareOf, stage },
+      transaction: id,
+      target,
+      base,
+      candidate,
+      policy,
+      rules,
+      shareOf,
+      stage,
       revision: held.generation,
       state,
       ...counted(held.value, state, run, now),

@@ -54,7 +54,13 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
     const transaction = tx.value.id;
     const operation: OperationRecord = {
       schema: 'idunn.operation/v1',
-      ...{ operation: operationId, target, ...by, request, transaction, ahead: [], at },
+      operation: operationId,
+      target,
+      ...by,
+      request,
+      transaction,
+      ahead: [],
+      at,
       ...guardedBy(asked, false),
     };
     const withdrawal = verb === 'abort' ? { kind: 'cancel' as const, operation: operationId, ...by, at } : null;

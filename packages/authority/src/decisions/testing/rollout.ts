@@ -66,13 +66,24 @@ export function recordIn(decision: Decision): RolloutRecord {
 }
 
 export const GOOD: SideTally = {
-  ...{ begun: 200, good: 200, clientErrors: 0, serverErrors: 0, failed: 0, clientLeft: 0, handedBack: 0, open: 0 },
+  begun: 200,
+  good: 200,
+  clientErrors: 0,
+  serverErrors: 0,
+  failed: 0,
+  clientLeft: 0,
+  handedBack: 0,
+  open: 0,
   clients: 50,
   firstByte: [[10, 200]],
 };
 
 export const TALLY: Tally = {
-  ...{ window: '1-nonce-fresh', percent: 10, counting: true, run: 'run-1', voidBecause: null },
+  window: '1-nonce-fresh',
+  percent: 10,
+  counting: true,
+  run: 'run-1',
+  voidBecause: null,
   candidate: GOOD,
   incumbent: GOOD,
 };
