@@ -1,5 +1,6 @@
 import type { RecordOf } from '@idunn/authority';
 import type { Entry } from '../world/ledger.ts';
+import { OUR_FLEET } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { mayLie, mayOvertake } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
@@ -35,6 +36,8 @@ class Builds {
   }
 
   ofIncarnation = (incarnation: string | null): string => this.#byIncarnation.get(incarnation ?? '') ?? '';
+  /** Another fleet has records of its own. */
+  isOurs = (activation: string): boolean => this.#world.fleets.get(activation) === OUR_FLEET;
   of = (activation: string): string => this.ofIncarnation(this.#world.activations.get(activation)?.incarnation ?? null);
   targetOf = (activation: string): string => this.#world.activations.get(activation)?.target ?? '';
 }
@@ -54,7 +57,7 @@ function afterAnswer(world: World, builds: Builds, ended: boolean): readonly Fou
   // Only an operator ends what records from a backup do not know.
   const unknown = forgotten(world);
   const isBarred = (id: string): boolean =>
-    !unknown.has(id) && revoked.get(builds.of(id))?.includes(builds.targetOf(id)) === false;
+    builds.isOurs(id) && !unknown.has(id) && revoked.get(builds.of(id))?.includes(builds.targetOf(id)) === false;
   for (const entry of world.ledger.entries) {
     const tell = (detail: string): void => void found.push({ atMs: entry.atMs, detail });
     if (entry.kind === 'started') living.add(entry.activation);
@@ -67,7 +70,7 @@ function afterAnswer(world: World, builds: Builds, ended: boolean): readonly Fou
     for (const id of concerned(entry).filter(isBarred)) tell(`${entry.kind}: ${id}, of a revoked build`);
   }
   const routed = [...world.routes.values()].flatMap(({ members }) => members.map(({ activation }) => activation));
-  const left = [...living, ...routed].filter((id) => !unknown.has(id) && revoked.has(builds.of(id)));
+  const left = [...living, ...routed].filter((id) => builds.isOurs(id) && !unknown.has(id) && revoked.has(builds.of(id)));
   const atMs = world.time.nowMs;
   return [...found, ...(ended ? left : []).map((id) => ({ atMs, detail: `${id}, of a revoked build, is left` }))];
 }
@@ -97,7 +100,7 @@ function admittedAllTheSame(world: World, builds: Builds): readonly Found[] {
       const replica = key.kind === 'target' ? ((next as unknown as RecordOf<'target'> | null)?.admitted ?? null) : null;
       // A return admits the same process under another epoch.
       const admission = `${replica?.document.activation} ${replica?.epoch}`;
-      if (replica === null || admitted.has(admission)) continue;
+      if (replica === null || !builds.isOurs(replica.document.activation) || admitted.has(admission)) continue;
       admitted.add(admission);
       if (onDisk.get(replica.build) === 'revoked') tell(`${replica.document.activation} was admitted, though revoked`);
     }
