@@ -67,7 +67,10 @@ test('I6: a removal goes on from a death at every write and effect, and leaves o
     const { violations, world, crashes } = await simulation.run();
     deaths += crashes;
     assert.deepEqual([crashAt, violations, remains(world), world.routes.size], [crashAt, [], [], 0]);
-    assert.deepEqual([crashAt, recordKinds(world)], [crashAt, ['operation', 'operation', 'receipts', 'release', 'transaction']]);
+    assert.deepEqual(
+      [crashAt, recordKinds(world)],
+      [crashAt, ['operation', 'operation', 'receipts', 'release', 'transaction']],
+    );
   }
   assert.ok(deaths > 30, `${deaths} crash points`);
 });

@@ -70,7 +70,9 @@ function afterAnswer(world: World, builds: Builds, ended: boolean): readonly Fou
     for (const id of concerned(entry).filter(isBarred)) tell(`${entry.kind}: ${id}, of a revoked build`);
   }
   const routed = [...world.routes.values()].flatMap(({ members }) => members.map(({ activation }) => activation));
-  const left = [...living, ...routed].filter((id) => builds.isOurs(id) && !unknown.has(id) && revoked.has(builds.of(id)));
+  const left = [...living, ...routed].filter(
+    (id) => builds.isOurs(id) && !unknown.has(id) && revoked.has(builds.of(id)),
+  );
   const atMs = world.time.nowMs;
   return [...found, ...(ended ? left : []).map((id) => ({ atMs, detail: `${id}, of a revoked build, is left` }))];
 }
