@@ -36,9 +36,9 @@ export async function steerAndRevoke(page: Page, fleet: Fleet, shop: Shop, look:
     () => requests.allInnerTexts(),
     (shown) => shown.join() === `${met},${CLIENTS - met}`,
   );
+  await look('rollout');
   await press(card, 'Pause');
   await card.getByRole('button', { name: 'Resume' }).waitFor();
-  await look('rollout');
   await press(card, 'Advance', (dialog) => dialog.getByRole('checkbox').check());
   await card.getByText('Rollout, promoted').waitFor();
   const promoted = (await shop.ask(TARGET)).version;

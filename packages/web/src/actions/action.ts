@@ -46,7 +46,7 @@ export function subjectOf(action: Action): string {
 
 /** Not followed by an option: the dialog would do something else than the remedy says. */
 const NAMED =
-  /idunn (up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear|rollout [a-z|]+) ([\w:-]+)(?![\w:-]| --)/g;
+  /idunn (up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear|rollout (?:[a-z|]| \[--all])+) ([\w:-]+)(?![\w:-]| --)/g;
 const STEERING = ['pause', 'resume', 'advance', 'abort'] as const;
 
 /** The actions on `target` that a remedy names as commands. `transaction` is the one at work on it. */

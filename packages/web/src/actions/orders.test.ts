@@ -85,7 +85,7 @@ test('a plan names the migrations that the daemon chose and no others, and which
 });
 
 test('a remedy that names several verbs of a rollout gives a button for each, on its own target only', () => {
-  const remedy = 'idunn rollout resume|advance|abort web';
+  const remedy = 'idunn rollout resume|advance [--all]|abort web';
   assert.deepEqual(
     actionsIn(remedy, 'web').map(({ kind }) => kind),
     ['resume', 'advance', 'abort'],

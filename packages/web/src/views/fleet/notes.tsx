@@ -1,5 +1,4 @@
 import type { TargetStatus } from '@idunn/client';
-import { stageText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { Ago, Prose } from '../../parts/index.ts';
@@ -64,7 +63,7 @@ const timed = (before: string, at: string, after = '', bare = false) => (
 
 /** What to know of a service beyond its columns, the worst first. A batch deploys `first` before it. */
 export function notesOf(status: TargetStatus, first?: string): readonly ReactNode[] {
-  const { target, transaction, continuity, down, away, adoption, hold, replicas, staged } = status;
+  const { target, transaction, continuity, down, away, adoption, hold, replicas } = status;
   const notes: ReactNode[] = [];
   const add = (note: NoteProps): void => {
     const buttons = note.remedy && <RemedyButtons remedy={note.remedy} target={target} />;
@@ -82,7 +81,6 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     add({ tone: 'bad', title: timed(`${code} for`, since, ':', true), text: detail, remedy });
   }
   if (first) add({ tone: 'wait', title: 'Its deployment waits for that of', text: first });
-  if (staged) add({ tone: 'info', title: 'Rollout,', text: stageText(staged) });
   if (wait) {
     const title = timed(`Its ${kind} has waited`, wait.since, ' on', true);
     add({ tone: 'wait', title, text: wait.what + queued, remedy: wait.remedy });

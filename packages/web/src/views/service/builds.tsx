@@ -1,4 +1,5 @@
 import type { IncarnationStatus, TargetStatus } from '@idunn/client';
+import { unitOf } from '@idunn/client/words';
 import { Link } from 'wouter';
 import { Ago, Digest, durationText } from '../../parts/index.ts';
 import { Facts, serviceLink, Tag, words } from './bits.tsx';
@@ -96,11 +97,13 @@ function leaseOf({ activation }: IncarnationStatus, status: TargetStatus) {
 }
 
 function routeOf({ incarnation, role }: IncarnationStatus, status: TargetStatus) {
-  const { route, incarnations } = status;
+  const { route, incarnations, staged } = status;
   if (has(status, 'route-unreadable')) return UNKNOWN;
   if (route === null) return <span className="muted">none</span>;
   const members = route.members.filter((one) => one.incarnation === incarnation);
   const absent = route.absent?.find((one) => one.incarnation === incarnation);
+  if (members.length === 0 && staged?.candidate.incarnation === incarnation && staged.share > 0)
+    return words(<Tag tone="info">share</Tag>, `${staged.share} % of ${unitOf(staged.shareOf, staged.rules)}`);
   if (members.length === 0)
     return absent ? words(<Tag tone="bad">no requests</Tag>, absent.because) : <Tag>not in it</Tag>;
   const backends = <code>{members.map(({ backend }) => backend).join(' ')}</code>;

@@ -59,7 +59,7 @@ export function Rollout({ status: { target, staged }, transaction, hadOne, versi
           When: ({ at }) => <Ago at={at} />,
           Stage: ({ stage }) => stage,
           Verdict: ({ verdict }) => <Tag tone={TONES[verdict] ?? ''}>{verdict}</Tag>,
-          Why: ({ because, by }) => (by === undefined ? because : `${by}: ${because}`),
+          Why: ({ because }) => because,
         }}
       />
     </>
