@@ -61,7 +61,7 @@ const source = z.strictObject({
   /** For all pushed commits of the target together. */
   push_max_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
   /** Only a package does without it. */
-  minimum_revision: objectId.default(''),
+  minimum_revision: objectId.optional().transform((named) => named ?? ''),
   selection: z.enum(['ref-head', 'pinned-object', 'signed-authorization']).default('ref-head'),
   /** With `pinned-object`: the commit that is deployed. */
   commit: objectId.optional(),

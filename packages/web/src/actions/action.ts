@@ -44,9 +44,9 @@ export function subjectOf(action: Action): string {
   return 'batch' in action ? action.batch : (action.target ?? 'the fleet');
 }
 
+const VERB = /up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear|rollout (?:[a-z|]| \[--all])+/;
 /** Not followed by an option: the dialog would do something else than the remedy says. */
-const NAMED =
-  /idunn (up|rollback|restart|down|cancel|expire|(?:freeze|hold) clear|rollout (?:[a-z|]| \[--all])+) ([\w:-]+)(?![\w:-]| --)/g;
+const NAMED = new RegExp(`idunn (${VERB.source}) ([\\w:-]+)(?![\\w:-]| --)`, 'g');
 const STEERING = ['pause', 'resume', 'advance', 'abort'] as const;
 
 /** The actions on `target` that a remedy names as commands. `transaction` is the one at work on it. */

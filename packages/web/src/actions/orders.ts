@@ -71,7 +71,7 @@ export function plainOrder(action: ActionOf<'restart' | 'down' | 'cancel' | 'exp
   return { path: COMMANDS, body: { kind, transaction }, words: [kind, transaction] };
 }
 
-/** The order as it is sent. A stop, a build’s life and the cancel of a batch take no id: repeating them changes nothing. */
+/** The order as it is sent. Stops, lives of builds and a batch's cancel take no id: a repeat changes nothing. */
 export function completed({ path, body, words }: Order, operationId: string, typed: string): Order {
   const reason = typed.replaceAll(/\p{Cc}+/gu, ' ').trim();
   const takesId = [COMMANDS, BATCHES].includes(path) || words[0] === 'rollout';
