@@ -47,7 +47,7 @@ export const proof: Proof = {
   skip: !existsSync('/usr/bin/docker-registry') && 'docker-registry is not installed',
   run: ({ quick, note }) =>
     withScope(async (scope) => {
-      const layerBytes = (quick ? 14 : 200) * MEGABYTE;
+      const layerBytes = (quick ? 14 : 60) * MEGABYTE;
       const claims: Claim[] = [];
       const holds = (says: string, is: boolean): void => {
         claims.push(claim(says, is));
@@ -90,7 +90,7 @@ export const proof: Proof = {
         `policy = "signed"\n${text.replace(GIT_SOURCE, `[source]\n${source}\n\n`)}`;
       const byTag = `package = "${repository}"\ntag = "stable"`;
       await server.bind((text) => `${fromPackage(text, byTag)}[retention]\nreleases = 2\n`);
-      const pids = [await builder.daemon(), await daemonWithoutGit(server)] as const;
+      const pids = await Promise.all([builder.daemon(), daemonWithoutGit(server)]);
 
       const build = async (bytes: number): Promise<string> => {
         await writeFile(join(builder.repository, 'src/ballast.bin'), randomBytes(bytes));
@@ -194,6 +194,10 @@ export const proof: Proof = {
         (await (await fetch(`http://127.0.0.1:${port}/`)).text()) === 'site';
       holds('a site goes by digest through a registry with TLS and a password', isSite);
 
+      const ended = await builder.idunn('release', 'retire', site.build?.slice(7) ?? '');
+      const barred = await ask(builder, 'release', 'push', 'site', sites);
+      holds('a retired build is not pushed', ended.code === 0 && barred.refusal?.code === 'release-retired');
+
       await Promise.all([registry.stop(), secure.stop()]);
       relay.reset();
       const packages = join(server.work, 'releases/packages');
@@ -210,6 +214,8 @@ export const proof: Proof = {
         (kept) => !kept,
       );
       holds('a package goes with its last release, and no other does', [next, moved, site].every(isKept));
+      const { out: examined } = await server.idunn('doctor', '--json');
+      holds('doctor asks for no Git', examined.includes('"check":"git","verdict":"good","detail":"none is needed'));
       const inspected = await server.idunn('inspect', TARGET);
       holds('verify and inspect', (await succeeds('verify', TARGET)) && inspected.out.includes(next.digest ?? '?'));
       const before = await admitted(server);

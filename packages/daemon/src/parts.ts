@@ -199,7 +199,7 @@ export function apiParts(
     rotateKey: (target, requester) => rotateSigner(ground, target, requester),
     ...authorizationParts(ground, drivers.authorizations),
     ...buildParts(ground, drivers.builds),
-    transferPackage: packageTransfers(ground, drivers),
+    transferPackage: packageTransfers(ground, drivers, engine.releases),
     ...releaseParts(ground, drivers, engine.releases),
     metrics: telemetry.text,
     noteRefusal: telemetry.noteRefusal,

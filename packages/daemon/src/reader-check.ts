@@ -26,7 +26,8 @@ export async function readerCheck(
   const sources = [...bindings.values()].map(({ binding }) => binding.source);
   try {
     if (sources.length > 0 && sources.every((source) => source.package !== undefined)) {
-      return { check, verdict: 'good', detail: 'none is needed: every source is a package', remedy: null };
+      // Under this name it takes the place of the command's own look for Git.
+      return { check: 'git', verdict: 'good', detail: 'none is needed: every source is a package', remedy: null };
     }
     const reader = await git.reader(slow.signal);
     if (!reader.ok) return bad(reader.refusal.reason, reader.refusal.remedy);

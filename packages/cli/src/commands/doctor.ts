@@ -18,9 +18,10 @@ export async function doctor(environment: Environment, options: CommonOptions): 
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { directories, style, json } = opened.value;
+  const ofDaemon = await daemonChecks(opened.value);
   const checks: DoctorCheck[] = [
     nodeVersion(process.versions.node),
-    await git(),
+    ...(ofDaemon.some(({ check }) => check === 'git') ? [] : [await git()]),
     await controlGroups(await installedUnit(environment, opened.value.located.directory)),
     socketPaths(directories),
     await linger(directories, environment.user),
@@ -31,7 +32,7 @@ export async function doctor(environment: Environment, options: CommonOptions): 
     await keyPermissions(directories),
     ...(await setupChecks(opened.value)),
     ...(await versionChecks(opened.value)),
-    ...(await daemonChecks(opened.value)),
+    ...ofDaemon,
   ];
   const answer: Doctor = { schema: 'idunn.doctor/v1', checks };
   if (json) printJson(environment, answer);

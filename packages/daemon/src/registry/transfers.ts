@@ -1,3 +1,4 @@
+import { type ReleasesApi, whyNotPermitted } from '@idunn/authority';
 import type { PackageAnswer, PackageRequest } from '@idunn/client';
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
@@ -24,7 +25,7 @@ export type PackageTransfers = ReturnType<typeof packageTransfers>;
 const invalid = (reason: string): Outcome<never> => refused(refusal('request-invalid', reason));
 
 /** Packs, pushes and pulls. None of them writes a record, so none admits anything. */
-export function packageTransfers(ground: Ground, { packages, release, source }: Drivers) {
+export function packageTransfers(ground: Ground, { packages, release, source }: Drivers, builds: ReleasesApi) {
   const key = ground.authority.signingKey;
 
   /** A release does not keep its recipe, so that is read from the commit again. */
@@ -91,8 +92,9 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
     // The settings of [registry] count as they are now.
     const reading = await admitBindings(ground, asked.action === 'pack' ? asked.target : undefined);
     if (!reading.ok) return reading;
+    // First, so that a transfer finds the space. A push follows its packing, which has swept.
+    if (asked.action !== 'push') await packages.store.sweep();
     if (asked.action === 'pack') {
-      await packages.store.sweep();
       const packed = await pack(asked.target, repository, asked.tenant, signal);
       return packed.ok ? answer(packed.value) : packed;
     }
@@ -101,12 +103,14 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
       const opened = await packages.documents(repository, reference, signal, progress);
       if (!opened.ok) return opened;
       const pulled = await packages.layers(repository, opened.value.held, signal, progress);
-      await packages.store.sweep();
       return pulled.ok ? answer(opened.value) : pulled;
     }
     const opened = await packages.read(asked.digest as Digest);
     if (!opened.ok) return opened;
-    const { held } = opened.value;
+    const { held, statement } = opened.value;
+    // A push signs the build, and other fleets do not hear of this one's revocations.
+    const barred = whyNotPermitted(builds, statement.build, 'deploy');
+    if (barred !== null) return refused(barred);
     const own = makeReferrers(
       held.digest,
       key,

@@ -4,7 +4,7 @@ import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { digestBytes } from '@idunn/kernel';
 import type { BlobTransfer } from '@idunn/release';
-import type { RegistryConnection, RegistryRequest } from './connection.ts';
+import { isPassing, type RegistryConnection, type RegistryRequest } from './connection.ts';
 import { RegistryFault } from './fault.ts';
 
 /** GHCR takes no chunk above 4 MiB. */
@@ -38,7 +38,11 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
       bytes += chunk.length;
       if (bytes > blob.size) break;
       hash.update(chunk);
-      await handle.appendFile(chunk);
+      await handle.appendFile(chunk).catch(async (error: unknown) => {
+        // What has filled the disk must not keep it full.
+        await rm(part);
+        throw error;
+      });
       at(bytes, chunk.length);
     }
   }
@@ -89,25 +93,28 @@ export async function upload(
 
   const noted = await readFile(note, 'utf8').catch(() => '');
   const status = URL.canParse(noted) ? (await ask(noted, { method: 'GET' })).resume() : null;
-  if (status !== null && (status.statusCode ?? 0) >= 500) await expect(status, 'an upload', 204);
+  if (status !== null && isPassing(status)) await expect(status, 'an upload', 204);
   let now = status?.statusCode === 204 ? positionOf(status, noted) : await begin();
-  while (blob.size > chunkBytes && now.bytes < blob.size) {
+  while (blob.size > chunkBytes) {
     await writeFile(note, now.url, { mode: 0o600 });
+    if (now.bytes >= blob.size) break;
     signal.throwIfAborted();
     const end = Math.min(now.bytes + chunkBytes, blob.size);
     const answer = await ask(now.url, piece('PATCH', now.bytes, end));
-    const isRefused = [400, 405, 416].includes(answer.statusCode ?? 0);
+    const isRefused = [400, 404, 405, 416].includes(answer.statusCode ?? 0);
     const next = positionOf(isRefused ? answer : await expect(answer, 'a chunk', 201, 202, 204), now.url);
     if (isRefused || next.bytes !== end) {
-      // Some registries take a blob only in one piece.
+      // Some registries take a blob only in one piece, or lose an upload between two requests.
       now = await begin();
       break;
     }
     at(end, end - now.bytes);
     now = next;
   }
-  await rm(note, { force: true });
   const last = `${now.url}${now.url.includes('?') ? '&' : '?'}digest=${blob.digest}`;
-  (await expect(await ask(last, piece('PUT', now.bytes, blob.size)), blob.digest, 201)).resume();
+  const closed = await ask(last, piece('PUT', now.bytes, blob.size));
+  // Without the registry's own verdict the chunks may still be there.
+  if (!isPassing(closed)) await rm(note, { force: true });
+  (await expect(closed, blob.digest, 201)).resume();
   at(blob.size, blob.size - now.bytes);
 }

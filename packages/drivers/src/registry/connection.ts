@@ -32,6 +32,10 @@ export interface RegistryAccess {
   readonly signal: AbortSignal;
 }
 
+function unreadable(error: unknown): never {
+  throw new RegistryFault('registry-insecure', `registry.ca_file cannot be read: ${messageOf(error)}.`);
+}
+
 export type RegistryConnection = ReturnType<typeof connect>;
 
 /** Requests about one repository, with its login and its redirects. Only the registry's own origin gets the login. */
@@ -45,9 +49,9 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
   async function exchange(url: URL, { method, headers, body }: RegistryRequest, login: string | null) {
     // A registry that is reached by TLS cannot lead to plain HTTP, not even on loopback.
     if (url.protocol !== 'https:' && !(url.protocol === base.protocol && mayBePlain(url))) {
-      throw new RegistryFault('registry-unusable', `${host} leads to ${url.protocol}//${url.host}, which lacks TLS.`);
+      throw new RegistryFault('registry-insecure', `${host} leads to ${url.protocol}//${url.host}, which lacks TLS.`);
     }
-    const ca = settings.ca_file && [...getCACertificates(), await readFile(settings.ca_file, 'utf8')];
+    const ca = settings.ca_file && [...getCACertificates(), await readFile(settings.ca_file, 'utf8').catch(unreadable)];
     const all = { 'user-agent': 'idunn', ...headers, ...(login !== null && { authorization: login }) };
     // Some registries forget an upload whose chunk breaks off, so a chunk is finished even if the work is withdrawn.
     const options = {
@@ -91,10 +95,7 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
       const answer = await exchange(url, request, isOwn ? authorization : null).catch((error: unknown) => {
         if (!isOwn || base.protocol === 'http:' || !isErrno(error, 'EPROTO')) throw error;
         if (mayBePlain(base)) return null;
-        throw new RegistryFault(
-          'registry-unusable',
-          `${host} speaks no TLS, and registry.plain_http does not name it.`,
-        );
+        throw new RegistryFault('registry-insecure', `${host} speaks no TLS.`);
       });
       if (answer === null) {
         base.protocol = url.protocol = 'http:';
@@ -123,13 +124,15 @@ export function connect({ repository, access, settings, dockerConfig, signal }: 
       said === undefined ? '' : ` (${`${said.code}: ${said.message ?? ''}`.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
     const reason = `${repository} answered ${status}${words} for ${what}`;
     if (status === 401 || status === 403) throw new RegistryFault('registry-denied', `${reason}, asked ${described}.`);
-    const isPassing = status === 408 || status === 429 || status >= 500;
-    const code = isPassing ? 'registry-unreachable' : status === 404 ? 'package-unknown' : 'registry-unusable';
+    const code = isPassing(answer) ? 'registry-unreachable' : status === 404 ? 'package-unknown' : 'registry-unusable';
     throw new RegistryFault(code, `${reason}.`);
   }
 
   return { repository, signal, ask, expect };
 }
+
+export const isPassing = ({ statusCode = 0 }: IncomingMessage): boolean =>
+  statusCode === 408 || statusCode === 429 || statusCode >= 500;
 
 export async function bodyOf(answer: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
@@ -149,5 +152,9 @@ export function faultOf(error: unknown, repository: string): RegistryFault {
   if (error instanceof RegistryFault) return error;
   if (isErrno(error, 'ENOSPC', 'EDQUOT', 'EIO', 'EROFS') || (error instanceof Error && 'path' in error)) throw error;
   const why = messageOf(error instanceof AggregateError ? error.errors[0] : error);
-  return new RegistryFault('registry-unreachable', `The connection to ${repository} failed: ${why}.`);
+  const isTls = error instanceof Error && 'code' in error && /CERT|LEAF_SIGNATURE/.test(String(error.code));
+  return new RegistryFault(
+    isTls ? 'registry-insecure' : 'registry-unreachable',
+    `The connection to ${repository} failed: ${why}.`,
+  );
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { digestBytes, type Outcome, type Timers } from '@idunn/kernel';
-import { OCI_MANIFEST } from '@idunn/release';
+import { OCI_MANIFEST, type RegistrySettings } from '@idunn/release';
 import { loginFor } from './credentials.ts';
 import { openRegistry } from './index.ts';
 
@@ -39,13 +39,13 @@ async function serve(t: TestContext, handle: Handler, tls = false): Promise<stri
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-async function clientOf(t: TestContext, handle: Handler, tls = false) {
-  const host = await serve(t, handle, tls);
+async function clientOf(t: TestContext, handle: Handler, tls?: RegistrySettings) {
+  const host = await serve(t, handle, tls !== undefined);
   const directory = await mkdtemp(join(tmpdir(), 'idunn-registry-'));
   t.after(() => rm(directory, { recursive: true }));
   const dockerConfig = join(directory, 'config.json');
   await writeFile(dockerConfig, `\uFEFF${JSON.stringify({ auths: { [host]: { auth: btoa('ada:secret') } } })}`);
-  const settings = tls ? { ca_file: pem('cert') } : {};
+  const settings = tls ?? {};
   const { signal } = new AbortController();
   const registry = openRegistry({ repository: `${host}/a/b`, access: 'push', settings, dockerConfig, signal }, atOnce);
   return { registry, dockerConfig, file: join(directory, 'blob'), at: () => {} };
@@ -90,8 +90,17 @@ test('a registry with TLS cannot send the login to a realm without', async (t) =
   let asked = 0;
   const realm = await serve(t, (_, response) => response.end(String(++asked)));
   const challenge = { 'www-authenticate': `Bearer realm="http://${realm}"` };
-  const { registry } = await clientOf(t, (_, response) => response.writeHead(401, challenge).end(), true);
-  assert.deepEqual([codeOf(await registry.manifest('v1')), asked], ['registry-unusable', 0]);
+  const { registry } = await clientOf(t, (_, response) => response.writeHead(401, challenge).end(), {
+    ca_file: pem('cert'),
+  });
+  assert.deepEqual([codeOf(await registry.manifest('v1')), asked], ['registry-insecure', 0]);
+});
+
+test('an unknown certificate, or a ca_file that is missing, is no broken line and no full disk', async (t) => {
+  for (const settings of [{}, { ca_file: pem('none') }]) {
+    const { registry } = await clientOf(t, (_, response) => response.end(), settings);
+    assert.equal(codeOf(await registry.manifest('v1')), 'registry-insecure');
+  }
 });
 
 test('logins are found under Docker Hub’s old name, and a fault in their file quotes nothing', async (t) => {
@@ -128,13 +137,25 @@ test('other bytes, or more of them, leave no file', async (t) => {
   }
 });
 
-for (const kind of ['keeps half a chunk', 'refuses chunks']) {
+test('a download that fills the disk gives the space back', async (t) => {
+  const bytes = Buffer.from('a layer');
+  const { registry, dockerConfig, file, at } = await clientOf(t, (_, response) => response.end(bytes));
+  await using handle = await open(dockerConfig);
+  const full = Object.assign(new Error('no space left'), { code: 'ENOSPC', syscall: 'write' });
+  t.mock.method(Object.getPrototypeOf(handle) as typeof handle, 'appendFile', () => Promise.reject(full));
+  await assert.rejects(registry.download({ blob: blobOf(bytes), file, at }), full);
+  assert.equal(existsSync(`${file}.part`), false);
+});
+
+for (const kind of ['keeps half a chunk', 'refuses chunks', 'forgets uploads', 'misses the last request']) {
   test(`an upload arrives whole at a registry that ${kind}`, async (t) => {
     const bytes = randomBytes(5_000_000);
-    let [kept, received] = [Buffer.alloc(0), 0];
+    let [kept, received, closings] = [Buffer.alloc(0), 0, 0];
     const { registry, file, at } = await clientOf(t, ({ method, socket }, response, body) => {
       if (method === 'HEAD') return response.writeHead(404).end();
       if (method === 'PATCH' && kind === 'refuses chunks') return response.writeHead(405).end();
+      if (method === 'PATCH' && kind === 'forgets uploads') return response.writeHead(404).end();
+      if (method === 'PUT' && kind === 'misses the last request' && closings++ === 0) return socket.destroy();
       const isCut = method === 'PATCH' && received === 0;
       const taken = isCut ? body.subarray(0, 2_000_000) : body;
       kept = Buffer.concat(method === 'POST' ? [] : [kept, taken]);

@@ -43,9 +43,15 @@ export const registryErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'registry-insecure': {
+    reason: 'A registry has no TLS, or a certificate that Idunn cannot verify.',
+    remedy: 'In fleet.toml, name its authority’s certificate in registry.ca_file, or its host in registry.plain_http.',
+    blame: 'user',
+    retry: 'final',
+  },
   'registry-unusable': {
     reason: 'A registry refused the request, or answered as the OCI distribution specification does not allow.',
-    remedy: 'Read what the registry said. It must accept OCI 1.1 artifacts and uploads in chunks.',
+    remedy: 'Read what the registry said. It must accept OCI 1.1 artifacts.',
     blame: 'system',
     retry: 'final',
   },

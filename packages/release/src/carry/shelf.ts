@@ -19,6 +19,7 @@ import { PROVENANCE, RECORD, releaseDirectory } from '../adapters/release-store.
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { jsonOf } from '../package/manifest.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
 import { readReleaseRecord, sealedArtifactSchema } from '../seal/record.ts';
@@ -142,7 +143,7 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
 
     async find(build) {
       const text = await readFile(join(kept(build), STATEMENT), 'utf8').catch(absentAsNull);
-      const statement = text === null ? null : statementOf(parsed(text));
+      const statement = text === null ? null : statementOf(jsonOf(text));
       return statement === null ? null : takenOf(statement);
     },
 
@@ -169,7 +170,7 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
 /** The target whose build lies in this directory; `null` if it holds no whole one. */
 export async function exportedTarget(place: string): Promise<string | null> {
   const text = await readFile(join(place, STATEMENT), 'utf8').catch(absentAsNull);
-  return text === null ? null : (statementOf(parsed(text))?.target ?? null);
+  return text === null ? null : (statementOf(jsonOf(text))?.target ?? null);
 }
 
 const notAsSealed = (path: string): Outcome<never> =>
@@ -220,21 +221,25 @@ async function readExport(from: string, builders: readonly string[]): Promise<Ou
   if (typeof text !== 'string' || typeof list !== 'string' || typeof provenance !== 'string') {
     return refused(refusal('build-export-missing', `${from} holds no complete export of a build.`));
   }
-  const opened = openBuildExport(parsed(text), builders.map(verificationKey));
+  const opened = openBuildExport(jsonOf(text), builders.map(verificationKey));
   if (!opened.ok) return opened;
   const statement = opened.value;
-  const artifacts = artifactsOf(list);
-  const named = artifacts?.map(({ id, kind, digest }) => ({ id, kind, digest }));
-  if (artifacts === null || canonicalJson(named ?? []) !== canonicalJson(statement.content.artifacts)) {
-    return notAsSealed(ARTIFACTS);
-  }
+  const artifacts = statedArtifacts(statement, list);
+  if (artifacts === null) return notAsSealed(ARTIFACTS);
   if (digestBytes(provenance) !== statement.provenance) return notAsSealed(PROVENANCE);
   return ok({ statement, text, artifacts, provenance });
 }
 
+/** The list of files, if its artifacts are those of the statement. */
+export function statedArtifacts({ content }: BuildExport, list: string): readonly SealedArtifact[] | null {
+  const artifacts = artifactsOf(list);
+  const named = artifacts?.map(({ id, kind, digest }) => ({ id, kind, digest })) ?? null;
+  return canonicalJson(named) === canonicalJson(content.artifacts) ? artifacts : null;
+}
+
 /** The list of files, each artifact carrying its own digest and no path that leaves it; `null` otherwise. */
 export function artifactsOf(text: string): readonly SealedArtifact[] | null {
-  const read = z.array(sealedArtifactSchema).safeParse(parsed(text));
+  const read = z.array(sealedArtifactSchema).safeParse(jsonOf(text));
   if (!read.success) return null;
   const own = read.data.every(
     ({ id, kind, digest, files }) =>
@@ -243,12 +248,4 @@ export function artifactsOf(text: string): readonly SealedArtifact[] | null {
       files.every(({ path }) => path.split('/').every((part) => part !== '..' && (part !== '' || path === ''))),
   );
   return own ? read.data : null;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -14,6 +14,7 @@ import {
   type VerificationKey,
 } from '@idunn/kernel';
 import { z } from 'zod';
+import { jsonOf } from '../package/manifest.ts';
 import type { BuildContent } from '../seal/seal.ts';
 
 export const BUILD_EXPORT = 'idunn.build-export/v1';
@@ -87,12 +88,5 @@ export function openBuildExport(envelope: unknown, builders: readonly Verificati
 /** What an envelope says, before or after somebody looked at its signature; `null` when it says nothing of a build. */
 export function statementOf(envelope: unknown): BuildExport | null {
   if (typeof envelope !== 'object' || envelope === null || !('payload' in envelope)) return null;
-  try {
-    const read = buildExportSchema.safeParse(
-      JSON.parse(Buffer.from(String(envelope.payload), 'base64').toString('utf8')),
-    );
-    return read.success ? read.data : null;
-  } catch {
-    return null;
-  }
+  return buildExportSchema.safeParse(jsonOf(Buffer.from(String(envelope.payload), 'base64'))).data ?? null;
 }

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
-import { canonicalJson, digestJson, type Outcome, ok } from '@idunn/kernel';
+import { digestJson, type Outcome, ok } from '@idunn/kernel';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
-import { artifactsOf } from '../carry/shelf.ts';
+import { statedArtifacts } from '../carry/shelf.ts';
 import { type BuildExport, statementOf } from '../carry/statement.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import { staysInside } from '../source/links.ts';
@@ -21,10 +21,8 @@ export function contentsOf(held: PackageDocuments): Outcome<PackageContents> {
   const { content } = statement;
   if (held.layout.provenance.digest !== statement.provenance) return altered('it states another provenance');
   if (held.layout.recipe.digest !== content.recipe.digest) return altered('it states another recipe');
-  const artifacts = artifactsOf(new TextDecoder().decode(held.files)) ?? [];
-  const named = artifacts.map(({ id, kind, digest }) => ({ id, kind, digest }));
-  const isListed = canonicalJson(named) === canonicalJson(content.artifacts);
-  if (!isListed || artifacts.length !== held.layout.artifacts.length) return altered('it states other artifacts');
+  const artifacts = statedArtifacts(statement, new TextDecoder().decode(held.files));
+  if (artifacts?.length !== held.layout.artifacts.length) return altered('it states other artifacts');
   const excess = excessOfFiles(artifacts);
   if (excess !== null) return excess;
   for (const artifact of artifacts) {

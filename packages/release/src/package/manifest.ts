@@ -102,9 +102,9 @@ export function excessOf(amounts: readonly (readonly [string, number, number])[]
 
 export const packageAltered = (reason: string): Outcome<never> => refused(refusal('package-altered', reason));
 
-export function jsonOf(bytes: Uint8Array): unknown {
+export function jsonOf(source: Uint8Array | string): unknown {
   try {
-    return JSON.parse(new TextDecoder().decode(bytes));
+    return JSON.parse(typeof source === 'string' ? source : new TextDecoder().decode(source));
   } catch {
     return null;
   }

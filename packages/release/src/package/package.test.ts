@@ -116,6 +116,16 @@ test('a document that changed on disk is noticed, and a package stays only while
   assert.equal(valueOf(await heldPackage(root, held.digest)), null);
 });
 
+test('a package that was pushed before stays while another push of it is unfinished', async (t) => {
+  const { root, store, held, place } = await packed(t, []);
+  await store.usedBy(held.digest, 'push');
+  await writeFile(`${placeOf(place, held.layout.files.digest)}.upload-1`, '');
+  const twoHoursAgo = clock.wallMs() / 1_000 - 7_200;
+  await utimes(place, twoHoursAgo, twoHoursAgo);
+  await store.sweep();
+  assert.notEqual(valueOf(await heldPackage(root, held.digest)), null);
+});
+
 test('a name has a host, and its port is no tag', () => {
   const digest = digestBytes('');
   assert.deepEqual(parsePackageName('lan:5000/a/b'), { repository: 'lan:5000/a/b', tag: null, digest: null });

@@ -139,7 +139,7 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
       const askedMs = clock.monotonicMs();
       const opened = await trusted(bound, repository, digest, signal);
       if (!opened.ok) return opened;
-      let told = -1;
+      let told = 0;
       const fetched = await layers(repository, opened.value.held, signal, ({ doneBytes, totalBytes, movedBytes }) => {
         const tenths = Math.floor((10 * doneBytes) / totalBytes);
         if (movedBytes === 0 || tenths === told) return;

@@ -11,6 +11,8 @@ const HOUR_MS = 3_600_000;
 const KEEP_MS = { used: HOUR_MS, waiting: 24 * HOUR_MS };
 /** An empty file of this name, followed by that of a release's directory. */
 const USED_BY = 'used-by-';
+/** What a transfer keeps beside its blob. It may take longer than an hour. */
+const UNFINISHED = /\.(?:part$|upload-)/;
 
 export type BlobStore = ReturnType<typeof createBlobStore>;
 
@@ -61,10 +63,12 @@ export function createBlobStore(releases: string, clock: Clock) {
       const held = await names(directory);
       const installed = new Set(held.length === 0 ? [] : await names(releases));
       for (const place of held.map((name) => join(directory, name))) {
-        const users = (await names(place)).filter((name) => name.startsWith(USED_BY));
+        const files = await names(place);
+        const users = files.filter((name) => name.startsWith(USED_BY));
         if (users.some((name) => installed.has(name.slice(USED_BY.length)))) continue;
         const usedMs = (await stat(place).catch(absentAsNull))?.mtimeMs ?? 0;
-        if (clock.wallMs() - usedMs > (users.length > 0 ? KEEP_MS.used : KEEP_MS.waiting)) await removeTree(place);
+        const isWaiting = users.length === 0 || files.some((name) => UNFINISHED.test(name));
+        if (clock.wallMs() - usedMs > (isWaiting ? KEEP_MS.waiting : KEEP_MS.used)) await removeTree(place);
       }
     },
   };
