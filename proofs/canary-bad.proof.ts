@@ -3,8 +3,8 @@ import { claim, type Proof, spread } from './lib/proof.ts';
 import { withFleet } from './lib/stage.ts';
 import { isBad, Visitors } from './lib/visitors.ts';
 
-/** Bad news counts at once, so no bad build may need its window. */
-const LONG_WINDOW_MS = 600_000;
+/** No bad build may need its window. A slow one needs a twentieth of it, as it may only be cold. */
+const LONG_WINDOW_MS = 40_000;
 const GONE_WITHIN_MS = 5_000;
 const RULES = 'p95_ratio = 5';
 

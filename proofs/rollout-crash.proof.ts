@@ -22,8 +22,8 @@ const WINDOW_MS = 1_500;
 /** Clients that keep a request open; some of them are on each side. */
 const HOLDERS = 60;
 
-/** Takes a deployment to the state, and keeps it there where it can be kept. */
-async function reach(fleet: Fleet, web: Canary, visitors: Visitors, [state]: Trial, transaction: string) {
+/** Takes a deployment to the state, and keeps it there. */
+async function reach(web: Canary, visitors: Visitors, [state]: Trial, transaction: string) {
   const rollout = () => web.rollout(transaction);
   if (state === 'preparing')
     return void (await until(
@@ -37,19 +37,13 @@ async function reach(fleet: Fleet, web: Canary, visitors: Visitors, [state]: Tri
     await until(rollout, (seen) => (seen?.window?.incumbent.open ?? 0) >= HOLDERS / 3);
   }
   if (state === 'paused' || state === 'aborting') await web.steer(state === 'paused' ? 'pause' : 'abort');
-  if (state !== 'promoting') return void (await until(rollout, (seen) => seen?.state === state));
-  // The handover is over sooner than a look.
-  const stop = new AbortController();
-  for await (const told of fleet.client.events({ transaction, signal: stop.signal })) {
-    if (told.kind === 'event' && ['phase', 'outcome'].includes(told.event.event)) stop.abort();
-  }
+  await until(rollout, (seen) => seen?.state === state);
 }
 
-/** What may come of it. A candidate that dies in its handover may have been admitted just before. */
 function outcomesOf([state, victim]: Trial): readonly string[] {
   if (state === 'aborting') return ['cancelled'];
   if (victim !== 'candidate') return ['admitted'];
-  return state === 'promoting' ? ['admitted', 'aborted', 'rolled-back'] : ['aborted'];
+  return state === 'promoting' ? ['aborted', 'rolled-back'] : ['aborted'];
 }
 
 async function run(fleet: Fleet, web: Canary, visitors: Visitors, trial: Trial) {
@@ -59,6 +53,7 @@ async function run(fleet: Fleet, web: Canary, visitors: Visitors, trial: Trial) 
   const from = visitors.visits.length;
   await web.commit('good');
   if (state === 'preparing') await web.gate('start', 'closed');
+  if (state === 'promoting') await web.gate('admission', 'closed');
   const transaction = await web.begin();
   const candidate = (
     await until(
@@ -66,7 +61,7 @@ async function run(fleet: Fleet, web: Canary, visitors: Visitors, trial: Trial) 
       (pids) => pids.length === 2,
     )
   ).find((pid) => pid !== incumbent);
-  await reach(fleet, web, visitors, trial, transaction);
+  await reach(web, visitors, trial, transaction);
   const pid = { daemon, router: helpers?.routerPid, candidate, incumbent }[victim];
   if (typeof pid !== 'number') throw new Error(`the ${victim} has no pid`);
   process.kill(pid, 'SIGKILL');
@@ -74,9 +69,12 @@ async function run(fleet: Fleet, web: Canary, visitors: Visitors, trial: Trial) 
     () => existsSync(`/proc/${pid}/fd/1`),
     (lives) => !lives,
   );
+  const faults: string[] = [];
+  const seen = state === 'promoting' && victim !== 'daemon' ? await web.rollout(transaction) : null;
+  if (seen?.state === 'promoted') faults.push('the kill came after the admission');
+  await web.gate('admission', 'open');
   if (victim === 'daemon') await fleet.daemon();
   await Promise.all([web.gate('start', 'open'), web.gate('answers', 'open')]);
-  const faults: string[] = [];
   if (state === 'paused' && victim !== 'candidate') {
     await until(
       () => visitors.next(),

@@ -9,8 +9,11 @@ import { until } from '../../tests/e2e/lib/until.ts';
 import { portOf } from './stage.ts';
 
 export type Manner = 'good' | 'failing' | 'slow';
-/** `start`: a new process does not listen yet. `answers`: requests for `/held` stay open. */
-type Gate = 'start' | 'answers';
+/**
+ * `start`: a new process does not listen yet. `answers`: requests for `/held` stay open. `admission`: so does the one
+ * that Idunn sends through the route, whose answer an admission needs.
+ */
+type Gate = 'start' | 'answers' | 'admission';
 
 export const SLOW_MS = 500;
 export const SHARES = [20, 50] as const;
@@ -24,6 +27,7 @@ const passGate = async (name) => { while (existsSync('${work}/gate-' + name)) aw
 await passGate('start');
 createServer(async (request, response) => {
   if (request.url === '/held') await passGate('answers');
+  if (request.url === '/health' && request.headers['x-forwarded-for']) await passGate('admission');
   if (request.url === '/') await pause(${manner === 'slow' ? SLOW_MS : 20});
   if (request.url === '/' && ${manner === 'failing'}) response.statusCode = 500;
   response.end(JSON.stringify({ pid: process.pid }));

@@ -87,8 +87,15 @@ test('each way in which a request ends has its count, and Idunn’s own probe ha
   assert.equal(mustSee(await driver.observe(name, '/')).incarnation, old.member.incarnation);
   const { candidate, incumbent } = await tally();
   const ends = { good: 2, clientErrors: 1, serverErrors: 1, failed: 2, clientLeft: 1, open: 0 };
-  assert.partialDeepStrictEqual(candidate, { begun: 7, ...ends, clients: 2 });
+  assert.partialDeepStrictEqual(candidate, { begun: 7, ...ends, clients: 2, mostOfOneClient: 1 });
   assert.deepEqual([candidate.firstByte.reduce((sum, [, count]) => sum + count, 0), incumbent.begun], [6, 0]);
+});
+
+test('the tally says how many 4xx the client with the most of them had', async (t) => {
+  const { port, share, tally } = await pair(t, (_, response) => void response.writeHead(404).end());
+  await share();
+  for (const client of [1, 2, 1, 3, 1]) await ask(port, from(client));
+  assert.partialDeepStrictEqual((await tally()).candidate, { clientErrors: 5, clients: 3, mostOfOneClient: 3 });
 });
 
 test('by request, by cookie, and by an address that an untrusted peer cannot choose', async (t) => {

@@ -44,6 +44,14 @@ const rollout: StagedStatus = {
   since: AT,
 };
 
+test('a share of connections shows no answers and no cookie', async (t) => {
+  const ofStreams = { ...rollout, shareOf: 'connections', rules: { ...rollout.rules, by: 'cookie:sid' } };
+  const { environment, out } = await stage(t, { 'GET /v1/targets/web/rollout': ofStreams });
+  assert.equal(await run(environment(['rollout', 'status', 'web'])), 0);
+  assert.match(out.join(''), /5,210 connections +0 failed[^]*of connections, by client/);
+  assert.doesNotMatch(out.join(''), /4xx|p95/);
+});
+
 test('rollout status shows the stage, both sides, the rules and each decision', async (t) => {
   const { environment, out } = await stage(t, { 'GET /v1/targets/web/rollout': rollout });
   assert.equal(await run(environment(['rollout', 'status', 'web'])), 0);

@@ -37,6 +37,8 @@ export interface SideTally {
   readonly open: number;
   /** Distinct clients, counted up to a limit. */
   readonly clients: number;
+  /** The most `clientErrors` and `clientLeft` of any one of them. */
+  readonly mostOfOneClient?: number;
   /** Time to the first byte: the upper bound and the count of each bucket that is not empty, in rising order. */
   readonly firstByte: readonly (readonly [upToMs: number, count: number])[];
 }

@@ -13,12 +13,15 @@ type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'
 export const isWindowWait = (wait: WaitNoteAnswer | null): boolean =>
   wait?.what.startsWith('the window of stage') === true;
 
-function sideLines({ base, candidate }: StagedStatus, sides: Sides): string[] {
+function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides): string[] {
   return table(
     (['candidate', 'incumbent'] as const).map((side) => {
-      const { requests, success, clientErrors, open, p95Ms } = sides[side];
+      const { requests, success, clientErrors, failed, open, p95Ms } = sides[side];
+      const name = `${side} ${short((side === 'candidate' ? candidate : base).build)}`;
+      if (shareOf === 'connections')
+        return [name, `${requests.toLocaleString('en-US')} connections`, `${failed} failed`];
       return [
-        `${side} ${short((side === 'candidate' ? candidate : base).build)}`,
+        name,
         `${requests.toLocaleString('en-US')} requests`,
         success === null ? '-' : `${percent(success)} good`,
         `${clientErrors} 4xx`,
@@ -52,7 +55,8 @@ export function stageLines(rollout: StagedStatus): string[] {
 }
 
 function ruleRows(rules: Rules, shareOf: StagedStatus['shareOf']): [string, string][] {
-  const { by, stages } = rules;
+  const { stages } = rules;
+  const by = shareOf === 'connections' && rules.by.startsWith('cookie:') ? 'client' : rules.by;
   if (shareOf === 'none') {
     return [['stages', 'no share, because its route or state differs from what serves; it waits for an operator']];
   }

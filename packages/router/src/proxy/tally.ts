@@ -13,10 +13,18 @@ const boundOf = (bucket: number): number => Number((FIRST_MS * 2 ** (bucket / 8)
 
 class SideCounts {
   readonly counts = { good: 0, clientErrors: 0, serverErrors: 0, failed: 0, clientLeft: 0, handedBack: 0, open: 0 };
-  readonly clients = new Set<number>();
+  /** With how many of its requests got a 4xx or were left. */
+  readonly clients = new Map<number, number>();
+  mostOfOneClient = 0;
   readonly buckets = new Uint32Array(BUCKETS);
   /** How often all that was open has been counted as failed. */
   settled = 0;
+
+  blame(client: number): void {
+    const count = (this.clients.get(client) ?? 0) + 1;
+    if (this.clients.has(client)) this.clients.set(client, count);
+    this.mostOfOneClient = Math.max(this.mostOfOneClient, count);
+  }
 
   settle(): void {
     this.counts.failed += this.counts.open;
@@ -27,20 +35,23 @@ class SideCounts {
   read(): SideTally {
     const begun = Object.values(this.counts).reduce((sum, count) => sum + count);
     const buckets = [...this.buckets].map((count, bucket) => [boundOf(bucket), count] as const);
-    return { begun, ...this.counts, clients: this.clients.size, firstByte: buckets.filter(([, count]) => count > 0) };
+    const firstByte = buckets.filter(([, count]) => count > 0);
+    return { begun, ...this.counts, clients: this.clients.size, mostOfOneClient: this.mostOfOneClient, firstByte };
   }
 }
 
 /** One request in the counts of one side. */
 export class Counted {
   readonly #side: SideCounts;
+  readonly #client: number;
   readonly #clock: Clock;
   readonly #begunMs: number;
   readonly #settled: number;
   #ending: CountedAs | null = null;
 
-  constructor(side: SideCounts, clock: Clock) {
+  constructor(side: SideCounts, client: number, clock: Clock) {
     this.#side = side;
+    this.#client = client;
     this.#clock = clock;
     this.#begunMs = clock.monotonicMs();
     this.#settled = side.settled;
@@ -54,6 +65,7 @@ export class Counted {
     this.#ending = ending;
     counts.open--;
     counts[ending]++;
+    if (ending === 'clientErrors' || ending === 'clientLeft') this.#side.blame(this.#client);
     if (!timed) return;
     const bucket = bucketOf(this.#clock.monotonicMs() - this.#begunMs);
     buckets[bucket] = (buckets[bucket] ?? 0) + 1;
@@ -65,6 +77,7 @@ export class Counted {
     this.#ending = ending;
     this.#side.counts.good--;
     this.#side.counts[ending]++;
+    if (ending === 'clientErrors') this.#side.blame(this.#client);
   }
 }
 
@@ -89,8 +102,8 @@ export class WindowCounts {
   begin(name: ShareSide, client: number): Counted | null {
     if (this.#withdrawSettling !== null) return null;
     const side = this.#sides[name];
-    if (side.clients.size < LIMITS.countedClients) side.clients.add(client);
-    return new Counted(side, this.#clock);
+    if (side.clients.size < LIMITS.countedClients && !side.clients.has(client)) side.clients.set(client, 0);
+    return new Counted(side, client, this.#clock);
   }
 
   /** Counts no new request, and after `settleMs` the open ones as failed. A repeat never puts that off. */

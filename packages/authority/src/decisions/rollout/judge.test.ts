@@ -75,6 +75,31 @@ test('bad news counts at once, with the missing and the open answers taken as go
   assert.match(judge(rules, tally({ good: 4, failed: 11 }), RUNNING).because, /^11 of the candidate's 15 requests/);
 });
 
+test('while a window runs, success is broken only by more than chance; once it has drained, by the figure', () => {
+  const verdict = (good: number, window = RUNNING) =>
+    judge(only({ success: 0.995 }), tally({ good, serverErrors: 3 }), window).verdict;
+  assert.deepEqual([verdict(50), verdict(400), verdict(400, ENDED)], ['broken', 'open', 'broken']);
+});
+
+test('a cold start breaks p95_ratio only once the rest of the window cannot make up for it', () => {
+  const cold = tally(timed(Array<number>(300).fill(80)), timed(Array<number>(5_000).fill(10)));
+  const verdict = (part: number) => judge(only({ p95Ratio: 1.3 }), cold, { ...RUNNING, part }).verdict;
+  assert.deepEqual([verdict(0.01), verdict(0.04), verdict(0.08)], ['open', 'open', 'broken']);
+});
+
+test('one or two bad answers keep a small window from passing', () => {
+  const rules = { ...only({ success: 0.99 }), minRequests: 2 };
+  const verdict = (good: number) => judge(rules, tally({ good, serverErrors: 2 }), ENDED).verdict;
+  assert.deepEqual([verdict(0), verdict(8), verdict(100)], ['too-few', 'too-few', 'pass']);
+});
+
+test('the 4xx of one client among many break no rule, and let no window pass', () => {
+  const verdict = (more: Partial<SideTally>) =>
+    judge(only({ clientErrorsRise: 0.02 }), tally({ good: 900, clientErrors: 250, ...more }), ENDED).verdict;
+  const cases = [{ mostOfOneClient: 245 }, { mostOfOneClient: 20 }, { mostOfOneClient: 250, clients: 1 }];
+  assert.deepEqual(cases.map(verdict), ['too-few', 'broken', 'broken']);
+});
+
 test('each comparison is broken by a clearly worse candidate, and by no side that is as bad as the other', () => {
   const cases = [
     [{ successDrop: 0.002 }, { good: 900, serverErrors: 100 }],

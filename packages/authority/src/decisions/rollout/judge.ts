@@ -20,6 +20,8 @@ export interface SideSummary {
 
 /** Fewer bad answers break no rule. */
 const LEAST_BAD = 3;
+/** But they keep a window from passing if they are this much more of it than a rule allows. */
+const FORGIVEN_PART = 0.05;
 const LEAST_CLIENTS = 20;
 /** The incumbent's answers before a rule can be broken against them. */
 const LEAST_COMPARED = 20;
@@ -38,17 +40,22 @@ interface Measure {
   readonly allowed: number;
   /** Of a rule that compares: the bad part of the incumbent's answers, and their number. */
   readonly base?: { readonly part: number; readonly of: number };
+  /** A process is slow until its code is compiled and its caches are filled, so a window's start tells too little. */
+  readonly warmsUp?: true;
+  /** Bad answers that keep a window from passing, and break no rule. */
+  readonly excused?: number;
   readonly says: string;
 }
 
 /**
  * What a window shows. Bad news counts at once; good news needs a window that is over, full and without an open request
- * (I14). `drained`: nothing is open, or the time for open requests has ended.
+ * (I14). `drained`: nothing is open, or the time for open requests has ended. `part`: how much of the window's time
+ * the counts cover; all of it if left out.
  */
 export function judge(
   rules: RolloutPolicy,
   tally: Tally,
-  window: { readonly over: boolean; readonly drained: boolean },
+  window: { readonly over: boolean; readonly drained: boolean; readonly part?: number },
 ): WindowVerdict {
   const { pass, minRequests } = rules;
   if (tally.voidBecause !== null) return { verdict: 'void', because: tally.voidBecause };
@@ -58,7 +65,12 @@ export function judge(
   const candidate = isDrained ? withOpenFailed(tally.candidate) : tally.candidate;
   const measures = measuresOf(pass, candidate, tally.incumbent);
   const missing = Math.max(candidate.open, minRequests - answered(candidate));
-  const broken = measures.find((measure) => isBroken({ ...measure, of: measure.of + missing }));
+  const broken = measures.find((measure) => {
+    const toCome = measure.warmsUp === true ? measure.of / (window.part ?? 1) - measure.of : 0;
+    const whole = { ...measure, bad: measure.bad - (measure.excused ?? 0), of: measure.of + Math.max(missing, toCome) };
+    if (!exceeds(whole)) return false;
+    return measure.base === undefined ? isDrained || isBeyondChance(measure) : isBeyondChance(whole);
+  });
   if (broken !== undefined) return { verdict: 'broken', because: broken.says };
   if (!window.over) return { verdict: 'open', because: 'the window is not over' };
   const lack = lackOf(rules, 'candidate', tally) ?? lackOf(rules, 'incumbent', tally);
@@ -69,7 +81,7 @@ export function judge(
     const most = `${refused(candidate)} of the candidate's ${answered(candidate)} requests`;
     return { verdict: 'too-few', because: `${most} got a 4xx or lost their client, far more than the incumbent's` };
   }
-  const doubt = measures.find(exceeds);
+  const doubt = measures.find((one) => exceeds(one) || one.bad / one.of > one.allowed + FORGIVEN_PART);
   if (doubt !== undefined) return { verdict: 'too-few', because: `${doubt.says}; that may still be chance` };
   const requests = `${answered(candidate)} requests of the candidate and ${answered(tally.incumbent)} of the incumbent`;
   return { verdict: 'pass', because: `every rule holds over ${requests}` };
@@ -96,7 +108,9 @@ function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, ot
     const says =
       `${refused(own)} of the candidate's ${answered(own)} requests got a 4xx or lost their client, ` +
       `and ${refused(other)} of the incumbent's ${base.of} (client_errors_rise = ${clientErrorsRise})`;
-    measures.push({ bad: refused(own), of: answered(own), allowed: base.part + clientErrorsRise, base, says });
+    // A scanner or a crawler stays on one side, whichever build that is.
+    const excused = own.clients < LEAST_CLIENTS ? 0 : (own.mostOfOneClient ?? 0);
+    measures.push({ bad: refused(own), of: answered(own), allowed: base.part + clientErrorsRise, base, excused, says });
   }
   const baseMs = p95Of(other);
   if (p95Ratio !== null && baseMs !== null) {
@@ -105,17 +119,16 @@ function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, ot
     const slow = sum(own.firstByte.filter(([upToMs]) => upToMs / BUCKET_RATIO >= limitMs));
     const base = { part: ABOVE_P95, of: sum(other.firstByte) };
     const says = `the candidate's p95 is ${p95Of(own)} ms, the incumbent's ${baseMs} ms (p95_ratio = ${p95Ratio})`;
-    measures.push({ bad: slow, of: sum(own.firstByte), allowed: ABOVE_P95, base, says });
+    measures.push({ bad: slow, of: sum(own.firstByte), allowed: ABOVE_P95, base, warmsUp: true, says });
   }
   return measures;
 }
 
 const exceeds = ({ bad, of, allowed }: Measure): boolean => bad >= LEAST_BAD && bad / of > allowed + ROUNDING;
 
-/** Two samples of one service differ too, so a comparison must fail by more than chance (a test of two proportions). */
-function isBroken(measure: Measure): boolean {
-  const { bad, of, allowed, base } = measure;
-  if (!exceeds(measure) || base === undefined) return exceeds(measure);
+/** Samples of a good service differ too: a test of one proportion, or of two where the rule compares. */
+function isBeyondChance({ bad, of, allowed, base }: Measure): boolean {
+  if (base === undefined) return bad / of - allowed > CHANCE * Math.sqrt((allowed * (1 - allowed)) / of);
   if (base.of < LEAST_COMPARED) return false;
   const pooled = (bad + base.part * base.of) / (of + base.of);
   return bad / of - allowed > CHANCE * Math.sqrt(pooled * (1 - pooled) * (1 / of + 1 / base.of));

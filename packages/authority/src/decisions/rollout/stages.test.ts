@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unknown } from '@idunn/kernel';
-import { TARGET } from '../../testing/samples.ts';
+import { laterBy, TARGET } from '../../testing/samples.ts';
 import { abortOf, written } from '../testing/follow.ts';
 import { HOMES } from '../testing/region.ts';
 import { GOOD, IN_STAGES, inStage, polled, pollIn, RECORD, recordIn, rolling, TALLY } from '../testing/rollout.ts';
@@ -38,6 +38,18 @@ test('I14: a candidate that was started anew is not promoted on what another one
 test('a broken rule aborts while something else holds the rollout up', () => {
   const bad = polled(1_000, { candidate: { ...GOOD, good: 100, serverErrors: 100 } });
   assert.equal(abortOf(IN_STAGES, { ...bad, ...rolling(RECORD, unreadable) }), 'aborted: rollout-broken');
+});
+
+test('a slow candidate is aborted once the rest of its window cannot make up for it', () => {
+  const pass = { success: null, successDrop: null, clientErrorsRise: null, p95Ratio: 1.3 };
+  const rules = { ...RECORD.rules, pass };
+  const cold = polled(0, { candidate: { ...GOOD, firstByte: [[90, 200]] } });
+  assert.equal(inStage({ rules }, cold).kind, 'act');
+  const later = {
+    ...cold,
+    answers: { share: { ...(cold.answers['share'] ?? assert.fail()), atMs: laterBy(9_000).monotonicMs } },
+  };
+  assert.equal(abortOf(IN_STAGES, { ...later, ...rolling({ ...RECORD, rules }) }), 'aborted: rollout-broken');
 });
 
 test('in a long pause a full window makes room for a new one, without a write', () => {

@@ -70,7 +70,8 @@ function verdictOn(at: Stage, poll: Poll): WindowVerdict | null {
   if (because !== null) return { verdict: 'void', because };
   if (tally === null) return null;
   const over = record.state !== 'paused' && clock.elapsedMs >= windowMs(record);
-  return judge(record.rules, tally, { over, drained: tally.candidate.open + tally.incumbent.open === 0 });
+  const part = Math.min(1, Math.max(1, poll.answeredMs - clock.begunMs) / windowMs(record));
+  return judge(record.rules, tally, { over, part, drained: tally.candidate.open + tally.incumbent.open === 0 });
 }
 
 /** Bad news counts at once, whatever else is waited for. */

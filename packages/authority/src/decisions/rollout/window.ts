@@ -80,6 +80,7 @@ export function pollOf(
     window: record.window,
     incumbent: e.target.admitted?.document.activation ?? null,
     run: before?.clock.run ?? before?.tally?.run ?? null,
+    begunMs: before?.clock.begunMs ?? atMs,
     atMs,
     elapsedMs: (before?.clock.elapsedMs ?? 0) + (isTicking && before?.refused === null ? atMs - fromMs : 0),
   };

@@ -48,6 +48,8 @@ interface WindowClock {
   readonly incumbent: string | null;
   /** The router's name for its counts; `null` before it has answered. */
   readonly run: string | null;
+  /** The counts go on from here, also while `elapsedMs` stands still. */
+  readonly begunMs: number;
   readonly atMs: number;
   readonly elapsedMs: number;
 }
