@@ -109,6 +109,14 @@ export const proof: Proof = {
       const breaking = await command(fleet, 'up');
       note(JSON.stringify(breaking.refusal));
 
+      note('a candidate that changes a type of a dependency');
+      const http = join(repository, 'wit/deps/http/http.wit');
+      await edit(wit, '-> u8', '-> u32');
+      await edit(http, 'info-code: option<u16>', 'info-code: option<u32>');
+      commitAll(repository, 'Widen');
+      const widened = await command(fleet, 'up');
+      await edit(http, 'info-code: option<u32>', 'info-code: option<u16>');
+
       note('a damaged compiled file, and a program that dies');
       const before = await running(fleet);
       const whole = await readFile(before.file);
@@ -129,7 +137,6 @@ export const proof: Proof = {
       const isBack = back.file === before.file && whole.equals(await readFile(back.file));
 
       note('start times of a larger component');
-      await edit(wit, '-> u8', '-> u32');
       await edit(wat, /\)\n$/, `${ballast(BALLAST_FUNCTIONS)})\n`);
       commitAll(repository, 'Ballast');
       await must('up');
@@ -161,6 +168,7 @@ export const proof: Proof = {
             'a changed function is refused in the words of wasm-tools',
             breaking.refusal?.code === 'contract-breaking' && words.includes('brightness'),
           ),
+          claim('a changed dependency does not pass', widened.refusal?.code === 'contract-uncomparable'),
           claim(
             'compiled code runs only where the binding allows it',
             !sealedFile.includes('.compiled') && before.file.includes('.compiled'),

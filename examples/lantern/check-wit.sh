@@ -4,14 +4,22 @@
 set -u
 tools=$1
 cd "$2" || exit 2
+no_verdict() { echo "$1" >&2; exit 2; }
 
 # semver-check wants both versions of the package in one tree, under two version numbers.
 mkdir -p deps && echo 'package idunn:check;' > check.wit || exit 2
 world() {
-  [ ! -d "$1/deps" ] || cp -R "$1/deps/." deps || exit 2
-  mkdir "deps/$1" || exit 2
-  for file in "$1"/*.wit; do sed "s/^package \([^@;]*\)[^;]*;/package \1@$2;/" "$file" > "deps/$file"; done
-  echo "$(sed -n 's/^package \([^@]*\)@.*/\1/p' "deps/$1"/*.wit | head -n 1)/$(sed -n 's/^world \([^ {]*\).*/\1/p' "deps/$1"/*.wit)@$2"
+  # As the tool prints it, a document has one file for each package, and neither comments nor a layout of its own.
+  "$tools" component wit "$1" --no-docs --out-dir "printed-$1" > /dev/null || exit 2
+  for file in "printed-$1"/deps/*.wit; do
+    [ -e "$file" ] || continue
+    name=$(sed -n 's/^package \(.*\);/\1/p' "$file")
+    [ ! -e "deps/$name.wit" ] || cmp -s "$file" "deps/$name.wit" || no_verdict "$name differs under the same version"
+    cp "$file" "deps/$name.wit" || exit 2
+  done
+  sed "s/^package \([^@;]*\).*/package \1@$2;/" "printed-$1"/*.wit > "deps/$1.wit" || exit 2
+  [ "$(grep -c '^world ' "deps/$1.wit")" = 1 ] || no_verdict "the $1 package must have exactly one world"
+  echo "$(sed -n 's/^package \([^@]*\)@.*/\1/p' "deps/$1.wit")/$(sed -n 's/^world \([^ {]*\).*/\1/p' "deps/$1.wit")@$2"
 }
 old=$(world old 1.0.0) && new=$(world new 2.0.0) || exit 2
 
