@@ -8,12 +8,17 @@ import {
   installWasmTools,
   OWN_NODE,
 } from './lib/preparation.mjs';
-import { PROOF_RUNNER, proofNames } from './lib/proofs.mjs';
+import { PROOF_RUNNER, proofNames, whySkipped } from './lib/proofs.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 
 const words = process.argv.slice(2);
 const run = (program, args) => spawnSync(program, args, { cwd: ROOT, stdio: 'inherit' }).status ?? 1;
-const prove = (args) => run(OWN_NODE, [...PROOF_RUNNER.slice(1), ...args]);
+const prove = (args, out = 'inherit') =>
+  spawnSync(OWN_NODE, [...PROOF_RUNNER.slice(1), ...args], {
+    cwd: ROOT,
+    stdio: ['inherit', out, 'inherit'],
+    encoding: 'utf8',
+  });
 
 installDependencies();
 installRegionTools();
@@ -22,18 +27,21 @@ if (words.includes('nomad') || words.includes('--all')) installNomad();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);
 process.exitCode ||= run(OWN_NODE, ['scripts/bundle-for-tests.mjs']);
 process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
-if (process.exitCode === 0) process.exitCode = words.includes('--all') ? await proveAll() : prove(words);
+if (process.exitCode === 0) process.exitCode = words.includes('--all') ? await proveAll() : (prove(words).status ?? 1);
 
 async function proveAll() {
   const others = words.filter((word) => word !== '--all');
-  const failed = [];
+  const [failed, skipped] = [[], []];
   const names = await proofNames();
   for (const name of names) {
     console.log(`\n== ${name}`);
-    if (prove([name, ...others]) !== 0) failed.push(name);
+    const { status, stdout } = prove([name, ...others], 'pipe');
+    process.stdout.write(stdout ?? '');
+    const why = whySkipped(stdout ?? '');
+    if (why !== undefined) skipped.push(`\nskipped ${name}: ${why}`);
+    else if (status !== 0) failed.push(`; not ${name}`);
   }
-  console.log(
-    `\n${names.length - failed.length} of ${names.length} proofs hold${failed.map((name) => `; not ${name}`).join('')}`,
-  );
+  const ran = names.length - skipped.length;
+  console.log(`${skipped.join('')}\n${ran - failed.length} of ${ran} proofs hold${failed.join('')}`);
   return failed.length === 0 ? 0 : 1;
 }

@@ -14,7 +14,7 @@ const [WASMTIME, WASM_TOOLS] = [find('wasmtime'), find('wasm-tools')];
 
 export const NO_WASM =
   (WASMTIME === '' || WASM_TOOLS === '') &&
-  'wasmtime or wasm-tools is not on PATH; npm run proof -- component builds them';
+  'wasmtime or wasm-tools is not on PATH; npm run proof -- component builds them with cargo, in ten minutes';
 
 /** The example as a repository of its own, bound to the fleet's stable port in ghostlight's place. */
 export async function addLantern(fleet: Fleet, port: number): Promise<{ repository: string; binding: string }> {

@@ -76,6 +76,7 @@ export function installWasmTools() {
   const env = { ...process.env, CARGO_PROFILE_RELEASE_OPT_LEVEL: '0', CARGO_PROFILE_RELEASE_LTO: 'off' };
   for (const [name, crate] of Object.entries(WASM_CRATES)) {
     if (places.some((place) => existsSync(join(place, name)))) continue;
+    console.log(`${name} is not on PATH; building it with cargo, once. Both tools together take about ten minutes`);
     if (runs('cargo', ['install', '--locked', '--no-default-features', '--root', root, ...crate], env)) continue;
     console.log(`${name} is missing, and cargo did not build it: the proof that needs it is skipped`);
     return;

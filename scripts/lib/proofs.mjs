@@ -9,3 +9,6 @@ export async function proofNames() {
   if (!ok) throw new Error(`The proofs could not be listed:\n${output}`);
   return stdout.split('\n').filter((line) => line !== '');
 }
+
+/** The reason in the last line of a proof that this machine cannot run. */
+export const whySkipped = (stdout) => /^\{"proof":.*"skipped":"(.*)"\}$/m.exec(stdout)?.[1];

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { PROOF_RUNNER, proofNames } from './proofs.mjs';
+import { PROOF_RUNNER, proofNames, whySkipped } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { runProgram } from './run-program.mjs';
 import { EXCLUSIVE } from './suites.mjs';
@@ -83,7 +83,7 @@ async function runCheck(tally, name, argv) {
     tally.passed += 1;
     return;
   }
-  const skipped = /^\{"proof":.*"skipped":"(.*)"\}$/m.exec(result.stdout)?.[1];
+  const skipped = whySkipped(result.stdout);
   if (skipped !== undefined) {
     tally.skipped += 1;
     console.log(`skipped ${name}: ${skipped}`);
