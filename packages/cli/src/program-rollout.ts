@@ -2,7 +2,14 @@ import type { Command } from 'commander';
 import { targetName, wholeNumber } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
 import { withPreconditions } from './preconditions.ts';
-import { type Finish, operation, reason, withCommandOptions, withTransactionOptions } from './program-options.ts';
+import {
+  allowBreakingOption,
+  type Finish,
+  operation,
+  reason,
+  withCommandOptions,
+  withTransactionOptions,
+} from './program-options.ts';
 
 const VERBS = [
   ['pause', 'keep the share, and move no further; a broken rule still aborts'],
@@ -35,7 +42,8 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
         finish(await steer(environment, verb, target, command.optsWithGlobals()));
       });
   }
-  withCommandOptions(add('rollback', 'after a promotion, go back to the previous release, without stages')).action(
+  const back = add('rollback', 'after a promotion, go back to the previous release, without stages');
+  withCommandOptions(back.addOption(allowBreakingOption())).action(
     async (target: string, _options, command: Command) => {
       const { rollback } = await import('./commands/rollback.ts');
       finish(await rollback(environment, target, command.optsWithGlobals()));

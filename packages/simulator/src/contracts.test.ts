@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { contracting, pairBetween } from './contracting.ts';
+import { buildOf } from './revoking.ts';
 import { run } from './run.ts';
 import type { Scenario } from './scenario.ts';
+import { Simulation } from './simulation.ts';
 import { misfortunes } from './sweep.ts';
+import { about } from './teeth/lives.ts';
 import { STRIDE } from './testing/stride.ts';
 
 /** How each deployment ended, in a run that breaks nothing. */
@@ -19,13 +22,13 @@ test('a contract may stay or grow; one that breaks, goes or has no verdict is re
   assert.deepEqual(ended, ['admitted', 'admitted', ...refusals, 'admitted']);
 });
 
-test('equal documents need no checker, nor does a first or a new one', async () => {
-  const { results } = await run(contracting(5, 1, 2), {
+test('equal documents need no checker, nor does a first or a new one, or a pair that is allowed', async () => {
+  const { results } = await run(contracting(5, 1, 2, { revision: 4, allows: [2, 4] }), {
     ports: (ports) => ({ ...ports, contracts: { check: () => assert.fail('the checker ran') } }),
   });
   assert.deepEqual(
     results.map((result) => result?.outcome),
-    ['admitted', 'admitted', 'admitted'],
+    ['admitted', 'admitted', 'admitted', 'admitted'],
   );
 });
 
@@ -39,13 +42,21 @@ test('the named pair allows that change in that direction only, and the log says
   assert.match(results[2]?.refusal?.reason ?? '', /names another pair/);
   assert.deepEqual([results[3]?.outcome, results[4]?.refusal?.code], ['admitted', 'contract-breaking']);
   const notes = world.ledger.of('told-phase').map(({ note }) => note);
-  assert.ok(notes.includes(`contracts: api breaking; ada allowed ${pairBetween(allows)}`));
+  assert.ok(notes.includes(`ada allowed ${pairBetween(allows)}, a change of contracts: api`));
 });
 
 test('a rollback compares from what serves to what it returns to', async () => {
   const back = { revision: 1, rollback: true };
   const ended = await ends(contracting(1, 3, back, { ...back, allows: [3, 1] }));
   assert.deepEqual(ended.slice(2), ['contract-breaking', 'admitted']);
+});
+
+test('a revocation whose rollback would break ends with the command that allows it', async () => {
+  const simulation = new Simulation({ ...contracting(1, 3), lives: [about(3, 'replace', 1_500)] });
+  await simulation.run();
+  const life = await simulation.ask((engine) => engine.releases.show(buildOf('app', 'good/3')));
+  const command = new RegExp(` idunn rollback app --to \\w+ --allow-breaking ${pairBetween([3, 1])}$`);
+  assert.match(life.ok ? (life.value.failure?.remedy ?? '') : life.refusal.code, command);
 });
 
 test('a target that is down is held to the build that served last', async () => {

@@ -30,10 +30,12 @@ async function document(sealed: string, onDisk = sealed) {
   return { ...contract, release, digest: file.digest, name: file.path, files: [[file.path, file] as const] };
 }
 
-async function check(argv: string[] | null, { timeout_ms = 30_000, onDisk = 'one\n' } = {}) {
+const diskFull = () => Promise.reject(Object.assign(new Error('no space left'), { code: 'ENOSPC', syscall: 'mkdir' }));
+
+async function check(argv: string[] | null, { timeout_ms = 30_000, onDisk = 'one\n', bench = workbench } = {}) {
   const checkers = argv === null ? {} : { text: { argv, breaking: 1, timeout_ms, mounts: [] } };
   const pair = { target: 'app', old: await document('one\n', onDisk), next: await document('two\n') };
-  const judged = await createContractChecker(() => checkers, workbench).check(pair, new AbortController().signal);
+  const judged = await createContractChecker(() => checkers, bench).check(pair, new AbortController().signal);
   assert.ok(judged.ok);
   assert.deepEqual(await readdir(stages).catch(() => []), []);
   return judged.value;
@@ -56,6 +58,7 @@ test('I10: every other end is unknown, and says why', async () => {
     [await check(shell('sleep 600'), { timeout_ms: 200 }), /did not end within 200 ms/],
     [await check([join(top, 'missing'), '{both}']), /no such file/],
     [await check(shell('exit 0'), { onDisk: 'altered' }), /old release is missing, or is not what was sealed/],
+    [await check(shell('exit 0'), { bench: diskFull }), /no space left$/],
     [await check(null), /no \[checker.text\]/],
   ] as const;
   for (const [{ verdict, because }, why] of ends) {

@@ -1,5 +1,6 @@
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
+import { sandboxPlaceOf } from '../configuration/fields.ts';
 import type { Sections } from '../configuration/sections.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
@@ -55,12 +56,9 @@ export function checkInterpreters(document: Document, { interpreter = {} }: Sect
   });
 }
 
-/** What a sandbox has of its own; nothing of the host can be shown in its place. */
-const RESERVED = ['/dev', '/idunn', '/proc', '/tmp'];
-
 function reservedPlaces(document: Document, name: string, mounts: Binding['runner'][string]['mount']): ConfigFault[] {
   return mounts.flatMap(({ source, destination = source }, index): ConfigFault[] => {
-    const taken = destination === '/' ? '/' : RESERVED.find((place) => `${destination}/`.startsWith(`${place}/`));
+    const taken = sandboxPlaceOf(destination);
     if (taken === undefined) return [];
     const message = `runner.${name}.mount: ${taken} is the sandbox's own; give another destination`;
     return [faultAt(document, ['runner', name, 'mount', index], 'invalid-value', message)];

@@ -49,6 +49,10 @@ export const absolutePath = z
     'an absolute path, without "..", ".", // or a slash at its end',
   );
 
+/** The place above `path` that a sandbox has of its own. Nothing of the host can be shown there. */
+export const sandboxPlaceOf = (path: string): string | undefined =>
+  path === '/' ? '/' : ['/dev', '/idunn', '/proc', '/tmp'].find((place) => `${path}/`.startsWith(`${place}/`));
+
 /** Inside its root: no `..`, no `.`; `.` alone where the root itself may be meant. */
 export const relativePath = z
   .string()

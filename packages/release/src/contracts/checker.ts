@@ -17,7 +17,7 @@ export const createContractChecker = (checkers: () => Checkers, workbench: Workb
     const all = checkers();
     const checker = Object.hasOwn(all, old.kind) ? all[old.kind] : undefined;
     if (checker === undefined) return unknown(`fleet.toml has no [checker.${old.kind}]`);
-    return orDiskRefusal(`Comparing contract ${old.id}`, () =>
+    const judged = await orDiskRefusal<ContractVerdict>('Copying it', () =>
       workbench(target, async (bench) => {
         for (const [side, document] of Object.entries({ old, new: next })) {
           for (const [path, file] of document.files) {
@@ -41,11 +41,15 @@ export const createContractChecker = (checkers: () => Checkers, workbench: Workb
         if (ran.ok) return ok({ verdict: 'compatible', because: '', words });
         if (ran.refusal.code === 'work-aborted') return ran;
         if (exitOf(ran.refusal) === checker.breaking) return ok({ verdict: 'breaking', because: '', words });
-        return unknown(ran.refusal.reason.replace(/^Step /, '').replace(/\.$/, ''), words);
+        return unknown(clauseOf(ran.refusal), words);
       }),
     );
+    // A full disk gives no verdict either: that refusal names the pair, so the operator can still go on.
+    return judged.ok || judged.refusal.code === 'work-aborted' ? judged : unknown(clauseOf(judged.refusal));
   },
 });
+
+const clauseOf = ({ reason }: Refusal): string => reason.replace(/^Step |\.$/g, '');
 
 /** Only a program that ran to its own end has an exit code: a sandbox that could not be made also ends with 1. */
 const exitOf = ({ code, detail }: Refusal): unknown =>

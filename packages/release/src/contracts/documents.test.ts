@@ -108,4 +108,5 @@ test('faults of contracts, compiled files and checkers name their cause', () => 
     faultLines(parseFleet(`schema = "idunn.fleet/v1"\nid = "f"\n[checker.wit]\nargv = ${argv}\n`, 'f')).join();
   assert.match(checker('["diff", "{both}"]'), /absolute path/);
   assert.match(checker('["/usr/bin/diff", "{old}"]'), /\{old\} and \{new\}, or \{both\}/);
+  assert.match(checker('["/usr/bin/diff", "{both}"]\nmounts = ["/tmp/tools"]'), /sandbox's own/);
 });

@@ -1,7 +1,12 @@
 import { z } from 'zod';
-import { absolutePath, durationMs, HOUR_MS, id, positive, word } from '../configuration/fields.ts';
+import { absolutePath, durationMs, HOUR_MS, id, positive, sandboxPlaceOf, word } from '../configuration/fields.ts';
 
 const names = (argv: readonly string[], slot: string): boolean => argv.some((one) => one.includes(`{${slot}}`));
+
+const mount = absolutePath.refine(
+  (path) => sandboxPlaceOf(path) === undefined,
+  "/, /dev, /idunn, /proc and /tmp are the sandbox's own; install the checker's files elsewhere",
+);
 
 const checker = z.strictObject({
   argv: z
@@ -18,7 +23,7 @@ const checker = z.strictObject({
   timeout_ms: durationMs(HOUR_MS).default(60_000),
   memory_bytes: positive(Number.MAX_SAFE_INTEGER).optional(),
   /** What it needs of the host beyond /usr, shown read-only at the same place. */
-  mounts: z.array(absolutePath).max(64).default([]),
+  mounts: z.array(mount).max(64).default([]),
 });
 
 /** By the kind of contract. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { digestBytes } from '@idunn/kernel';
+import { type Digest, digestBytes } from '@idunn/kernel';
 import type { ContractVerdict } from '@idunn/release';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { answered, evidence, laterBy, NEW, OLD, transaction } from '../../testing/samples.ts';
@@ -21,9 +21,9 @@ function step(request: TransactionRecord['request'], more: Partial<DeployEvidenc
   return next.kind === 'failure' ? `${next.why.code}: ${next.why.remedy}` : next.kind;
 }
 
-function judged(...verdicts: ContractVerdict['verdict'][]): Partial<DeployEvidence> {
+function judged(verdicts: ContractVerdict['verdict'][], allowed: Digest | null = null): Partial<DeployEvidence> {
   const all = verdicts.map((verdict, index) => ({ id: `api-${index}`, verdict, because: '', words: [] }));
-  const effect = { kind: 'compare-contracts', old: OLD.subject.incarnation, subject } as const;
+  const effect = { kind: 'compare-contracts', old: OLD.subject.incarnation, subject, allowed } as const;
   return { answers: answered([effect, { pair, verdicts: all }]) };
 }
 
@@ -34,14 +34,14 @@ test('only an up or a rollback away from a build with contracts compares anythin
 });
 
 test('one breaking document decides the code, and the remedy of a rollback is a whole command', () => {
-  assert.match(step(UP, judged('compatible', 'unknown')) ?? '', /^contract-uncomparable/);
+  assert.match(step(UP, judged(['compatible', 'unknown'])) ?? '', /^contract-uncomparable/);
   const whole = new RegExp(`^contract-breaking.* idunn rollback \\S+ --to [0-9a-f]{12} --allow-breaking ${pair}$`);
-  assert.match(step({ kind: 'rollback', to: null }, judged('unknown', 'breaking')) ?? '', whole);
-  assert.match(step({ ...UP, allowBreaking: pair }, judged('unknown')) ?? '', /allowed sha256:/);
+  assert.match(step({ kind: 'rollback', to: null }, judged(['unknown', 'breaking'])) ?? '', whole);
+  assert.match(step({ ...UP, allowBreaking: pair }, judged(['unknown'], pair)) ?? '', /allowed sha256:/);
 });
 
 test('a verdict outlasts the deadline, and a comparison does not', () => {
   const now = laterBy(86_400_000);
-  assert.equal(step(UP, { ...judged('compatible'), now }), 'contracts: api-0 compatible');
+  assert.equal(step(UP, { ...judged(['compatible']), now }), 'compatible contracts: api-0');
   assert.match(step(UP, { now }) ?? '', /^phase-deadline/);
 });

@@ -22,7 +22,8 @@ export function* passContracts(
   // The plan of a target that is down is not at hand, so only the effect can tell.
   const plan = e.plans[old.plan];
   if (plan !== undefined && plan.contracts === undefined) return undefined;
-  const effect = { kind: 'compare-contracts', old: old.incarnation, subject } as const;
+  const allowed = request.allowBreaking ?? null;
+  const effect = { kind: 'compare-contracts', old: old.incarnation, subject, allowed } as const;
   const untilMs = deadlineMs(tx, 'sealed', planOf(e, subject.plan));
   if (answerTo(e, effect)?.outcome.ok !== true && isPast(e, untilMs)) {
     yield fail(refusal('phase-deadline', 'The contracts were not compared in time.'));
@@ -30,9 +31,9 @@ export function* passContracts(
   const compared = yield* attempt(e, effect, { what: 'the comparison of the contracts', untilMs, failFast: true });
   const { pair, verdicts } = compared;
   if (verdicts.length === 0) return undefined;
-  const told = `contracts: ${verdicts.map(({ id, verdict }) => `${id} ${verdict}`).join(', ')}`;
-  if (verdicts.every(({ verdict }) => verdict === 'compatible')) return told;
-  if (request.allowBreaking === pair) return `${told}; ${tx.actor} allowed ${pair}`;
+  const ids = verdicts.map(({ id }) => id).join(', ');
+  if (allowed === pair) return `${tx.actor} allowed ${pair}, a change of contracts: ${ids}`;
+  if (verdicts.every(({ verdict }) => verdict === 'compatible')) return `compatible contracts: ${ids}`;
   return yield fail(whyRefused(tx, compared, old, subject));
 }
 
@@ -54,12 +55,12 @@ function whyRefused(
   const words = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
   const mend = isBreaking ? 'Keep what clients rely on' : 'Mend the checker or the document';
   // A rollback may have been ordered by a revocation, so it is spelled out.
-  const again =
+  const advice =
     request.kind === 'rollback'
-      ? `idunn rollback ${target} --to ${subject.release.slice(7, 19)}`
-      : 'repeat the command with';
+      ? `To go back all the same: idunn rollback ${target} --to ${subject.release.slice(7, 19)}`
+      : `${mend}, or accept exactly this change: repeat the command with`;
   return refusal(isBreaking ? 'contract-breaking' : 'contract-uncomparable', reason, {
     detail: { pair, ...(words.length === 0 ? {} : { checkers: Object.fromEntries(words) }) },
-    remedy: `${mend}, or accept exactly this change: ${again} --allow-breaking ${pair}`,
+    remedy: `${advice} --allow-breaking ${pair}`,
   });
 }

@@ -78,7 +78,10 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };
-  'compare-contracts': { asks: { old: IncarnationKey; subject: Deployable }; answers: ContractComparison };
+  'compare-contracts': {
+    asks: { old: IncarnationKey; subject: Deployable; allowed: Digest | null };
+    answers: ContractComparison;
+  };
   /** `tookMs` covers the copy, the start and the probe. It counts as the program's time. */
   rehearse: { asks: { subject: Deployable }; answers: { tookMs: number } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };

@@ -35,7 +35,8 @@ export async function replace(at: LifeContext, record: ReleaseRecord, { uses }: 
     const why = await replaceOn(at, target, record.build, by);
     if (why === null) continue;
     const reason = `${target} could not leave the build, which stays retired: ${why.code}: ${why.reason}`;
-    const remedy = `${why.remedy.replace(/\.$/, '')}. Then revoke again, or revoke now with --stop.`;
+    // The cause's remedy may end in a command to paste, so nothing follows it.
+    const remedy = `Revoke now with --stop, or again after this step. ${why.remedy}`;
     const failure = refusal('release-not-replaced', reason, { remedy });
     await at.book.write({ ...record, replacing: { ...replacing, failure } }, { targets });
     return;
@@ -54,7 +55,7 @@ async function replaceOn(
     return (await journal.read('transaction', receipt.value.transaction))?.value.result?.refusal ?? null;
   }
   const actor = actors.get(target);
-  if (actor?.record == null) return null;
+  if (actor === undefined || actor.record === null) return null;
   // What is queued may replace the build. One that has its result is stuck, and gives way to the rollback.
   if (actor.record.value.queue.length > 0 && (actor.head?.result ?? null) === null) {
     const { head } = actor;
