@@ -85,7 +85,6 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'release-in-use': 'these courses bar no build; lives.test.ts reaches it',
   'release-not-replaced': 'these courses bar no build; lives.test.ts reaches it',
   'release-retired': 'these courses bar no build; lives.test.ts reaches it',
-  'release-revoked': 'these courses bar no build; lives.test.ts reaches it',
   'release-unknown': 'these courses bar no build; lives.test.ts reaches it',
   'source-revoked': 'these courses bar no build; lives.test.ts reaches it',
   'removal-frozen': 'the answer to a removal; down.test.ts reaches it',
