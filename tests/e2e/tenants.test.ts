@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { createClient } from '@idunn/client';
 import { randomIds, risingId, systemClock } from '@idunn/kernel';
 import { IDUNN, makeFleet, type Ran } from './lib/fleet.ts';
-import { IS_ROOT } from './lib/users.ts';
+import { IS_ROOT, OWN_USERS, separate } from './lib/users.ts';
 
 /** Root asks as accounts that every Debian has. Anybody else can only ask as itself. */
 const MEMBER = IS_ROOT ? { uid: 39, gid: 39 } : {};
@@ -33,6 +33,7 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
   const without = await readFile(file, 'utf8');
   await appendFile(file, `\n[[socket]]\npath = "${socket}"\ngroup = "${GROUP}"\nactor = "ci"\ntenant = "acme"\n`);
   await fleet.bind((binding) => binding.replace('target = "ghostlight"', 'target = "ghostlight"\ntenant = "acme"'));
+  if (IS_ROOT && !OWN_USERS) await separate(fleet);
   await chmod(fleet.directory, 0o700);
   await fleet.daemon();
   const as = (who: object, ...words: string[]): Promise<Ran> =>
@@ -105,6 +106,10 @@ test('a tenant’s socket reaches its own targets and nothing else', async (t) =
   const events = JSON.stringify(await heard);
   assert.match(events, /"target":"ghostlight"/);
   assert.doesNotMatch(events, /"target":"observer"/);
+
+  // Who had the name before a removal may have been another tenant.
+  assert.equal((await fleet.idunn('remove', 'ghostlight', '--confirm', 'ghostlight', '--no-backup')).code, 0);
+  assert.doesNotMatch(await ask(socket, 'GET', '/v1/history'), /socket:ci|"remove"|idunn\.refusal/);
 
   await writeFile(file, without);
   assert.equal(await codeOf('GET', '/v1/status'), 'operator-only');

@@ -33,7 +33,12 @@ export class TenantSockets {
       const check = `socket of ${tenant}`;
       const { problem = 'it is newer than the daemon' } =
         this.#tried.find((one) => isDeepStrictEqual(one.socket, socket)) ?? {};
-      if (problem === null) return { check, verdict: 'good', detail: `${path} is open to ${group}`, remedy: null };
+      const open = `${path} is open to ${group}`;
+      if (problem === null && process.getuid?.() === 0) return { check, verdict: 'good', detail: open, remedy: null };
+      if (problem === null) {
+        const detail = `${open}; a program that they deploy runs as the daemon’s user, and can act as the operator`;
+        return { check, verdict: 'note', detail, remedy: 'To keep tenants apart, run the daemon as root.' };
+      }
       const remedy = 'Mend what is named, and restart the daemon; services keep running.';
       return { check, verdict: 'bad', detail: `${path} is not open: ${problem}`, remedy };
     });

@@ -8,6 +8,7 @@ import { historyQuery, incidentsQuery, statusQuery } from '../api/queries.ts';
 import { readFleetStatus, readTargets } from '../api/status.ts';
 import { historyOf } from '../api/views.ts';
 import { notOwn, type Tenancy } from './permit.ts';
+import { lastRemovals } from './removals.ts';
 
 export interface TenantScope extends Omit<Tenancy, 'nowMs'> {
   /** The tenant's targets, as the bindings were last read. */
@@ -24,6 +25,8 @@ export function tenantViews(
   store: Pick<RecordStore, 'history'>,
   scope: TenantScope,
 ): void {
+  const lastRemoval = lastRemovals(store);
+
   function view<Query extends { readonly target?: string; readonly subject?: string }, T>(
     path: string,
     schema: z.ZodType<Query>,
@@ -61,7 +64,11 @@ export function tenantViews(
     const found = [];
     // A transaction's entries stand under its target. The operator's view adds those of the whole fleet.
     for (const subject of subjects) {
-      found.push(...(await (own.has(subject) ? store.history({ ...page, subject }) : parts.history(query))));
+      if (own.has(subject)) {
+        const entries = await store.history({ ...page, subject });
+        const removed = (await lastRemoval(subject))?.sequence ?? 0;
+        found.push(...entries.filter(({ sequence }) => sequence > removed));
+      } else found.push(...(await parts.history(query)));
       found.sort((a, b) => b.sequence - a.sequence).splice(limit);
     }
     const entries = found.filter(({ subject }) => own.has(subject));
@@ -69,7 +76,11 @@ export function tenantViews(
   });
   view('/v1/incidents', incidentsQuery, async (subjects, { all }) => {
     const incidents: Incidents['incidents'] = [];
-    for (const subject of subjects) incidents.push(...(await parts.incidents({ subject, all })));
+    for (const subject of subjects) {
+      const removedMs = (all ? await lastRemoval(subject) : null)?.atMs ?? 0;
+      const found = await parts.incidents({ subject, all });
+      incidents.push(...found.filter(({ since, closedAt }) => closedAt === null || Date.parse(since) > removedMs));
+    }
     return ok<Incidents>({ schema: 'idunn.incidents/v1', fleet: (await parts.version()).fleet, incidents });
   });
   view('/v1/secrets', statusQuery, async (targets) => {

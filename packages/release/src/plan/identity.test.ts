@@ -24,12 +24,13 @@ const accounts = {
   'ghost-2': seen({ uid: 902, gid: 801 }),
   almanac: seen({ uid: 903, gid: 803 }),
 };
+const sockets = [{ path: '/run/acme.sock', group: 'acme', actor: 'ci', tenant: 'acme' }];
 
 function compile(text: string, host: Partial<HostFacts> = {}, ...others: readonly string[]): Outcome<Plan> {
   const asked = recipe();
   const bound = binding(text);
   return compilePlan({
-    fleet: fleetOf(bound, ...others.map((other) => binding(other))),
+    fleet: { ...fleetOf(bound, ...others.map((other) => binding(other))), sockets },
     machine: 'local',
     binding: bound,
     recipe: asked,
@@ -69,6 +70,14 @@ test('I11: a user that is not there, is root, or cannot be looked up is refused'
     assert.match(messages(refused).join(), said);
     assert.equal(refusalOf(refused).code, 'workload-user-unusable');
   }
+});
+
+test('a root daemon runs no program as root that a tenant’s socket can choose', () => {
+  const of = (tenant: string, text: string): string => `tenant = "${tenant}"\n${text}`;
+  assert.match(messages(compile(of('acme', plain))).join(), /tenant acme would run as root/);
+  assert.ok(compile(of('acme', withUsers)).ok);
+  assert.ok(compile(of('acme', plain), { uid: 1000 }).ok);
+  assert.ok(compile(of('without-socket', plain)).ok);
 });
 
 test('I1, I2: no two targets have one user, whatever its names', () => {

@@ -1,6 +1,7 @@
 import type { Evidence } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
+import { isStaticBinding } from '../binding/static.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Path } from '../configuration/path.ts';
@@ -27,7 +28,13 @@ export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFa
     ).flatMap(([path, value]) =>
       value === undefined ? [] : fault(path, `${path.join('.')}: there is no workload.user that it could belong to`),
     );
-    return isDynamic ? [...ownerless, ...checkStateGroup(bound, host)] : ownerless;
+    if (isDynamic) return [...ownerless, ...checkStateGroup(bound, host)];
+    const isTenants = fleet.sockets?.some(({ tenant }) => tenant === binding.tenant) === true;
+    if (!isTenants || host.uid !== 0 || isStaticBinding(binding)) return ownerless;
+    return fault(
+      ['tenant'],
+      `workload.user is missing: the programs of the tenant ${binding.tenant} would run as root`,
+    );
   }
   if (host.uid !== 0) {
     return fault(['workload', 'user'], `workload.user: only root starts programs as ${user}, and Idunn is not root`);

@@ -1,0 +1,26 @@
+import type { HistoryEntry, RecordStore } from '@idunn/kernel';
+
+const PAGE_ENTRIES = 500;
+
+/**
+ * Finds the last entry of a target's last removal; `null` if it had none. What lies before may be another tenant's, who
+ * had the name then. Each entry is read once.
+ */
+export function lastRemovals(store: Pick<RecordStore, 'history'>): (target: string) => Promise<HistoryEntry | null> {
+  const known = new Map<string, { after: number; removal?: unknown; last: HistoryEntry | null }>();
+  return async (subject) => {
+    const seen = { after: 0, last: null, ...known.get(subject) };
+    for (;;) {
+      const page = await store.history({ subject, after: seen.after, limit: PAGE_ENTRIES });
+      for (const entry of page) {
+        const { phase, transaction } = { ...(entry.body as { phase?: unknown; transaction?: unknown }) };
+        if (phase === 'removing') seen.removal = transaction;
+        if (transaction !== undefined && transaction === seen.removal) seen.last = entry;
+        seen.after = entry.sequence;
+      }
+      if (page.length < PAGE_ENTRIES) break;
+    }
+    known.set(subject, seen);
+    return seen.last;
+  };
+}
