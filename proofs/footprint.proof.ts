@@ -1,5 +1,5 @@
 import type { Fleet } from '../tests/e2e/lib/fleet.ts';
-import { NO_RELEASE, releasedCommand } from '../tests/e2e/lib/released.ts';
+import { NO_RELEASE, runByRelease } from '../tests/e2e/lib/released.ts';
 import { addCrowd } from './lib/crowd.ts';
 import { type Footprint, footprint } from './lib/memory.ts';
 import { claim, type Proof, round } from './lib/proof.ts';
@@ -17,7 +17,7 @@ export const proof: Proof = {
   run: ({ quick, note }) =>
     withFleet(async (fleet) => {
       const targets = quick ? 20 : TARGETS;
-      const released = await withFleet((old) => smallest(Object.assign(old, { command: releasedCommand() }), note));
+      const released = await withFleet(async (old) => smallest(await runByRelease(old), note));
       const one = await smallest(fleet, note);
       note(`with one of each kind: ${JSON.stringify(one)} MiB`);
       const waiting = [...(await addCrowd(fleet, targets - 2))];

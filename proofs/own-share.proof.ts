@@ -1,5 +1,5 @@
 import { type Fleet, makeFleet } from '../tests/e2e/lib/fleet.ts';
-import { NO_RELEASE, RELEASE, releasedCommand } from '../tests/e2e/lib/released.ts';
+import { NO_RELEASE, RELEASE, runByRelease } from '../tests/e2e/lib/released.ts';
 import { claim, type Proof, round, spread } from './lib/proof.ts';
 import { withScope } from './lib/stage.ts';
 
@@ -15,7 +15,7 @@ export const proof: Proof = {
     withScope(async (scope) => {
       const deploys = quick ? 10 : 40;
       const [ours, released] = [await makeFleet(scope), await makeFleet(scope)];
-      released.command = releasedCommand();
+      await runByRelease(released);
       for (const fleet of [ours, released]) await fleet.daemon();
       const turns: { readonly now: Times; readonly before: Times }[] = [];
       // In turns, so that whatever else the machine does weighs on both.

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { makeFleet } from '../tests/e2e/lib/fleet.ts';
-import { NO_RELEASE, RELEASE, releasedCommand } from '../tests/e2e/lib/released.ts';
+import { NO_RELEASE, RELEASE, runByRelease } from '../tests/e2e/lib/released.ts';
 import { IS_ROOT } from '../tests/e2e/lib/users.ts';
 import { claim, type Proof } from './lib/proof.ts';
 import { ATTEMPTS, prepare } from './lib/shared/attempts.ts';
@@ -18,7 +18,7 @@ export const proof: Proof = {
     withScope(async (scope) => {
       const [ours, control, other] = [await makeFleet(scope), await makeFleet(scope), await makeFleet(scope)];
       // The protections have no switch: the release from before them is the control.
-      control.command = releasedCommand();
+      await runByRelease(control);
       await bindTenant(other, join(other.work, 'tenant'), { user: 'lp' });
       await other.daemon();
       await deploy(other, 'tenant');

@@ -1,6 +1,13 @@
 import { fleetProcesses } from '../scripts/lib/end-fleet.mjs';
 import { type Fleet, IDUNN } from '../tests/e2e/lib/fleet.ts';
-import { builtRelease, NO_RELEASE, RELEASE, releasedCommand, vendorReleasedSdk } from '../tests/e2e/lib/released.ts';
+import {
+  builtRelease,
+  NO_RELEASE,
+  RELEASE,
+  releasedCommand,
+  runByRelease,
+  vendorReleasedSdk,
+} from '../tests/e2e/lib/released.ts';
 import { until } from '../tests/e2e/lib/until.ts';
 import { journal, json } from '../tests/e2e/lib/world.ts';
 import { type JournalEvent, judge } from './lib/judge.ts';
@@ -24,7 +31,7 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   const ports = [portOf(fleet), portOf(fleet) + 19] as const;
   const served = () => Promise.all(ports.map((port) => json<{ pid: number }>(`http://127.0.0.1:${port}`, '/version')));
   const rounds = quick ? 1 : 10;
-  fleet.command = releasedCommand();
+  await runByRelease(fleet);
   await vendorReleasedSdk(fleet);
   const { database } = await addWrapped(fleet, NOTES, ports[1]);
   await fleet.daemon();
@@ -103,7 +110,8 @@ async function exchange(fleet: Fleet, note: ProofRun['note']): Promise<readonly 
 
 /** The release replaces no router, so it must get on with the new one. Answers whether its own daemon ran. */
 async function backAndForward(fleet: Fleet): Promise<boolean> {
-  await idunn(fleet, 'upgrade', '--back');
+  // On a busy machine the exchange of the helpers leaves an incident in the history, which is then forgotten.
+  await idunn(fleet, 'upgrade', '--back', '--confirm', fleet.id);
   const script = (await programsOf(fleet)).daemon?.script;
   fleet.command = releasedCommand();
   await forEachTarget(fleet, 'verify');

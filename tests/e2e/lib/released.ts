@@ -65,6 +65,13 @@ export function builtRelease(): string {
 
 export const releasedCommand = (): string => join(builtRelease(), 'packages/cli/bin/idunn.mjs');
 
+/** From now on the release runs the fleet. Ghostlight's recipe loses the field that came after it. */
+export async function runByRelease(fleet: Fleet): Promise<Fleet> {
+  fleet.command = releasedCommand();
+  await fleet.edit('deployment/idunn/recipe.toml', (recipe) => recipe.replace('reads_before_grant = true\n', ''));
+  return fleet;
+}
+
 /** Commits the released SDK in place of this checkout's, which ghostlight's repository has vendored. */
 export async function vendorReleasedSdk(fleet: Fleet): Promise<void> {
   const vendored = join(fleet.repository, 'vendor/workload');
