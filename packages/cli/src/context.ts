@@ -105,10 +105,16 @@ export async function openContext(environment: Environment, options: CommonOptio
   };
 }
 
+/** What a daemon says of a route or a field that came after its version. */
+const NOT_UNDERSTOOD = /^(?:there is no (?:GET|POST) \/v1\/|body: Unrecognized key)/;
+const ALIGN_VERSIONS = 'The daemon is of another version than this command. idunn upgrade moves the fleet to this one.';
+
 /**
  * Prints a refusal where its reader looks (JSON on standard output, words on standard error); answers the exit code.
  */
-export function refuse(environment: Environment, json: boolean, refusal: DeepReadonly<RefusalAnswer>): number {
+export function refuse(environment: Environment, json: boolean, given: DeepReadonly<RefusalAnswer>): number {
+  const isNewToDaemon = given.code === 'request-invalid' && NOT_UNDERSTOOD.test(given.reason);
+  const refusal = isNewToDaemon ? { ...given, remedy: ALIGN_VERSIONS } : given;
   if (json) {
     printJson(environment, { schema: 'idunn.refusal/v1', refusal });
   } else {

@@ -194,3 +194,10 @@ test('doctor looks without a daemon, and names each thing that it looked at', as
     assert.ok(out.join('').includes(check), check);
   }
 });
+
+test('a daemon that does not know a route is said to be of another version', async (t) => {
+  const refusal = { code: 'request-invalid', reason: 'there is no GET /v1/releases', remedy: 'Correct the fields.' };
+  const { environment, err } = await stage(t, { 'GET /v1/releases': refuseWith(refusal) });
+  assert.equal(await run(environment(['release', 'list'])), 3);
+  assert.match(err.join(''), /another version than this command\. idunn upgrade/);
+});

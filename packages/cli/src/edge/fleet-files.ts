@@ -10,7 +10,7 @@ import { removeTree } from '@idunn/kernel/ownership';
  */
 const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['cache', /^(?:git|stages|tools|builds|exports|inputs|steps|prebuilt|arriving|installed)$/],
-  ['releases', /^(?:[0-9a-f]{64}|plans|packages|\.rehearsals|\.copies|\.compiled|\.idunn)$/],
+  ['releases', /^(?:[0-9a-f]{64}|plans|packages|\.rehearsals|\.copies|\.compiled|\.revoked|\.idunn)$/],
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],

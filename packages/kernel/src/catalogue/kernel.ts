@@ -113,7 +113,8 @@ export const kernelErrors = entries({
   },
   'store-unreadable': {
     reason: 'The record store, or a record in it, cannot be read.',
-    remedy: 'Stop the daemon and run idunn restore --fleet with its last backup; nothing was changed.',
+    remedy:
+      'If a newer Idunn wrote it, use that one. If not, stop the daemon and run idunn restore --fleet with a backup.',
     blame: 'system',
     retry: 'final',
   },
