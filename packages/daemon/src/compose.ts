@@ -280,7 +280,7 @@ async function engineOver(
       route: drivers.routes,
       home,
       policies,
-      trust: createTrustJudge(ground.directories.releases),
+      trust: createTrustJudge(ground.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),
       revocations: revocationFiles(ground.directories.releases, (text) => ground.log.warn({ part: 'engine' }, text)),
       probe: probeExternal,
       freeze: await stops(ground, unbound),

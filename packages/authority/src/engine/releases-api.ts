@@ -61,8 +61,8 @@ export interface ReleasesApi {
   /** The retired and revoked builds; `undefined` while there is none. */
   readonly barred: BarredBuilds | undefined;
   /**
-   * Takes a target down as soon as no handover owns it, if it serves this build by then. Until that has begun the wish
+   * Takes a target down as soon as no handover owns it, if it serves this plan by then. Until that has begun the wish
    * is in memory only. `null` takes it back.
    */
-  takeOff(target: string, wish: (Requester & { readonly build: Digest }) | null): void;
+  takeOff(target: string, wish: (Requester & { readonly plan: Digest }) | null): void;
 }

@@ -14,9 +14,17 @@ import type { TrustQuestions } from './trust-questions.ts';
 
 /** Nothing tells that a trusted root or a package's documents can be read again. */
 const LOOK_AGAIN_MS = 10_000;
+/** Half a file may be a valid policy that trusts nobody. So a target is taken down only by one that lasts this long. */
+const CONFIRM_MS = 1_000;
 const CODES: ReadonlySet<IncidentCode> = new Set(['policy-unreadable', 'trust-lapsed', 'trust-unjudged']);
 /** Who takes a target down whose build has lapsed. */
 const BY = { actor: 'policy', tenant: 'local' } as const;
+
+interface Kept {
+  readonly transaction: string;
+  readonly plan: Digest;
+  evidence: Promise<TrustEvidence | null>;
+}
 
 interface Around {
   actorsOf(target: string): readonly TargetActor[];
@@ -31,7 +39,10 @@ export class TrustWatch implements TrustQuestions {
   readonly #core: EngineCore;
   readonly #around: Around;
   readonly #due = new Set<string>();
-  readonly #stopping = new Set<string>();
+  /** For each target that must stop: the policy that says so, and since when. */
+  readonly #stopping = new Map<string, { readonly policy: Digest; readonly sinceMs: number }>();
+  /** For each replica in a handover, the verdict on its successor. Only a look renews it, never the write gap. */
+  readonly #kept = new Map<string, Kept>();
   readonly #timers = new Map<string, () => void>();
   #isLooking = false;
   #unsubscribe: (() => void) | undefined;
@@ -67,13 +78,19 @@ export class TrustWatch implements TrustQuestions {
   evidence(tx: TransactionRecord): Promise<TrustEvidence | null> | null {
     const plan = this.#core.ports.trust === undefined ? undefined : subjectOf(tx)?.plan;
     if (plan === undefined) return null;
-    return this.#verdict(targetOf(tx.target), plan, false).then((verdict) => verdict && { plan, verdict });
+    if (!('passage' in tx.state)) return this.#evidenceOf(tx.target, plan);
+    const kept = this.#kept.get(tx.target);
+    if (kept?.transaction === tx.id && kept.plan === plan) return kept.evidence;
+    const evidence = this.#evidenceOf(tx.target, plan);
+    this.#kept.set(tx.target, { transaction: tx.id, plan, evidence });
+    evidence.catch(() => this.#kept.delete(tx.target));
+    return evidence;
   }
 
   async judged(uses: readonly ReleaseUse[]): Promise<readonly ReleaseUse[]> {
     const all: ReleaseUse[] = [];
     for (const use of uses) {
-      const trust = await this.#verdict(use.target, use.plan, true);
+      const trust = await this.#judge(await this.#policyOf(use.target), use.plan, true);
       all.push(trust === null ? use : { ...use, trust });
     }
     return all;
@@ -105,13 +122,14 @@ export class TrustWatch implements TrustQuestions {
     this.#isLooking = false;
   }
 
-  #lookLater(target: string): void {
+  #lookLater(target: string, delayMs = LOOK_AGAIN_MS): void {
     if (this.#core.stopped) return;
-    const cancel = this.#core.ports.timers.after(LOOK_AGAIN_MS, () => this.look(target));
+    const cancel = this.#core.ports.timers.after(delayMs, () => this.look(target));
     this.#timers.set(target, cancel);
   }
 
   async #lookAt(target: string): Promise<void> {
+    for (const actor of this.#around.actorsOf(target)) await this.#renew(actor);
     const records = this.#around.actorsOf(target).flatMap(({ record }) => record?.value ?? []);
     const served = new Map(records.flatMap(servedBy).map(({ plan, build }) => [plan, build]));
     const causes = new Map<IncidentCode, string>();
@@ -126,27 +144,46 @@ export class TrustWatch implements TrustQuestions {
     if (policy.kind === 'unknown') causes.set('policy-unreadable', policy.because);
     let wish: Parameters<Around['takeOff']>[1] = null;
     for (const [plan, build] of policy.kind === 'unknown' ? [] : served) {
-      const verdict = await this.#judge(policy, plan, true);
+      const verdict = await this.#judge(policy, plan, false);
       if (verdict === null || verdict.kind === 'trusted') continue;
       const told = `Build ${shortBuild(build)}: ${verdict.why.reason}`;
       causes.set(verdict.kind === 'unknown' ? 'trust-unjudged' : 'trust-lapsed', `${told} ${verdict.why.remedy}`);
-      if (verdict.kind === 'refused' && verdict.stops) wish = { ...BY, build, reason: told.slice(0, 512) };
+      if (verdict.kind === 'refused' && verdict.stops) wish = { ...BY, plan, reason: told.slice(0, 512) };
     }
     if (this.#core.stopped) return;
     // What cannot be judged now has not ceased to be lapsed (I10).
     const isBlind = causes.has('policy-unreadable') || causes.has('trust-unjudged');
     this.#core.incidents.report(target, causes, 'trust', new Set(isBlind ? ['trust-lapsed'] : []));
-    if (isBlind) this.#lookLater(target);
-    if (wish !== null) this.#stopping.add(target);
-    if (wish !== null || this.#stopping.delete(target)) this.#around.takeOff(target, wish);
+    const mustWaitMs =
+      wish !== null && policy.kind === 'seen' ? this.#untilConfirmedMs(target, policy.value.digest) : 0;
+    if (mustWaitMs > 0) this.#lookLater(target, mustWaitMs);
+    else if (isBlind) this.#lookLater(target);
+    if (wish !== null || this.#stopping.delete(target)) this.#around.takeOff(target, mustWaitMs > 0 ? null : wish);
+  }
+
+  #untilConfirmedMs(target: string, policy: Digest): number {
+    const nowMs = this.#core.ports.clock.monotonicMs();
+    const before = this.#stopping.get(target);
+    const sinceMs = before?.policy === policy ? before.sinceMs : nowMs;
+    this.#stopping.set(target, { policy, sinceMs });
+    return sinceMs + CONFIRM_MS - nowMs;
+  }
+
+  async #renew(actor: TargetActor): Promise<void> {
+    const kept = this.#kept.get(actor.target);
+    if (kept === undefined) return;
+    if (actor.record?.value.takenBy !== kept.transaction) return void this.#kept.delete(actor.target);
+    kept.evidence = Promise.resolve(await this.#evidenceOf(actor.target, kept.plan));
+    actor.wake();
   }
 
   #policyOf(target: string): Promise<Evidence<NamedPolicy>> {
     return this.#core.ports.policies?.read(target) ?? Promise.resolve(absent);
   }
 
-  async #verdict(target: string, plan: Digest, anew: boolean): Promise<TrustVerdict | null> {
-    return this.#judge(await this.#policyOf(target), plan, anew);
+  async #evidenceOf(replica: string, plan: Digest): Promise<TrustEvidence | null> {
+    const verdict = await this.#judge(await this.#policyOf(targetOf(replica)), plan, false);
+    return verdict && { plan, verdict };
   }
 
   async #judge(read: Evidence<NamedPolicy>, digest: Digest, anew: boolean): Promise<TrustVerdict | null> {

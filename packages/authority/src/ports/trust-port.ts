@@ -5,7 +5,7 @@ import type { AnyPlan, NamedPolicy, TrustFacts } from '@idunn/release';
 export interface TrustPort {
   /**
    * `policy` is `null` if the binding names none. Refused as `trust-unjudged` when something that it needs cannot be
-   * read. Unless `anew` is set, it may skip the signatures of files that have not changed since it verified them.
+   * read. Unless `anew` is set, it may skip the signatures of files that have not changed since it judged them.
    */
   judge(policy: NamedPolicy | null, plan: AnyPlan, anew: boolean): Promise<Outcome<TrustFacts>>;
 }

@@ -82,5 +82,6 @@ test('the engine is told of the targets whose policy has changed', async (t) => 
   policies.start();
   assert.deepEqual(await told('web'), ['web']);
   assert.deepEqual((await Promise.all([told('web'), write('policies/careful.toml', policyOf(9))]))[0], ['web']);
+  await Promise.all([told('web'), write('bindings/web.toml', bindingOf('web', 'policy = "careful"\ntenant = "acme"'))]);
   await Promise.all([told('plain'), write('bindings/plain.toml', bindingOf('plain', 'policy = "careful"'))]);
 });

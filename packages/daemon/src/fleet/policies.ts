@@ -85,10 +85,11 @@ export class Policies implements PolicyPort {
     const byName = new Map<string, Evidence<NamedPolicy>>();
     const found = new Map<string, string>();
     for (const target of targets) {
-      const name = now.bindings.get(target)?.binding.policy;
+      const { policy: name, tenant = '' } = now.bindings.get(target)?.binding ?? {};
       const read = byName.get(name ?? '') ?? (await this.read(target));
       if (name !== undefined) byName.set(name, read);
-      if (read.kind !== 'absent') found.set(target, read.kind === 'seen' ? read.value.digest : read.because);
+      // A package is judged by the binding's tenant too.
+      if (read.kind !== 'absent') found.set(target, read.kind === 'seen' ? read.value.digest + tenant : read.because);
     }
     const before = this.#found;
     this.#found = found;

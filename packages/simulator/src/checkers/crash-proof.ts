@@ -26,8 +26,6 @@ function notResumed({ world, results, deploys, scenario }: Judged): readonly Vio
     if (result.refusal?.code === 'target-conflict') return [];
     // So does one that breaks a contract; `contracts.test.ts` sees that an allowed one is admitted.
     if (result.refusal?.code === 'contract-breaking') return [];
-    // So does one that its policy refuses.
-    if (result.refusal?.code === 'source-untrusted') return [];
     const why = `${result.outcome} (${result.refusal?.code})`;
     const detail = `deploy ${index} of ${deploys[index]?.target} ended ${why} for a death of Idunn`;
     return [{ of: 'I6', atMs: world.time.nowMs, detail }];

@@ -114,9 +114,7 @@ class Served {
   #targetOf = (activation: string): string => this.#world.activations.get(activation)?.target ?? '';
   #of = (target: string): Named => this.#named.get(target) ?? NOBODY;
 
-  #begins({ target, transaction, phase, note }: Extract<Entry, { kind: 'told-phase' }>): void {
-    // If the policy stops the incumbent too, no way leads back, and the deployment ends as aborted past its fence.
-    if (phase === 'returning' && note === 'source-untrusted') this.#begun.delete(transaction);
+  #begins({ target, transaction, phase }: Extract<Entry, { kind: 'told-phase' }>): void {
     // What drains is past everything that this is about.
     if (phase === 'draining' || phase === 'complete') return;
     for (const [other, begun] of this.#begun) {

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide, type EnginePorts, type PolicyPort } from '@idunn/authority';
-import { absent, seen } from '@idunn/kernel';
+import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
 import type { NamedPolicy } from '@idunn/release';
 import { ALONE, diesOnce, GATED, type Scenario, twoDeploys } from '../scenario.ts';
+import { dice } from '../seed.ts';
 import type { Broken } from '../simulation.ts';
+import { SiteRun } from '../sites/testing/site-run.ts';
+import { staged, WINDOW_MS } from '../staging.ts';
 import { pointsTried } from '../sweep.ts';
-import { STRIDE } from '../testing/stride.ts';
+import { EVERY_POINT, STRIDE } from '../testing/stride.ts';
 import { type Edit, runTrust } from './testing/trust-run.ts';
 
 const ROWS = { stores: 1, routed: true };
@@ -79,6 +82,93 @@ test('trust may lapse at any moment of a deployment, for the candidate or for bo
     }
   }
   assert.ok(outcomes.has('aborted') && outcomes.has('admitted') && outcomes.size > 2, [...outcomes].join());
+});
+
+test('I9: a policy that stops a build only while it is half saved ends nothing', async () => {
+  const edits = [lapse('stop', 600, 'good/1'), lapse('stop', 1_400)];
+  for (const scenario of [SERVING, KILLED]) {
+    assert.deepEqual(await ends(scenario, ...edits), { living: ['good/1'], incidents: [], last: 'admitted' });
+  }
+});
+
+test('a lapse in the stages of a rollout ends the build that it is about, and an unreadable policy none', async () => {
+  const [atMs, mended] = [WINDOW_MS / 2, lapse('stop', 4 * WINDOW_MS)];
+  for (const [edits, living, incidents, last] of [
+    [[lapse('keep', atMs, 'good/2')], ['good/1'], [], 'source-untrusted'],
+    [[lapse('stop', atMs, 'good/2')], ['good/1'], [], 'source-untrusted'],
+    [[lapse('keep', atMs, 'good/1')], ['good/2'], [], 'admitted'],
+    [[lapse('stop', atMs, 'good/1', 'good/2')], [], ['trust-lapsed'], 'source-untrusted'],
+    [[{ atMs, unreadable: 'policy' }, mended], ['good/2'], [], 'admitted'],
+    [[{ atMs, unreadable: 'root' }, mended], ['good/2'], [], 'admitted'],
+  ] as const) {
+    const ended = await ends(staged(), ...edits);
+    const ofTrust = ended.incidents.filter((code) => !code.startsWith('rollout-'));
+    assert.deepEqual([edits, { ...ended, incidents: ofTrust }], [edits, { living, incidents, last }]);
+  }
+  const { living } = await ends(staged(), lapse('stop', atMs, 'good/1'));
+  assert.ok(!living.includes('good/1'));
+});
+
+test('every replica of a lapsed build is kept and restarted, or every one is stopped', async () => {
+  const three = diesOnce('good', { stores: 0, routed: true, replicas: 3 });
+  assert.deepEqual((await ends(three, lapse('keep', 600, 'good/1'))).living, ['good/1', 'good/1', 'good/1']);
+  const stopped = await ends(three, lapse('stop', 600, 'good/1'));
+  assert.deepEqual([stopped.living, stopped.incidents], [[], ['trust-lapsed']]);
+});
+
+test('a site that lapses is kept or taken down, and no rollback brings it back', async () => {
+  for (const lapsed of ['keep', 'stop'] as const) {
+    const run: SiteRun = new SiteRun(
+      { seed: 1, steps: ['up 1', 'up 2', 'rollback'] },
+      {
+        ports: (ports) => ({
+          ...ports,
+          policies: {
+            read: async () => seen({ name: 'site', digest: 'sha256:0', trust: { lapsed } }),
+            subscribe: () => () => undefined,
+          },
+          trust: {
+            judge: async () => (run.outcomes.length < 2 ? ok({}) : refused(refusal('source-untrusted', 'No.'))),
+          },
+        }),
+      },
+    );
+    await run.run();
+    await run.time.run(() => false, run.time.nowMs + 5_000);
+    assert.deepEqual(run.outcomes, ['admitted', 'admitted', 'aborted: source-untrusted']);
+    const incidents = run.engine?.incidents().map(({ code }) => code);
+    assert.deepEqual([run.disk.violations, run.disk.isRouted, incidents], [[], lapsed === 'keep', ['trust-lapsed']]);
+  }
+});
+
+test('random edits, kills, deaths and reboots break no promise', async () => {
+  for (let seed = 1; seed <= (EVERY_POINT ? 500 : 12); seed += 1) {
+    const roll = dice(seed);
+    const scenario: Scenario = {
+      ...twoDeploys('good', roll.pick([ROWS, GATED, ALONE, { stores: 0, routed: true, replicas: 2 }])),
+      seed,
+      crashAt: roll.hits(0.5) ? roll.between(1, 150) : null,
+      kills: roll.hits(0.5) ? [{ target: 'app', atMs: roll.between(200, 3_000) }] : [],
+      reboots: roll.hits(0.2) ? [{ atMs: roll.between(200, 3_000) }] : [],
+    };
+    const edits = [roll.between(150, 300), roll.between(301, 2_500)].map((atMs): Edit => {
+      if (roll.hits(0.2)) return { atMs, unreadable: roll.pick(['policy', 'root'] as const) };
+      return lapse(roll.pick(['keep', 'stop'] as const), atMs, ...['good/1', 'good/2'].filter(() => roll.hits(0.5)));
+    });
+    assert.deepEqual([seed, (await runTrust(scenario, edits)).broken], [seed, []]);
+  }
+});
+
+test('a handover asks about its successor once, however many decisions it takes', async () => {
+  const heard = new Set<unknown>();
+  const counting: Broken = {
+    decide(tx, e) {
+      if (tx.request.kind === 'continuity' && 'passage' in tx.state) heard.add(e.trust);
+      return decide(tx, e);
+    },
+  };
+  assert.deepEqual((await runTrust(KILLED, [], counting)).living, ['good/1']);
+  assert.deepEqual([heard.size, heard.has(undefined)], [1, false]);
 });
 
 const withPolicies = (change: (real: PolicyPort) => Partial<PolicyPort>): Broken => ({

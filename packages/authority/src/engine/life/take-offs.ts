@@ -19,7 +19,8 @@ interface Host {
   began(record: Versioned<TargetRecord>, transaction: Versioned<TransactionRecord>): void;
 }
 
-type Wish = Requester & { readonly build: Digest };
+/** It names a plan, because the same build may pass as another package or from another ref. */
+type Wish = Requester & { readonly plan: Digest };
 
 /**
  * Takes revoked builds off the targets that serve them. The build's record is the durable intent (I6): each actor
@@ -47,13 +48,14 @@ export class TakeOffs {
     const held = actor.record;
     if (held === null || (this.#book.barred === undefined && this.#wishes.size + this.#reported.size === 0))
       return null;
-    const served = servedBy(held.value).map(({ build }) => build);
-    const revoked = served.map((build) => this.#revoked(build)).find((record) => record !== null);
+    const served = servedBy(held.value);
+    const revoked = served.map(({ build }) => this.#revoked(build)).find((record) => record !== null);
     if (revoked !== undefined) {
       return this.#begin(actor, held, { ...requesterIn(revoked), reason: toldOf(revoked).slice(0, 512) });
     }
     const wish = this.#wishes.get(targetOf(actor.target));
-    if (wish !== undefined && served.includes(wish.build)) return this.#begin(actor, held, requesterIn(wish));
+    if (wish !== undefined && served.some(({ plan }) => plan === wish.plan))
+      return this.#begin(actor, held, requesterIn(wish));
     if (!isFurther(actor.target)) this.#wishes.delete(actor.target);
     return isFurther(actor.target) ? null : this.#report(held.value);
   }

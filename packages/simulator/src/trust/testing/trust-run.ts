@@ -1,9 +1,9 @@
 import type { EnginePorts, TransactionRecord } from '@idunn/authority';
 import { type Evidence, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import type { NamedPolicy } from '@idunn/release';
+import type { NamedPolicy, RolloutPolicy } from '@idunn/release';
 import type { Scenario } from '../../scenario.ts';
 import { type Broken, type Report, Simulation } from '../../simulation.ts';
-import { commitOf, digestOf } from '../../world/sources.ts';
+import { commitOf, digestOf, refOf } from '../../world/sources.ts';
 import type { World } from '../../world/world.ts';
 
 /** An effect that was decided before the file changed may take this long to happen. */
@@ -25,12 +25,13 @@ export interface TrustReport extends Report {
 }
 
 /** The fake lists commits as `sources`. */
-function policyOf(edit: Edit | undefined): Evidence<NamedPolicy> {
+function policyOf(edit: Edit | undefined, rollout?: RolloutPolicy): Evidence<NamedPolicy> {
   if (edit !== undefined && 'unreadable' in edit && edit.unreadable === 'policy') return unknown('line 3 has a fault.');
   const { distrusts = [], lapsed = 'stop' } = edit !== undefined && 'lapsed' in edit ? edit : {};
   const sources = REFS.filter((ref) => !distrusts.includes(ref)).map((ref) => commitOf('app', ref));
   const root = edit !== undefined && 'unreadable' in edit ? { trusted_root: '/gone' } : {};
-  return seen({ name: 'app', digest: digestOf(JSON.stringify(edit ?? null)), trust: { sources, lapsed, ...root } });
+  const digest = digestOf(JSON.stringify(edit ?? null));
+  return seen({ name: 'app', digest, trust: { sources, lapsed, ...root }, ...(rollout && { rollout }) });
 }
 
 const judge: NonNullable<EnginePorts['trust']>['judge'] = async (policy, { source }) => {
@@ -47,7 +48,7 @@ export async function runTrust(scenario: Scenario, edits: readonly Edit[], varia
     const own: typeof listeners = new Set();
     listeners = own;
     const policies: EnginePorts['policies'] = {
-      read: async () => policyOf(current),
+      read: async () => policyOf(current, scenario.shapes['app']?.rollout),
       subscribe(listener) {
         // By the engine's timers, so that a dead engine hears nothing.
         const told = (targets: readonly string[]) => void given.timers.after(1, () => listener(targets));
@@ -70,14 +71,28 @@ export async function runTrust(scenario: Scenario, edits: readonly Edit[], varia
   const report = await simulation.run();
   const incidents = simulation.engine?.incidents().map(({ code }) => code) ?? [];
   const living = [...world.processes.values()].filter(({ alive }) => alive).map(({ ref }) => ref);
+  // I6's checker knows no policy. Only the very refusal that an edit has for that build is excused.
+  const excused = new Set(
+    scenario.deploys.flatMap(({ behaviour, revision }, index) =>
+      edits
+        .filter((edit) => refuses(edit, refOf(behaviour, revision)))
+        .map((edit) => `${report.results[index]?.outcome} (${codeOf(edit, 'source-untrusted')})`)
+        .map((ended) => `I6: deploy ${index} of app ended ${ended} for a death of Idunn`),
+    ),
+  );
+  // The general checkers know one process for each target.
+  const isSingle = scenario.shapes['app']?.replicas === undefined;
+  const general = report.violations.filter(({ of }) => isSingle || of === 'fault' || of === 'ends');
   const broken = [
-    ...report.violations.map(({ of, detail }) => `${of}: ${detail}`),
+    ...general.map(({ of, detail }) => `${of}: ${detail}`).filter((one) => !excused.has(one)),
     ...whileInForce(world, made),
     ...inTheEnd(made.at(-1), living, incidents),
   ];
   return { ...report, broken, incidents, living };
 }
 
+const codeOf = (edit: Edit, ofLapse: string): string =>
+  'lapsed' in edit ? ofLapse : edit.unreadable === 'root' ? 'trust-unjudged' : 'policy-unreadable';
 const refuses = (edit: Edit, ref: string): boolean => 'unreadable' in edit || edit.distrusts.includes(ref);
 const stops = (edit: Edit, ref: string): boolean => 'lapsed' in edit && edit.lapsed === 'stop' && refuses(edit, ref);
 
@@ -110,7 +125,7 @@ function whileInForce({ ledger, processes }: World, edits: readonly Edit[]): str
 /** What must stop has stopped, and what runs without a pass has its incident. */
 function inTheEnd(edit: Edit | undefined, living: readonly string[], incidents: readonly string[]): string[] {
   if (edit === undefined) return [];
-  const code = 'lapsed' in edit ? 'trust-lapsed' : edit.unreadable === 'root' ? 'trust-unjudged' : 'policy-unreadable';
+  const code = codeOf(edit, 'trust-lapsed');
   return living.flatMap((ref) => {
     if (stops(edit, ref)) return [`runs on: ${ref}`];
     return refuses(edit, ref) && !incidents.includes(code) ? [`untold: ${ref}`] : [];
