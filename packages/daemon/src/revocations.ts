@@ -27,7 +27,11 @@ export function revocationFiles(releases: string, warn: (text: string) => void):
   return {
     async list() {
       const records: ReleaseRecord[] = [];
-      for (const name of await namesIn(directory)) if (name.endsWith('.json')) records.push(...(await read(name)));
+      const names = await namesIn(directory).catch((fault: unknown) => {
+        warn(`the revocations in ${directory} cannot be read: ${String(fault)}`);
+        return [];
+      });
+      for (const name of names) if (name.endsWith('.json')) records.push(...(await read(name)));
       return records;
     },
     async keep(record) {

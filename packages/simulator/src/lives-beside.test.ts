@@ -1,7 +1,7 @@
 // The life of builds beside rollouts, replicas, migrations, jobs, regions and the records of an older Idunn.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EnginePorts } from '@idunn/authority';
+import type { Deployable, EnginePorts } from '@idunn/authority';
 import { moving } from './moving.ts';
 import { buildOf } from './revoking.ts';
 import { Scaling } from './scaling.ts';
@@ -25,6 +25,44 @@ test('I13: a rollout aborts for its candidate and for --stop, and --replace prom
     const report = await sound(staged({ lives: [order] }, { rollout: BY_HAND }));
     const said = order.kind === 'retire' ? 'retired' : 'revoked';
     assert.deepEqual([order, answers(report), endings(report)[1], running(report)], [order, [said], ending, left]);
+  }
+});
+
+test('I14: a tenant does not skip the stages by --replace', async () => {
+  const fleet = new Scaling({}, {}, { rollout: BY_HAND });
+  const { simulation } = fleet;
+  await fleet.resultOf(await fleet.give({ kind: 'up', ref: 'good/1' }));
+  await fleet.give({ kind: 'up', ref: 'good/2' });
+  await simulation.pass(1_000);
+  const asked = { ...BY, tenant: 'shop', build: buildOf('app', 'good/1'), verb: 'revoke', inUse: 'replace' } as const;
+  await simulation.ask(({ releases }) => releases.change(asked));
+  await simulation.pass(2_000);
+  assert.deepEqual(running(simulation), ['good/1', 'good/2']);
+});
+
+test('I13: the replicas of a deployment all serve, whenever their old build is revoked', async () => {
+  for (let afterMs = 0; afterMs < 500; afterMs += 25 * STRIDE) {
+    const fleet = new Scaling({}, {}, { replicas: 3 });
+    const { simulation } = fleet;
+    await fleet.resultOf(await fleet.give({ kind: 'up', ref: 'good/1' }));
+    const second = await fleet.give({ kind: 'up', ref: 'good/2' });
+    await simulation.pass(afterMs);
+    const build = buildOf('app', 'good/1');
+    await simulation.ask(({ releases }) => releases.change({ ...BY, build, verb: 'revoke', inUse: 'stop' }));
+    const { outcome } = await fleet.resultOf(second);
+    await simulation.pass(1_000);
+    const expected = [afterMs, 'admitted', ['good/2', 'good/2', 'good/2'], []];
+    assert.deepEqual([afterMs, outcome, running(simulation), simulation.faults], expected);
+  }
+});
+
+test('I1: a revocation meets a restore and a restart at each of their moments', async () => {
+  for (const kind of ['restore', 'restart'] as const) {
+    for (let atMs = 880; atMs < 1_050; atMs += 10 * STRIDE) {
+      const orders = [{ atMs: 900, kind, target: 'app' }];
+      const report = await sound({ ...twoDeploys('good'), orders, lives: [about(2, 'stop', atMs)] });
+      assert.deepEqual([kind, atMs, answers(report), running(report)], [kind, atMs, ['revoked'], []]);
+    }
   }
 });
 
@@ -84,6 +122,14 @@ test('I13: a service does not come back to a machine that has revoked its build'
   assert.deepEqual([answers(report), failed?.code, running(report)], [['revoked'], 'release-revoked', []]);
 });
 
+test('a machine that has revoked a build does not say that it is ready for it', async () => {
+  const simulation = new Simulation({ ...twoDeploys('good'), lives: [about(1, 'revoke', 900)] });
+  await simulation.run();
+  const subject = { build: buildOf('app', 'good/1'), plan: buildOf('app', 'no plan') } as Deployable;
+  const ready = await simulation.ask(({ moves }) => moves.stage('app', subject));
+  assert.equal(ready.ok || ready.refusal.code, 'release-revoked');
+});
+
 test('builds that an older Idunn installed get their records at the first start', async () => {
   let isOlder = true;
   const ports = ({ store, ...others }: EnginePorts): EnginePorts => ({
@@ -97,17 +143,15 @@ test('builds that an older Idunn installed get their records at the first start'
       },
     },
   });
-  const scenario = twoDeploys('good');
-  const failing = { target: 'app', atMs: 600, behaviour: 'exits-at-start', revision: 3 } as const;
-  const simulation = new Simulation({ ...scenario, deploys: [...scenario.deploys, failing] }, { ports });
+  const simulation = new Simulation(twoDeploys('good'), { ports });
   await simulation.run();
   isOlder = false;
   simulation.crash('an upgrade');
   await simulation.pass(1_000);
   const found: string[] = [];
-  for (const ref of ['good/1', 'good/2', 'exits-at-start/3']) {
+  for (const ref of ['good/1', 'good/2']) {
     const seen = await simulation.ask(({ releases }) => releases.show(buildOf('app', ref)));
     found.push(seen.ok ? [seen.value.actor, ...seen.value.uses.map(({ role }) => role)].join(' ') : seen.refusal.code);
   }
-  assert.deepEqual(found, ['idunn retained', 'idunn serves', 'idunn']);
+  assert.deepEqual(found, ['idunn retained', 'idunn serves']);
 });

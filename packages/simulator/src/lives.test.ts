@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { EnginePorts } from '@idunn/authority';
+import { pause } from '@idunn/kernel';
 import { type LifeOrder, withLives } from './life-orders.ts';
 import { buildOf } from './revoking.ts';
 import { run } from './run.ts';
@@ -12,6 +14,7 @@ import { STRIDE } from './testing/stride.ts';
 import type { TargetShape } from './world/sources.ts';
 
 const SEEDS = Number(process.env['LIFE_SEEDS'] ?? 12);
+const BY = { actor: 'security', tenant: 'local' } as const;
 const ROWS: TargetShape = { stores: 1, routed: true };
 
 const ordered = (lives: readonly LifeOrder[], more: Partial<Scenario> = {}, shape = ROWS): Scenario => ({
@@ -77,6 +80,32 @@ test('I13: a revocation waits for no deployment that a freeze holds', async () =
   const report = await sound(ordered([about(1, 'stop', 600)], { freezes }));
   assert.ok((report.world.ledger.of('life')[0]?.atMs ?? 9_000) < 2_000);
   assert.deepEqual([endings(report), running(report)], [['admitted', 'admitted'], ['good/2']]);
+});
+
+test('a deployment outlasts a revoked incumbent that is slow to leave', async () => {
+  const ports = (all: EnginePorts): EnginePorts => ({
+    ...all,
+    route: {
+      ...all.route,
+      async stage(...[target, route, members, ...more]: Parameters<EnginePorts['route']['stage']>) {
+        if (members.length === 0) await pause(all.timers, 5_000);
+        return all.route.stage(target, route, members, ...more);
+      },
+    },
+  });
+  for (const shape of [ROWS, ALONE]) {
+    const report = await sound(ordered([about(1, 'stop', 190)], {}, shape), { ports });
+    assert.deepEqual([endings(report), running(report)], [['admitted', 'admitted'], ['good/2']]);
+  }
+});
+
+test('a repeat of a revocation writes the copy that is missing', async () => {
+  const simulation = new Simulation(ordered([about(1, 'revoke', 900)]));
+  const { world } = await simulation.run();
+  const build = buildOf('app', 'good/1');
+  world.revocations.clear();
+  await simulation.ask(({ releases }) => releases.change({ ...BY, build, verb: 'revoke' }));
+  assert.deepEqual([...world.revocations.keys()], [build]);
 });
 
 test('I13: a deployment that is stuck gives way when its incumbent is revoked', async () => {

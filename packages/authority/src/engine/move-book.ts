@@ -1,4 +1,5 @@
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { whyNotPermitted } from '../decisions/checks/permit.ts';
 import { machineFor } from '../ports/engine-ports.ts';
 import { type ArriveRequest, isMove, type MoveRequest } from '../records/move.ts';
 import type { Deployable } from '../records/replica.ts';
@@ -65,7 +66,10 @@ export class MoveBook implements MovesApi {
   }
 
   async stage(target: string, subject: Deployable): Promise<Outcome<'staged'>> {
-    const { ports, library, journal } = this.#core;
+    const { ports, library, journal, releases } = this.#core;
+    // The home must not end its program for an arrival that this machine would refuse.
+    const revoked = whyNotPermitted({ barred: releases?.book.barred }, subject.build, 'restart');
+    if (revoked !== null) return refused(revoked);
     const [plan, held] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);
     // The lease driver's thread and the attendant start now, and not inside the cut.
     const { lease, channel } = machineFor(ports, target);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Answer, answered, type FleetCheck, REVOCATIONS, type RefusalAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { maintain } from '../edge/maintenance.ts';
+import { short } from '../render/words.ts';
 import { nameOf, type VersionMove } from './choose.ts';
 import { decline } from './decline.ts';
 import { refusalIn, runCommand } from './run-command.ts';
@@ -34,9 +35,13 @@ export interface MoveCheck {
   readonly lost: readonly string[] | null;
 }
 
-/** From the copies beside the releases, which need no daemon. */
-async function revokedBuilds({ directories }: Context): Promise<readonly string[]> {
-  const names = await readdir(join(directories.releases, REVOCATIONS)).catch(() => []);
+/** A full disk may have kept a revocation from being copied, so the copies count only without a daemon. */
+async function revokedBuilds({ client, directories }: Context): Promise<readonly string[]> {
+  const lives = await client.lives();
+  if (lives.ok) return lives.value.builds.flatMap(({ state, build }) => (state === 'revoked' ? short(build) : []));
+  const names = await readdir(join(directories.releases, REVOCATIONS)).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? [] : Promise.reject(error),
+  );
   return names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, 12));
 }
 

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { ExecEnd, RunningExec } from '@idunn/drivers';
-import { type Batch, ok, openRecordStore, randomIds, systemClock } from '@idunn/kernel';
+import { type Batch, ok, openRecordStore, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
 import type { Dossier } from '../verify/dossier.ts';
 import { ExecBook } from './book.ts';
-import { EXEC_KINDS } from './record.ts';
-import { createExecService, EXEC_LIMIT } from './service.ts';
+import { EXEC_KINDS, keyOfExec } from './record.ts';
+import { createExecService, EXEC_LIMIT, type ExecMeans } from './service.ts';
 
 const REQUEST = { target: 'notes', command: ['true'], withLease: false, terminal: null };
 const ADA = { actor: 'login:ada', tenant: 'local' };
@@ -23,7 +23,7 @@ async function world(t: TestContext) {
   const running = new Map<string, (end: ExecEnd) => void>();
   const ran: string[] = [];
   /** It dies before (0, 2) or after (1, 3) its first or second write. */
-  const daemon = (diesAt = Number.POSITIVE_INFINITY) => {
+  const daemon = (diesAt = Number.POSITIVE_INFINITY, more: Pick<ExecMeans, 'permit'> = {}) => {
     let point = 0;
     const pass = (): void => assert.ok(point++ < diesAt, 'dead');
     const commit = async (batch: Batch) => {
@@ -34,6 +34,7 @@ async function world(t: TestContext) {
     };
     return createExecService({
       book: new ExecBook({ commit, get: (key) => store.get(key), list: (...all) => store.list(...all) }, clock),
+      ...more,
       ids: randomIds,
       engine: { target: async () => null },
       admitted: async () => DOSSIER,
@@ -81,6 +82,15 @@ test('the next daemon ends a command that was left running', async (t) => {
   await daemon().start(REQUEST, ADA);
   await daemon().recover();
   assert.deepEqual([running.size, await told()], [0, ['exec.started', 'daemon-died']]);
+});
+
+test('I13: no command starts in a build that is revoked, also if that happens just before the commit', async (t) => {
+  const { daemon, ran, told } = await world(t);
+  const revoked = refused(refusal('release-revoked', 'It is revoked.'));
+  assert.deepEqual(await daemon(undefined, { permit: () => revoked }).start(REQUEST, ADA), revoked);
+  const changed = ok({ key: keyOfExec('build'), generation: 1 });
+  await assert.rejects(daemon(undefined, { permit: () => changed }).start(REQUEST, ADA), /was not recorded/);
+  assert.deepEqual([ran, await told()], [[], []]);
 });
 
 test('past the limit a command is refused, until one has ended', async (t) => {

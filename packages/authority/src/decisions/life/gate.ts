@@ -8,7 +8,8 @@ import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
 import { giveUp } from '../recovery/failing.ts';
 import { supersede } from '../recovery/supersede.ts';
-import { conclude, type Decision, resultAbout } from '../steps/decision.ts';
+import { deadlineMs, isPast } from '../steps/deadline.ts';
+import { conclude, type Decision, persist, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, type Fallible, failOn, type Steps } from '../steps/steps.ts';
 
@@ -27,8 +28,9 @@ export function barredBeforeFence(tx: TransactionRecord, e: DeployEvidence): Dec
   if (state.phase === 'scaling') return endScaling(tx, e);
   if (!isPhase(state.phase) || !phaseRow(state.phase).cancellable) return null;
   const next = decideBy(permitted(tx, e));
+  if (next === undefined) return outlastTakeOff(tx, e);
   // A rollout waits by itself, because it keeps its share and judges it meanwhile.
-  if (next === undefined || (next.kind === 'wait' && state.phase === 'warming' && isInStages(tx))) return null;
+  if (next.kind === 'wait' && state.phase === 'warming' && isInStages(tx)) return null;
   return next.kind === 'failure' ? giveUp(tx, e, next.why) : next;
 }
 
@@ -41,6 +43,18 @@ function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
   if (state.phase === 'materialized' || state.phase === 'sealed') {
     yield* failOn(whySourceRevoked(e, planOf(e, state.plan)));
   }
+}
+
+/** A revoked incumbent may drain for longer than the candidate that waits for it has time. Then nobody would serve. */
+function outlastTakeOff(tx: TransactionRecord, e: DeployEvidence): Decision | null {
+  const { state, clock } = tx;
+  const { awaitedBy, restart } = e.target;
+  if (awaitedBy !== tx.id || restart === null) return null;
+  if (state.phase !== 'activation-issued' && state.phase !== 'warming') return null;
+  if (!incumbentsOf(e).some(({ build }) => isRevoked(e, build))) return null;
+  const untilMs = deadlineMs(tx, state.phase, planOf(e, state.subject.plan));
+  const isHalfOver = untilMs !== null && isPast(e, (clock.startedAt.monotonicMs + untilMs) / 2);
+  return isHalfOver ? persist(state, { clock: 'restart' }) : null;
 }
 
 /** No replica follows a first one that is taken off. */

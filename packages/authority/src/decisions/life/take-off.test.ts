@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { canonicalJson } from '@idunn/kernel';
+import { transactionSchema } from '../../records/transaction.ts';
 import { NOW, TARGET, transaction } from '../../testing/samples.ts';
 import { SECURITY } from '../testing/life.ts';
 import { beginTakeOff, isTakeOff } from './take-off.ts';
@@ -12,4 +14,10 @@ test('the down of a revoked build takes the target beside its queue, and waits f
   for (const owned of [{ takenBy: 'tx-1' }, { restart: 'tx-1' }]) {
     assert.equal(beginTakeOff({ ...free, ...owned }, 'tx-2', SECURITY, NOW), null);
   }
+});
+
+test('I13: a long reason is cut into text that the store takes', () => {
+  const by = { ...SECURITY, reason: `x${'😀'.repeat(300)}` };
+  const begun = beginTakeOff({ ...TARGET, takenBy: null, restart: null }, 'tx-2', by, NOW) ?? assert.fail();
+  assert.doesNotThrow(() => canonicalJson(transactionSchema.parse(begun.transaction)));
 });

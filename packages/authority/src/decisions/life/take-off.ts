@@ -20,12 +20,14 @@ export function beginTakeOff(
   const { target, instance, machine, takenBy, restart } = record;
   if (takenBy !== null || restart !== null) return null;
   const last = lastServed(record);
-  const about = { id, target, instance, machine, operation: id, ...by, intakeAt: now };
+  // A cut inside a surrogate pair would make a record that the store refuses.
+  const reason = by.reason?.slice(0, 512).toWellFormed();
+  const about = { id, target, instance, machine, operation: id, ...by, ...(reason && { reason }), intakeAt: now };
   const transaction: TransactionRecord = {
     ...newTransaction({ ...about, request: { kind: 'down' } }),
     begunAt: now,
     state: { phase: 'stopping', ...(last === null ? {} : { plan: last.plan }), gone: false },
-    log: [{ phase: 'stopping', at: now, tookMs: null, note: by.reason ?? null }],
+    log: [{ phase: 'stopping', at: now, tookMs: null, note: reason ?? null }],
   };
   return { transaction, target: { ...record, takenBy: id, restart: id } };
 }

@@ -58,7 +58,7 @@ export class ReleaseBook {
       if (!isWritten) throw new StoreFault('store-write-failed', `the revocation of ${copy.build} met a conflict`);
     }
     const copied = new Set(copies.map(({ build }) => build));
-    for (const { value } of all) if (value.state === 'revoked' && !copied.has(value.build)) await this.#copy(value);
+    for (const { build } of Object.values(this.barred ?? {})) if (!copied.has(build)) await this.copy(build);
   }
 
   get(build: Digest): Versioned<ReleaseRecord> | null {
@@ -121,8 +121,7 @@ export class ReleaseBook {
       ports.timers.after(0, () => this.#recover(build));
       throw fault;
     } finally {
-      const now = this.get(build)?.value;
-      if (now?.state === 'revoked') await this.#copy(now);
+      await this.copy(build);
     }
   }
 
@@ -142,8 +141,10 @@ export class ReleaseBook {
     this.reread(build).catch(() => this.#core.ports.timers.after(PAUSE_MS, () => this.#recover(build)));
   }
 
-  /** The revocation holds without its copy, and the next start tries again. */
-  async #copy(record: ReleaseRecord): Promise<void> {
+  /** A revocation holds without its copy. A repeat of the command tries again, and so does the next start. */
+  async copy(build: Digest): Promise<void> {
+    const record = this.get(build)?.value;
+    if (record?.state !== 'revoked') return;
     await this.#core.ports.revocations?.keep(record).catch((fault) => this.#core.fault(fault, record.sealedFor));
   }
 

@@ -1,6 +1,7 @@
 import { type Digest, moment, type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import { shortBuild, whyNotPermitted } from '../../decisions/checks/permit.ts';
 import { changeLife } from '../../decisions/life/change.ts';
+import { retainedBy, servedBy } from '../../decisions/life/uses.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import type { BarredBuilds, ReleaseRecord } from '../../records/release.ts';
 import { WHOLE_FLEET } from '../../stops/record.ts';
@@ -8,7 +9,6 @@ import { INTAKE_ATTEMPTS } from '../intake.ts';
 import type { Versioned } from '../journal.ts';
 import { guardsOf, whyChanged } from '../preconditions.ts';
 import type { ReleaseCommand, ReleasesApi, ReleaseView } from '../releases-api.ts';
-import { addInstalled } from './add-installed.ts';
 import { ReleaseBook } from './release-book.ts';
 import { holdingsOf, releaseView } from './release-views.ts';
 import { type LifeContext, replace } from './replace.ts';
@@ -39,10 +39,12 @@ export class ReleaseDesk implements ReleasesApi {
     return this.book.barred;
   }
 
-  /** The actors have their records. */
+  /** The actors have their records. Builds that an older Idunn deployed get theirs now. */
   start(): void {
-    const { core } = this.#at;
-    this.#inTurn(() => addInstalled(this.#at)).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
+    const { core, actors } = this.#at;
+    const targets = [...actors.values()].flatMap(({ record }) => record?.value ?? []);
+    const used = targets.flatMap((target) => [...servedBy(target), ...retainedBy(target)]);
+    this.#inTurn(() => this.book.add(used)).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
     this.#started.resolve();
     for (const { build, replacing } of Object.values(this.barred ?? {})) if (replacing) this.#look(build);
   }
@@ -123,7 +125,10 @@ export class ReleaseDesk implements ReleasesApi {
     const fresh = { uses: view.uses, now: moment(ports.clock), operation: risingId(ports.ids, ports.clock, 'op') };
     const next = changeLife(found.value.value, command, fresh);
     if (!next.ok) return next;
-    if (next.value === found.value.value) return ok({ ...view, changed: false });
+    if (next.value === found.value.value) {
+      await this.book.copy(build);
+      return ok({ ...view, changed: false });
+    }
     // A copy that outlived the commit would revoke the build again at the next start.
     if (view.state === 'revoked') await ports.revocations?.forget(build);
     const options = { targets: view.uses.map(({ target }) => target), guards: guardsOf(command, 'release', build) };

@@ -59,15 +59,9 @@ async function replaceOn(
   // What is queued may replace the build. One that has its result is stuck, and gives way to the rollback.
   if (actor.record.value.queue.length > 0 && (actor.head?.result ?? null) === null) {
     const { head } = actor;
-    if (head !== null && isInStages(head)) {
-      await rollouts().steer({
-        ...by,
-        operationId: `${by.operationId}:${head.id}`,
-        target,
-        verb: 'advance',
-        all: true,
-      });
-    }
+    // Only the operator overrules a policy, so a tenant waits for the stages.
+    if (head === null || !isInStages(head) || by.tenant !== 'local') return null;
+    await rollouts().steer({ ...by, operationId: `${by.operationId}:${head.id}`, target, verb: 'advance', all: true });
     return null;
   }
   const next = replacementFor(actor.record.value, build, book.barred);

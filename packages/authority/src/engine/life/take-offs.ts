@@ -51,7 +51,7 @@ export class TakeOffs {
     const served = servedBy(held.value);
     const revoked = served.map(({ build }) => this.#revoked(build)).find((record) => record !== null);
     if (revoked !== undefined) {
-      return this.#begin(actor, held, { ...requesterIn(revoked), reason: toldOf(revoked).slice(0, 512) });
+      return this.#begin(actor, held, { ...requesterIn(revoked), reason: toldOf(revoked).slice(0, -1) });
     }
     const wish = this.#wishes.get(targetOf(actor.target));
     if (wish !== undefined && served.some(({ plan }) => plan === wish.plan))
@@ -75,7 +75,7 @@ export class TakeOffs {
     const body = { transaction: id, operation: id, request };
     const result = await journal.commit(
       [put('transaction', id, transaction, 'absent'), put('target', actor.target, target, held.generation)],
-      [askedEntry(by, { kind: 'command.accepted', subject: actor.target, atMs: now.wallMs, body })],
+      [askedEntry(transaction, { kind: 'command.accepted', subject: actor.target, atMs: now.wallMs, body })],
     );
     if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
     if (result.kind === 'conflict') return actor.invalidate();

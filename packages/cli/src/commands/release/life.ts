@@ -87,11 +87,8 @@ async function follow(at: Context, first: LifeAnswer, untilMs: number): Promise<
   let [life, told] = [first, [] as readonly string[]];
   while (isGoing(life) && environment.nowMs() < untilMs) {
     const lines = unseenLines(life);
-    if (!at.json)
-      printLines(
-        environment.err,
-        lines.filter((line) => !told.includes(line)),
-      );
+    const fresh = lines.filter((line) => !told.includes(line));
+    if (!at.json) printLines(environment.err, fresh);
     told = lines;
     const next = await again(at, untilMs, () => client.life(first.build, LOOK_MS));
     if (!next.ok) return next;
