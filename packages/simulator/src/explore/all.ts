@@ -1,4 +1,4 @@
-import { deployment, restart, SHAPES, type Small } from './kinds.ts';
+import { deployment, restart, rollout, SHAPES, type Small } from './kinds.ts';
 
 const shapes = Object.keys(SHAPES) as (keyof typeof SHAPES)[];
 
@@ -12,4 +12,7 @@ export const EXPLORATIONS: readonly Small[] = [
   deployment('stateful, routed', { death: 1 }),
   // A candidate that an engine found after the death of the one that started it is watched as any other.
   deployment('stateless, routed', { crash: 1, death: 1, freeze: 1 }, { mortal: 'candidate' }),
+  rollout('clients', { crash: 1, freeze: 1 }),
+  rollout('reads', { crash: 1 }),
+  rollout('clients', { crash: 1 }, { answersBadly: true }),
 ];

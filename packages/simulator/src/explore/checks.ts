@@ -11,6 +11,7 @@ import type { World } from '../world/world.ts';
 import { type Small, TARGET } from './kinds.ts';
 import type { Transition } from './moves.ts';
 import { recordOf } from './records.ts';
+import { unearned } from './shares.ts';
 import type { State } from './state.ts';
 import { named, type SmallWorld, writes } from './world.ts';
 
@@ -26,6 +27,7 @@ export function broken(small: Small, from: State, move: Transition): readonly Vi
     for (const check of [oneWriter, sealed, gated, observedNotConfigured, noReplay]) found.push(...check(judged.world));
     found.push(...twoAuthorities(judged));
   }
+  found.push(...unearned(small, move.to.world, recordOf(from.records, 'target', TARGET)?.admitted?.incarnation));
   return [...found, ...deeds.flatMap((deed) => ofDeed(small, from, deed)), ...frozen(from, move)];
 }
 
@@ -137,6 +139,7 @@ export function settled(small: Small, { memory, hands, records, world }: State):
   const target = recordOf(records, 'target', TARGET);
   if (target === null || target.queue.length > 0 || target.draining.length > 0) return false;
   if (target.takenBy !== null || target.restart !== null || target.stranded !== null) return false;
+  if (world.share !== undefined) return false;
   const alive = Object.values(world.programs).filter((program) => program.alive);
   if (target.admitted === null) return alive.length === 0;
   const [only, ...others] = alive;

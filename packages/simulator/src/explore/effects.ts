@@ -31,11 +31,12 @@ export function underWay({ world }: State, { lanes: runs, vigil: restarts }: Mem
 /** What an effect looks at or changes. */
 export function aboutOf({ world }: State, key: string): readonly string[] {
   const ids: string[] = [...(key.match(/act-\d+|app@\S+/g) ?? [])];
-  if (key.startsWith('observe-route')) ids.push(...(world.route?.members ?? []).map(({ activation }) => activation));
+  if (/^(?:observe-route|share)/.test(key))
+    ids.push(...(world.route?.members ?? []).map(({ activation }) => activation));
   const incarnations = ids.map((id) => world.minted[id]?.incarnation ?? id);
   const authorities = ['rows', 'route'].filter((name) => (name === 'rows' ? ROWS : ROUTE).test(key));
   return [...new Set([...ids, ...incarnations, ...authorities])].sort();
 }
 
 const ROWS = /^(?:swap|write-nonce|write-claim|prepare-lease|confirm|echo|grant|relinquish|withdraw )/;
-const ROUTE = /^(?:publish-route|observe-route|confirm)/;
+const ROUTE = /^(?:publish-route|observe-route|confirm|share)/;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PHASES } from '@idunn/authority';
+import { decide, PHASES } from '@idunn/authority';
 import { type Exploration, explore } from './graph.ts';
-import { deployment, restart, SHAPES, type Small } from './kinds.ts';
+import { deployment, restart, rollout, SHAPES, type Small } from './kinds.ts';
 
 /** Of the states that are met again, one in so many is gone on from once more: equal ones have to go on alike. */
 const VERIFY_EVERY = 25;
@@ -50,4 +50,19 @@ test('I6, I9: a death, its restart and a crash, until no state is left', async (
 test('between two writes of the engine the world may go on: no state is left', async (t) => {
   const { states, transitions } = await whole(deployment('stateful, routed', {}, { fine: true }));
   t.diagnostic(`${states} states, ${transitions} steps`);
+});
+
+test('I14: two stages and a crash, until no state is left', async () => {
+  assert.deepEqual((await whole(rollout('clients', { crash: 1 }))).outcomes, ['admitted']);
+  assert.deepEqual((await whole(rollout('clients', {}, { answersBadly: true }))).outcomes, ['aborted: rollout-broken']);
+});
+
+test('I14: a variant that leaves a stage without draining its window is caught in the graph', async () => {
+  const hasty: typeof decide = (tx, e) => {
+    const next = decide(tx, e);
+    if (next.kind !== 'persist' || next.rollout?.state !== 'draining' || next.rollout.stage !== 2) return next;
+    return { ...next, rollout: { ...next.rollout, state: 'promoting' } };
+  };
+  const { findings } = await explore(rollout('clients', {}, { decide: hasty }));
+  assert.equal(findings[0]?.detail, 'stage 3 came after stage 1');
 });

@@ -1,5 +1,6 @@
 import type { decide, decideContinuity } from '@idunn/authority';
 import type { Plan } from '@idunn/release';
+import { READS, TWO_STAGES } from '../staging.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import { planFor, refOf, type TargetShape } from '../world/sources.ts';
 import type { FaultBudget } from './state.ts';
@@ -20,6 +21,8 @@ export interface Small {
   readonly incumbent: Behaviour | null;
   /** How the build behaves that is deployed; `null` where nothing is asked for. */
   readonly candidate: Behaviour | null;
+  /** The candidate fails half of the requests of its share. */
+  readonly answersBadly?: boolean;
   readonly budget: FaultBudget;
   /** Whose programs may die: with an incumbent that does, its restart goes on beside the deployment. */
   readonly mortal: 'anyone' | 'candidate';
@@ -63,6 +66,13 @@ export const deployment = (
   mortal: 'anyone',
   fine: false,
   ...more,
+});
+
+/** A deployment through two stages. A moment is longer than a window. */
+export const rollout = (of: 'clients' | 'reads', wrong: Partial<FaultBudget>, more: Partial<Small> = {}): Small => ({
+  ...deployment('stateless, routed', wrong, more),
+  name: `two stages of ${of}${more.answersBadly === true ? ', badly answered' : ''}: ${toldOf(wrong)}`,
+  shape: { ...SHAPES['stateless, routed'], ...(of === 'reads' && READS), rollout: TWO_STAGES },
 });
 
 /** Nothing is asked for, and what serves may die. */

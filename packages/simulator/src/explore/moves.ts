@@ -9,6 +9,7 @@ import { readAnew } from './memory.ts';
 import { plain } from './plain.ts';
 import { smallPorts } from './ports.ts';
 import { movesOf } from './programs.ts';
+import { withShares } from './shares.ts';
 import type { FaultBudget, Sealed, State } from './state.ts';
 import { afterAMoment, atDeadline, atNextAttempt } from './time.ts';
 import { correlationOf, type SmallProgram } from './world.ts';
@@ -91,7 +92,7 @@ export class Moves {
   #stepping({ state, unused }: Sealed, fate: EffectFate): Stepping {
     const draft = new Draft({ ...state, nowMs: state.nowMs + INSTANT_MS }, fate);
     const { decide, decideContinuity } = this.#small;
-    const ports = smallPorts(draft, this.#sources, unused);
+    const ports = withShares(smallPorts(draft, this.#sources, unused), draft, this.#small);
     return { draft, setting: { ports, options, target: TARGET, decide, decideContinuity } };
   }
 

@@ -33,6 +33,9 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   'plan',
   'build',
   'revision',
+  'rules',
+  'decisions',
+  'begunAt',
 ]);
 
 function told(value: unknown, nowMs: number): Told {
@@ -51,6 +54,11 @@ function listed(value: readonly unknown[], nowMs: number): Told {
 
 function named(value: Readonly<Record<string, unknown>>, nowMs: number): Told {
   if ('monotonicMs' in value) return { text: `@${distance(value['monotonicMs'] as number, nowMs)}`, timeless: false };
+  // The clock of a window: a moment fills it, and instants do not.
+  if ('elapsedMs' in value) {
+    const { atMs: _, elapsedMs, ...clock } = value;
+    return named({ ...clock, isFull: (elapsedMs as number) >= 1 }, nowMs);
+  }
   const keys = Object.keys(value);
   if (keys[0] !== undefined && isNamed(keys[0])) return byContent(value, keys, nowMs);
   let text = '{';

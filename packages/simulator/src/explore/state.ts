@@ -132,7 +132,7 @@ function recordsText(records: Records, nowMs: number): string {
   let text = '';
   for (const [name, value] of records) {
     if (name.startsWith('target ')) text += plain(value, nowMs);
-    else if (name.startsWith('continuity ')) text += plain(value, nowMs);
+    else if (name.startsWith('continuity ') || name.startsWith('rollout ')) text += plain(value, nowMs);
     else if (name.startsWith('transaction ')) text += transactionText(value as unknown as TransactionRecord, nowMs);
   }
   return text;
@@ -191,8 +191,9 @@ function answersOf({ memory, records }: State, nowMs: number): readonly AnswerTe
 
 function answerTexts(answers: Memory['vigil']['answers'], nowMs: number, at: DeployState | null): AnswerTexts {
   const relaunches = at !== null && 'passage' in at && at.passage !== null && at.passage.relaunches > 0;
-  const texts = answers.map(([key, { outcome, atMs, attempts }]) => {
-    const value = outcome.ok ? (VALUED.test(key) ? plain(outcome.value, nowMs) : 'ok') : outcome.refusal.code;
+  const texts = answers.map(([key, { effect, outcome, atMs, attempts }]) => {
+    const said = outcome.ok ? (VALUED.test(key) ? plain(outcome.value, nowMs) : 'ok') : outcome.refusal.code;
+    const value = effect.kind === 'share' ? `${plain(effect, nowMs)} ${said}` : said;
     const isRepeated = REPEATED.test(key) || (relaunches && key.startsWith('start '));
     if (outcome.ok && !isRepeated) return `${key}:${value}`;
     const age = nowMs - atMs >= OLD_MS ? 'old' : distance(atMs, nowMs);
@@ -218,7 +219,7 @@ const PHASES_OF: readonly (readonly [RegExp, readonly DeployState['phase'][]])[]
   [/^write-claim /, ['activation-issued', 'candidate-started', 'activation-observed', 'warming']],
 ];
 /** What ends a transaction. */
-const LAST = /^(?:open-requests|end-process|demote|withdraw|retire|release-route|publish-activation|autopsy)/;
+const LAST = /^(?:open-requests|end-process|demote|withdraw|retire|release-route|publish-activation|autopsy|share)/;
 
 function isLookedAt({ phase }: DeployState, key: string): boolean {
   if (phase === 'draining' || phase === 'aborting') return LAST.test(key);
@@ -228,7 +229,7 @@ function isLookedAt({ phase }: DeployState, key: string): boolean {
 
 const COMPARED = /^(?:publish-route|hold-route|in-flight)/;
 /** Asked again after a moment although they were answered well. */
-const REPEATED = /^(?:observe|confirm|swap|end-process|in-flight|open-requests|hold-route)/;
+const REPEATED = /^(?:observe|confirm|swap|end-process|in-flight|open-requests|hold-route|share)/;
 /** Answers whose value says more than that it was done. */
 const VALUED =
-  /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|autopsy)/;
+  /^(?:observe|confirm|swap|relinquish|echo|end-process|in-flight|open-requests|mint|start|stage-route|autopsy|share)/;

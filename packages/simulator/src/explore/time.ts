@@ -22,7 +22,10 @@ const looksAgain = (waiting: Memory['lanes'][string]['waiting']): boolean =>
 
 function aged({ lanes: runs, vigil: restarts }: Memory): Memory {
   const old = (answers: Memory['vigil']['answers']) =>
-    answers.map(([key, answer]) => [key, { ...answer, atMs: answer.atMs - OLD_MS }] as const);
+    answers.map(([key, { effect, ...answer }]) => {
+      const clock = effect.kind === 'share' && effect.clock && { ...effect.clock, atMs: effect.clock.atMs - OLD_MS };
+      return [key, { ...answer, effect: clock ? { ...effect, clock } : effect, atMs: answer.atMs - OLD_MS }] as const;
+    });
   const longer = Object.entries(runs).map(([id, run]) => [id, { ...run, answers: old(run.answers), readings: null }]);
   const process =
     restarts.process.kind === 'unknown' ? ({ kind: 'unknown', because: 'not read' } as const) : restarts.process;

@@ -1,4 +1,4 @@
-import type { Correlation, LeaseRow, OwnerClaim, RouteMember, WorkloadHandle } from '@idunn/authority';
+import type { Correlation, LeaseRow, OwnerClaim, RouteMember, ShareOrder, WorkloadHandle } from '@idunn/authority';
 import { type Digest, digestJson } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
 import { digestOf } from '../world/sources.ts';
@@ -38,6 +38,10 @@ export interface SmallProjection {
 
 /** Everything outside the engine, as one value that never changes. */
 export interface SmallWorld {
+  /** What the router holds; `incumbent` was the route's member when the window began. */
+  readonly share?: { readonly order: ShareOrder; readonly incumbent: string | undefined } | undefined;
+  /** The last stage in which a window drained that was not void. */
+  readonly drained?: number;
   readonly programs: Readonly<Record<string, SmallProgram>>;
   readonly minted: Readonly<Record<string, Activation>>;
   /** Activations that were retired: none of them can be started again. */

@@ -1,0 +1,65 @@
+import type { EnginePorts, RoutePort, ShareOrder, SideTally } from '@idunn/authority';
+import { absent, digestJson, ok, seen } from '@idunn/kernel';
+import type { Violation } from '../checkers/judged.ts';
+import type { Draft } from './draft.ts';
+import type { Small } from './kinds.ts';
+import type { SmallWorld } from './world.ts';
+
+const memberOf = ({ route }: SmallWorld): string | undefined => route?.members[0]?.activation;
+
+const isVoid = (world: SmallWorld, { incumbent }: NonNullable<SmallWorld['share']>): boolean =>
+  incumbent !== memberOf(world) || world.programs[incumbent ?? '']?.alive !== true;
+
+const stageOf = ({ shape }: Small, percent: number): number =>
+  (shape.rollout?.stages.findIndex(({ share }) => share === percent) ?? -1) + 1;
+
+/** Every window has enough requests, and one of each side is open until it drains. */
+function sideOf(serverErrors: number, { counting }: ShareOrder): SideTally {
+  const open = counting ? 1 : 0;
+  const none = { clientErrors: 0, failed: 0, clientLeft: 0, handedBack: 0 };
+  const answers = { good: 200 - serverErrors, serverErrors, firstByte: [[10, 200]] } as const;
+  return { ...none, ...answers, begun: 200 + open, open, clients: 50 };
+}
+
+/** The policy and the router's shares of a world with stages. */
+export function withShares(ports: EnginePorts, draft: Draft, small: Small): EnginePorts {
+  const { rollout } = small.shape;
+  if (rollout === undefined) return ports;
+  const share: RoutePort['share'] = (_route, order) =>
+    draft.effect('share', () => {
+      const { world } = draft;
+      const before = world.share?.order.window === order?.window ? world.share : undefined;
+      const next = order === null ? undefined : { order, incumbent: before ? before.incumbent : memberOf(world) };
+      const hasDrained = next?.order.counting === false && before !== undefined && !isVoid(world, next);
+      draft.change({ share: next, ...(hasDrained && { drained: stageOf(small, next.order.percent) }) });
+      return ok('shared' as const);
+    });
+  const tally: RoutePort['tally'] = async () => {
+    const { world } = draft;
+    if (world.share === undefined) return absent;
+    const { order } = world.share;
+    const { window, percent, counting } = order;
+    const sides = { candidate: sideOf(small.answersBadly === true ? 100 : 0, order), incumbent: sideOf(0, order) };
+    const voidBecause = isVoid(world, world.share) ? 'the incumbent has ended' : null;
+    return seen({ window, percent, counting, run: window, voidBecause, ...sides });
+  };
+  const publish: RoutePort['publish'] = async (...asked) => {
+    const published = await ports.route.publish(...asked);
+    if (draft.world.share?.order.candidate.activation === memberOf(draft.world)) draft.change({ share: undefined });
+    return published;
+  };
+  const policy = seen({ name: 'app', digest: digestJson('app'), rollout, trust: undefined });
+  const policies = { read: async () => policy, subscribe: () => undefined };
+  return { ...ports, route: { ...ports.route, share, tally, publish }, policies };
+}
+
+/** I14: no share, lease or route beyond the stage that follows the last one in which a window drained. */
+export function unearned(small: Small, world: SmallWorld, admitted: string | undefined): readonly Violation[] {
+  const stages = small.shape.rollout?.stages.length;
+  if (stages === undefined) return [];
+  const given = [memberOf(world), ...Object.values(world.rows).map(({ activation }) => activation)];
+  const isPromoted = given.some((id) => (world.minted[id ?? '']?.incarnation ?? admitted) !== admitted);
+  const stage = isPromoted ? stages + 1 : stageOf(small, world.share?.order.percent ?? 0);
+  const earned = small.answersBadly === true ? 0 : (world.drained ?? 0);
+  return stage <= earned + 1 ? [] : [{ of: 'I14', atMs: 0, detail: `stage ${stage} came after stage ${earned}` }];
+}
