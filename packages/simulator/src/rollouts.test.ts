@@ -1,55 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Steering } from '@idunn/authority';
-import type { RolloutVerb, Scenario } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
 import { type Broken, Simulation } from './simulation.ts';
 import { BY_HAND, CANDIDATE, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
 import { migrating } from './teeth/migrations.ts';
-import { VirtualTime } from './virtual-time.ts';
-import { candidateOf } from './world/who.ts';
-
-const target = 'app';
-const orders = (...all: readonly (readonly [RolloutVerb | Scenario['orders'][number]['kind'], number])[]) => ({
-  orders: all.map(([kind, atMs]) => ({ kind, atMs, target })),
-});
-const span = (fromMs: number, untilMs: number) => ({ target, fromMs, untilMs, unreadable: false });
-/** The world's clock does not begin at 0, as the times of a scenario do. */
-const BEGIN_MS = new VirtualTime().nowMs;
-type Deed = (simulation: Simulation) => unknown;
-
-/** Runs a scenario that must break no promise, with deeds at their times. */
-async function course(scenario: Scenario, deeds: Readonly<Record<number, Deed>> = {}, broken: Broken = {}) {
-  const simulation = new Simulation(scenario, broken);
-  for (const [atMs, deed] of Object.entries(deeds)) simulation.time.after(Number(atMs), () => void deed(simulation));
-  const report = await simulation.run();
-  assert.deepEqual(report.violations, []);
-  const { world, results, steered } = report;
-  assert.equal(world.traffic.tally(target), null, 'the share has ended');
-  const view = await simulation.ask((engine) => engine.rollouts.view(target));
-  const changes = world.traffic.changes.map(({ order, atMs }) => ({
-    percent: order?.percent ?? 0,
-    atMs: atMs - BEGIN_MS,
-  }));
-  const shares = changes.filter(({ percent }, index) => percent !== changes[index - 1]?.percent);
-  return {
-    simulation,
-    world,
-    view,
-    results,
-    refused: [...steered.values()],
-    end: results[1]?.refusal?.code ?? results[1]?.outcome,
-    trail: view?.decisions.map(({ stage, verdict }) => `${stage} ${verdict}`).join(', '),
-    shares: shares.map(({ percent }) => percent),
-    /** When the router first gave this share. */
-    since: (percent: number) => shares.find((one) => one.percent === percent)?.atMs ?? Number.NaN,
-    incidents: world.ledger.of('told-incident').map(({ code, open }) => `${open ? '+' : '-'}${code}`),
-    waits: simulation.told.flatMap((event) => (event.event === 'wait' && event.wait !== null ? [event.wait] : [])),
-  };
-}
-
-const killCandidate: Deed = ({ world }) => world.end(candidateOf(world, target) ?? assert.fail('no candidate'), false);
-const killIncumbent: Deed = ({ world }) =>
-  world.end(world.processes.get(world.route(target)?.members[0]?.activation ?? '') ?? assert.fail('none'), false);
+import {
+  BEGIN_MS,
+  course,
+  type Deed,
+  killCandidate,
+  killIncumbent,
+  orders,
+  span,
+  target,
+} from './testing/rollout-course.ts';
 
 for (const [name, shape] of [
   ['clients', {}],
@@ -196,11 +161,11 @@ test('a policy that cannot be read gives no first share', async () => {
 });
 
 test('a command queues behind the rollout and names its abort; a rollback is refused', async () => {
-  const { end, waits, world } = await course(staged(orders(['down', 1_000], ['rollback', 1_200])));
+  const { end, waits, world } = await course(staged(orders(['restart', 1_000], ['rollback', 1_200])));
   assert.equal(end, 'admitted');
   assert.ok(waits.some(({ what, remedy }) => what.includes('is ahead') && remedy.includes('rollout abort app')));
   assert.ok(world.ledger.of('answered').some(({ code }) => code === 'rollback-during-rollout'));
-  assert.deepEqual(world.route(target)?.members, []);
+  assert.equal(world.ledger.of('told-admitted').length, 3);
 });
 
 test('a first deployment, a rollback, a restart and one over a dead incumbent have no stages', async () => {
@@ -222,10 +187,11 @@ test('a migration gets no share, and is not launched before an operator advances
   assert.ok(world.ledger.of('migration').every(({ atMs }) => atMs >= BEGIN_MS + 9_000));
 });
 
-test('a handover that turns back ends the share', async () => {
+test('a handover that turns back ends the share, and opens an incident', async () => {
   const scenario = staged({}, READS);
   const deploys = scenario.deploys.map((one, index) => (index ? { ...one, behaviour: 'never-active' as const } : one));
-  const { results, shares, view } = await course({ ...scenario, deploys });
+  const { results, shares, view, incidents } = await course({ ...scenario, deploys });
+  assert.deepEqual(incidents, ['+rollout-aborted']);
   assert.deepEqual([results[1]?.outcome, shares, view?.state], ['rolled-back', [25, 50, 0], 'aborted']);
 });
 

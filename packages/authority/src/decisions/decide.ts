@@ -24,7 +24,7 @@ import { awayFromHome, underClaim } from './region/guard.ts';
 import { beginReplica, beginScale, throughReplicas } from './replicas/joining.ts';
 import { decideScaling } from './replicas/scaling.ts';
 import { flagOverdue, restartGivesWay } from './restart/restoring.ts';
-import { outOfShare } from './rollout/leaving.ts';
+import { outOfShare, stagesGiveWay } from './rollout/leaving.ts';
 import { decideSite } from './site/decide-site.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
 import { can, type DeployEvidence } from './steps/evidence.ts';
@@ -32,7 +32,8 @@ import { decideBy, type Fallible } from './steps/steps.ts';
 
 /** The next step of a transaction. Pure: it cannot act or read a clock, so the same inputs give the same step. */
 export function decide(tx: TransactionRecord, e: DeployEvidence): Decision {
-  const interruption = afterReboot(tx, e) ?? decideSite(tx, e) ?? decideWithdrawn(tx, e) ?? arrivalEnds(tx, e);
+  const interruption =
+    afterReboot(tx, e) ?? decideSite(tx, e) ?? decideWithdrawn(tx, e) ?? stagesGiveWay(tx, e) ?? arrivalEnds(tx, e);
   if (interruption !== null) return interruption;
   if (isThawed(tx, e)) return persist(tx.state, { clock: 'thaw' });
   const next = awayFromHome(tx, e) ?? barredBeforeFence(tx, e) ?? underClaim(tx, e, decideAtHome(tx, e));

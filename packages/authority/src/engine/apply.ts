@@ -6,6 +6,7 @@ import { DRAINING_LIMIT, flipsOf, onDuty, RETAINED_LIMIT, type TargetRecord } fr
 import {
   FREEZE_LOG_LIMIT,
   isInStages,
+  isShared,
   PHASE_LOG_LIMIT,
   type ResultRecord,
   type TransactionRecord,
@@ -67,7 +68,8 @@ function stagingAfter({ rollout, staging }: Persist): Pick<TransactionRecord, 's
 
 /** Nobody may be watching when a rollout fails, hours after its command. */
 function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Persist): TargetRecord {
-  if (isInStages(tx) && state.phase === 'aborting' && state.outcome === 'aborted') {
+  const hasFailed = state.phase === 'returning' || (state.phase === 'aborting' && state.outcome === 'aborted');
+  if (hasFailed && isShared(tx) && state.why.code !== 'expired-by-operator') {
     return { ...target, abortedRollout: `${tx.id} was aborted, ${state.why.code}: ${state.why.reason}` };
   }
   if (target.abortedRollout === undefined || tx.state.phase !== 'queued' || state.phase !== 'planned') return target;

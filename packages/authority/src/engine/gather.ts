@@ -36,7 +36,7 @@ export async function gather(
   const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target) : undefined;
   const site = readSite(core, run, target);
   const ofSite = site === null ? null : await site;
-  const staged = readRollout(core, run.tx, restartWaits);
+  const staged = readRollout(core, run.tx, target.queue, restartWaits);
   const rollout = staged === null ? null : { rollout: await staged };
   const slots = words(context, run, target, readings);
   run.hear(slots);

@@ -198,7 +198,7 @@ async function accept(
   }
 }
 
-const endsTarget = ({ kind }: Command): boolean => kind === 'down' || kind === 'remove';
+export const endsTarget = ({ kind }: { readonly kind: string }): boolean => kind === 'down' || kind === 'remove';
 
 const allowanceOf = ({ allowBreaking }: Extract<Command, { kind: 'up' | 'rollback' }>) =>
   allowBreaking === undefined ? {} : { allowBreaking };

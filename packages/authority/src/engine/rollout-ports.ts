@@ -3,13 +3,15 @@ import type { EffectOf } from '../decisions/steps/effects.ts';
 import type { RolloutEvidence } from '../decisions/steps/evidence.ts';
 import type { FleetPorts } from '../ports/engine-ports.ts';
 import type { Tally } from '../ports/share-port.ts';
-import { isShared, type TransactionRecord } from '../records/transaction.ts';
+import { isInStages, isShared, type TransactionRecord } from '../records/transaction.ts';
 import type { EngineCore } from './core.ts';
+import { endsTarget } from './intake.ts';
 
 /** `null` where the transaction can have no stages now, which costs no read. */
 export function readRollout(
   { ports, journal }: EngineCore,
   tx: TransactionRecord,
+  queue: readonly string[],
   restartWaits: boolean,
 ): Promise<RolloutEvidence> | null {
   const { phase } = tx.state;
@@ -21,7 +23,11 @@ export function readRollout(
   return Promise.all([
     ports.policies?.read(tx.target) ?? ({ kind: 'absent' } as const),
     isShared(tx) ? journal.read('rollout', tx.id) : null,
-  ]).then(([policy, held]) => ({ policy, record: held?.value ?? null, canShare, restartWaits }));
+    ...(isInStages(tx) ? queue.slice(1) : []).map((id) => journal.read('transaction', id)),
+  ]).then(([policy, held, ...behind]) => {
+    const stop = behind.find((one) => one !== null && endsTarget(one.value.request))?.value;
+    return { policy, record: held?.value ?? null, canShare, restartWaits, stop };
+  });
 }
 
 /** Sets, renews or ends the share, and reads back what the router counts under it. */

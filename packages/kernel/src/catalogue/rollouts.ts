@@ -14,7 +14,7 @@ export const rolloutsErrors = entries({
     retry: 'final',
   },
   'rollout-aborted': {
-    reason: 'Idunn aborted a rollout in one of its stages. The incumbent has all traffic again.',
+    reason: 'Idunn aborted a rollout, in one of its stages or in its handover.',
     remedy: 'Read why in idunn rollout status TARGET. The incident closes when the next command for the target begins.',
     blame: 'user',
     retry: 'final',

@@ -170,7 +170,7 @@ function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): Rest
     return concerned;
   }
   yield* whileResting(resting, informObserver(e, replica));
-  if (e.head === null) yield* whileResting(resting, keepSpare(e, replica));
+  if (e.head === null || isInStages(e.head)) yield* whileResting(resting, keepSpare(e, replica));
   return resting;
 }
 

@@ -22,8 +22,7 @@ export function atStage(before: RolloutRecord, stage: number): RolloutRecord {
 }
 
 export function paused(record: RolloutRecord, because: string, stalled: boolean): RolloutRecord {
-  const { advance: _, ...rest } = record;
-  return { ...rest, state: 'paused', pause: { because: because.slice(0, 4_096), stalled } };
+  return { ...record, state: 'paused', pause: { because: because.slice(0, 4_096), stalled } };
 }
 
 export const countsIn = (tally: Tally) => ({

@@ -1,11 +1,21 @@
+import { refusal } from '@idunn/kernel';
 import type { Deployable } from '../../records/replica.ts';
 import { isShared, type TransactionRecord } from '../../records/transaction.ts';
 import { awaitRequests } from '../recovery/clearing.ts';
+import { abort } from '../recovery/failing.ts';
 import { isPast } from '../steps/deadline.ts';
 import { act, type Decision, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { SHARE_TERM_MS } from './window.ts';
+
+/** Stages may last for ever, and what they admitted would be stopped at once. So no `down` waits for them. */
+export function stagesGiveWay({ state }: TransactionRecord, e: DeployEvidence): Decision | null {
+  const stop = e.rollout?.stop;
+  if (stop === undefined) return null;
+  const why = refusal('cancelled-by-operator', `${stop.actor} asked for ${stop.request.kind} in ${stop.id}.`);
+  return decideBy(abort(e, state, why, 'cancelled'));
+}
 
 /** Puts the end of the share before every way out but the admission, with which the router ends it itself. */
 export function outOfShare(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {

@@ -2,8 +2,9 @@ import { refusal } from '@idunn/kernel';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import { lookAgain } from '../candidate/intent.ts';
 import { isRevoked } from '../checks/permit.ts';
+import { observerAway } from '../checks/receipt.ts';
 import { abort } from '../recovery/failing.ts';
-import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { isPast, nextLookMs, spanEndMs } from '../steps/deadline.ts';
 import { act, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
 import { type Fallible, fail, type Steps } from '../steps/steps.ts';
 import { beginRollout } from './begin.ts';
@@ -29,6 +30,8 @@ export function* passStages(at: RolloutContext): Fallible {
   if (record === null) return yield* beginRollout(at, rollout);
   const last = lastPoll(at.e.answers);
   const stage = { ...at, record, poll: last?.clock.window === record.window ? last : null };
+  // An operator's promotion rests on no evidence, so a new process takes nothing from it.
+  if (record.state === 'promoting' && record.decisions.at(-1)?.verdict === 'advanced') return;
   // What was judged of another process says nothing of this one, even if that one was being promoted (I14).
   if (record.candidate.activation !== at.launch.id && record.shareOf !== 'none') {
     const next = after(stage, { verdict: 'void', because: 'the candidate was started anew' });
@@ -113,13 +116,16 @@ function* move(at: Stage, judged: WindowVerdict | null, passed: PassedChecks): S
 
 /** While a check fails, a candidate keeps the share that it has and gets none. One that is not Ready loses it. */
 function* withholdShare(at: Stage, blocked: Wait): Steps {
-  const { e, plan, record, launch } = at;
+  const { tx, e, plan, record, launch } = at;
   const hasShare = lastPoll(e.answers)?.order.candidate.activation === launch.id;
-  const isLapsed = readiness(at, record.shareOf) === 'lapsed';
-  if (hasShare && isLapsed && plan.route !== null) yield act({ kind: 'share', route: plan.route.name, order: null });
+  const ready = readiness(at, record.shareOf);
+  const isLost = hasShare && ready === 'lapsed';
+  if (isLost && plan.route !== null) yield act({ kind: 'share', route: plan.route.name, order: null });
   if (hasShare) return;
-  const hadShare = isLapsed && e.answers['share'] !== undefined;
-  yield { ...blocked, wakeAtMs: nextLookMs(e), ...(hadShare ? { incident: 'rollout-stalled' } : {}) };
+  // A new launch has the usual time to become Ready, and an absent observer has an incident of its own.
+  const isDue = e.answers['share'] !== undefined || isPast(e, spanEndMs(tx, 'warming', plan));
+  const isStalled = isDue && ready !== 'ready' && observerAway(e, launch.id) === null;
+  yield { ...blocked, wakeAtMs: nextLookMs(e), ...(isStalled ? { incident: 'rollout-stalled' } : {}) };
 }
 
 function* keepShare(at: Stage, verdict: WindowVerdict | null, held: Wait | null): Steps {

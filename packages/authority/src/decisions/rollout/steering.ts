@@ -28,7 +28,8 @@ export function steered(record: RolloutRecord, asked: Asked, now: Moment): Outco
       // A monitor may repeat its word. It also takes back an advance that still waits.
       if (state === 'paused' && record.advance === undefined) return ok(record);
       const word = said('paused');
-      return ok(paused(decided(record, word, now), word.because, false));
+      const { advance: _, ...rest } = record;
+      return ok(paused(decided(rest, word, now), word.because, false));
     }
     case 'resume':
       if (shareOf === 'none') return not('has no share to observe: only advance or abort ends it');

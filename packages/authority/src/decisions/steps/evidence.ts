@@ -16,6 +16,7 @@ import type { TakeoverRecord } from '../../records/operation.ts';
 import type { BarredBuilds } from '../../records/release.ts';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import type { TargetRecord } from '../../records/target.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TrustEvidence } from '../checks/trust.ts';
 import {
   type Effect,
@@ -62,6 +63,8 @@ export interface RolloutEvidence {
   readonly canShare: boolean;
   /** Continuity cannot begin its next restart now. */
   readonly restartWaits: boolean;
+  /** A `down` or `remove` that is queued behind its stages. */
+  readonly stop?: Pick<TransactionRecord, 'id' | 'actor' | 'request'> | undefined;
 }
 
 /** What both a transaction and the restart controller know. Serializable, so that the simulator can replay a step. */
