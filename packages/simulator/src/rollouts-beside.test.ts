@@ -7,7 +7,7 @@ import type { Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import { BY_HAND, READS, staged, TWO_STAGES, WINDOW_MS } from './staging.ts';
 import { migrating } from './teeth/migrations.ts';
-import { BEGIN_MS, course, type Deed, killIncumbent, orders, span, target } from './testing/rollout-course.ts';
+import { BEGIN_MS, course, type Intervention, killIncumbent, orders, span, target } from './testing/rollout-course.ts';
 import { candidateOf } from './world/who.ts';
 
 const BY = { actor: 'ada', tenant: 'local' };
@@ -20,7 +20,8 @@ for (const kind of ['down', 'remove'] as const) {
     const { results, shares, since, incidents, world } = await course({ ...scenario, deploys });
     assert.deepEqual([shares, incidents, world.route(target)?.members ?? []], [[25, 0], [], []]);
     assert.ok(since(0) < 2_100);
-    for (const result of results.slice(1)) assert.match(result?.refusal?.reason ?? '', RegExp(`ops asked for ${kind}`));
+    for (const result of results.slice(1))
+      assert.match(result?.refusal?.reason ?? '', new RegExp(`ops asked for ${kind}`));
   });
 }
 
@@ -44,14 +45,14 @@ test('an operator’s promotion outlasts a reboot before its handover', async ()
     };
     return { ...given, store: { ...given.store, commit } };
   };
-  const arm: Deed = (simulation) => (reboot = () => simulation.reboot());
+  const arm: Intervention = (simulation) => (reboot = () => simulation.reboot());
   const { end, trail } = await course(byHand(orders(['advance-all', 1_000])), { 900: arm }, { ports });
   assert.deepEqual([reboot, end, trail], [null, 'admitted', '1 advanced']);
 });
 
 test('I9: a long rollout keeps a spare for every restart of the incumbent', async () => {
   const spares: unknown[] = [];
-  const look: Deed = ({ world }) => {
+  const look: Intervention = ({ world }) => {
     const written = world.ledger.of('durable').flatMap(({ mutations }) => mutations);
     const last = written.findLast(({ key }) => key.kind === 'continuity')?.next as { spare: unknown } | undefined;
     spares.push(last?.spare ?? null);
@@ -76,13 +77,13 @@ test('a candidate whose presence goes stale loses its share, and the incident ou
       return { ...observer, read };
     },
   });
-  const look: Deed = ({ engine }) => open.push(engine?.incidents().map(({ code }) => code));
-  const deeds: Record<number, Deed> = {
+  const look: Intervention = ({ engine }) => open.push(engine?.incidents().map(({ code }) => code));
+  const deeds: Record<number, Intervention> = {
     1000: ({ world }) => (stale = candidateOf(world, target)?.activation.activation ?? null),
     5000: look,
     6000: (simulation) => simulation.crash('test'),
-    9000: look,
-    10000: () => (stale = null),
+    15000: look,
+    16000: () => (stale = null),
   };
   const { end, shares } = await course(staged(), deeds, { ports });
   assert.deepEqual([end, shares], ['admitted', [25, 0, 25, 50, 0]]);
@@ -131,7 +132,7 @@ for (const [latenessMs, outcome] of [
   test(`a scheduled batch with ${latenessMs} ms for the stages: ${outcome}`, async () => {
     const scenario = staged();
     let id = '';
-    const submit: Deed = async ({ engine, time }) => {
+    const submit: Intervention = async ({ engine, time }) => {
       const order: BatchOrder = {
         title: 'up app',
         parallel: 1,
@@ -153,7 +154,7 @@ for (const [latenessMs, outcome] of [
 
 test('a daemon that is away for longer than the share lasts repeats the stage', async () => {
   let isAway = false;
-  const away: Deed = (simulation) => {
+  const away: Intervention = (simulation) => {
     isAway = true;
     simulation.time.after(40_000, () => (isAway = false));
     simulation.crash('for long');

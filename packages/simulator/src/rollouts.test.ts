@@ -8,7 +8,7 @@ import { migrating } from './teeth/migrations.ts';
 import {
   BEGIN_MS,
   course,
-  type Deed,
+  type Intervention,
   killCandidate,
   killIncumbent,
   orders,
@@ -52,7 +52,7 @@ test('a pause keeps the share and moves nothing, and bad news still ends it', as
   assert.deepEqual([resumed.trail, resumed.shares], ['1 paused, 1 resumed, 1 pass, 2 pass', [25, 50, 0]]);
   assert.deepEqual(resumed.refused, [null, null, null, 'rollout-cannot-steer']);
   assert.ok(resumed.since(50) >= 9_000 + WINDOW_MS);
-  const spoil: Deed = ({ world }) => world.traffic.answering.set(CANDIDATE, { errorRate: 0.5 });
+  const spoil: Intervention = ({ world }) => world.traffic.answering.set(CANDIDATE, { errorRate: 0.5 });
   assert.equal((await course(staged(orders(['pause', 1_000])), { 6000: spoil })).trail, '1 paused, 1 broken');
 });
 
@@ -70,7 +70,7 @@ test('by hand: only an operator moves a stage, the record names them, and waitin
 
 test('a word is taken once, and only at the revision that it names', async () => {
   const answers: unknown[] = [];
-  const ask: Deed = async ({ engine }) => {
+  const ask: Intervention = async ({ engine }) => {
     const { rollouts } = engine ?? assert.fail('no engine');
     const { revision } = (await rollouts.view(target)) ?? assert.fail('no rollout');
     const word: Steering = { target, verb: 'advance', revision, operationId: 'x-1', actor: 'ada', tenant: 'local' };
@@ -124,7 +124,7 @@ test('the incumbent’s restart has to wait: the rollout pauses, and advance --a
   assert.ok(incidents.includes('+rollout-stalled') && incidents.includes('-rollout-stalled'));
 });
 
-const STOPS: readonly (readonly [string, Partial<Scenario>, Record<number, Deed>])[] = [
+const STOPS: readonly (readonly [string, Partial<Scenario>, Record<number, Intervention>])[] = [
   ['the daemon', {}, { 2000: (simulation) => simulation.crash('test') }],
   ['the router', { proxyRestarts: [{ atMs: 2_000 }] }, {}],
   ['the machine', { reboots: [{ atMs: 2_000 }] }, {}],

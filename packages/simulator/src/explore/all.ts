@@ -14,5 +14,6 @@ export const EXPLORATIONS: readonly Small[] = [
   deployment('stateless, routed', { crash: 1, death: 1, freeze: 1 }, { mortal: 'candidate' }),
   rollout('clients', { crash: 1, freeze: 1 }),
   rollout('reads', { crash: 1 }),
+  rollout('clients', { death: 1 }, { mortal: 'candidate' }),
   rollout('clients', { crash: 1 }, { answersBadly: true }),
 ];

@@ -71,7 +71,10 @@ export const deployment = (
 /** A deployment through two stages. A moment is longer than a window. */
 export const rollout = (of: 'clients' | 'reads', wrong: Partial<FaultBudget>, more: Partial<Small> = {}): Small => ({
   ...deployment('stateless, routed', wrong, more),
-  name: `two stages of ${of}${more.answersBadly === true ? ', badly answered' : ''}: ${toldOf(wrong)}`,
+  name: deployment('stateless, routed', wrong, more).name.replace(
+    /^[^:]+/,
+    `two stages of ${of}${more.answersBadly === true ? ', badly answered' : ''}`,
+  ),
   shape: { ...SHAPES['stateless, routed'], ...(of === 'reads' && READS), rollout: TWO_STAGES },
 });
 

@@ -49,7 +49,7 @@ export function withShares(ports: EnginePorts, draft: Draft, small: Small): Engi
     return published;
   };
   const policy = seen({ name: 'app', digest: digestJson('app'), rollout, trust: undefined });
-  const policies = { read: async () => policy, subscribe: () => undefined };
+  const policies = { read: async () => policy, subscribe: () => () => undefined };
   return { ...ports, route: { ...ports.route, share, tally, publish }, policies };
 }
 

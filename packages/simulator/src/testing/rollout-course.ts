@@ -11,10 +11,14 @@ export const orders = (...all: readonly (readonly [RolloutVerb | Scenario['order
 export const span = (fromMs: number, untilMs: number) => ({ target, fromMs, untilMs, unreadable: false });
 /** The world's clock does not begin at 0, as the times of a scenario do. */
 export const BEGIN_MS = new VirtualTime().nowMs;
-export type Deed = (simulation: Simulation) => unknown;
+export type Intervention = (simulation: Simulation) => unknown;
 
 /** Runs a scenario that must break no promise, with deeds at their times. */
-export async function course(scenario: Scenario, deeds: Readonly<Record<number, Deed>> = {}, broken: Broken = {}) {
+export async function course(
+  scenario: Scenario,
+  deeds: Readonly<Record<number, Intervention>> = {},
+  broken: Broken = {},
+) {
   const simulation = new Simulation(scenario, broken);
   for (const [atMs, deed] of Object.entries(deeds)) simulation.time.after(Number(atMs), () => void deed(simulation));
   const report = await simulation.run();
@@ -43,7 +47,7 @@ export async function course(scenario: Scenario, deeds: Readonly<Record<number, 
   };
 }
 
-export const killCandidate: Deed = ({ world }) =>
+export const killCandidate: Intervention = ({ world }) =>
   world.end(candidateOf(world, target) ?? assert.fail('no candidate'), false);
-export const killIncumbent: Deed = ({ world }) =>
+export const killIncumbent: Intervention = ({ world }) =>
   world.end(world.processes.get(world.route(target)?.members[0]?.activation ?? '') ?? assert.fail('none'), false);
