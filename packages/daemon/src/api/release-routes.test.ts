@@ -10,8 +10,15 @@ import { visitors } from './requester.ts';
 import { bareServer } from './server.ts';
 
 const view = (name: string, targets: readonly string[], more: Partial<ReleaseView> = {}): ReleaseView => ({
-  ...{ build: digestBytes(name), state: 'admitted', generation: 1, sealedFor: targets[0] ?? '' },
-  ...{ actor: 'login:ada', tenant: 'local', since: '2026-01-01T00:00:00.000Z', replacing: false, failure: null },
+  build: digestBytes(name),
+  state: 'admitted',
+  generation: 1,
+  sealedFor: targets[0] ?? '',
+  actor: 'login:ada',
+  tenant: 'local',
+  since: '2026-01-01T00:00:00.000Z',
+  replacing: false,
+  failure: null,
   source: { commit: name, tree: name, recipe: digestBytes('recipe') },
   uses: targets.map((target) => ({ target, role: 'retained', plan: digestBytes('plan'), replacement: null })),
   unseen: [],

@@ -57,7 +57,7 @@ export function releaseView(
 
 /** A deployment that is under way replaces the build by itself. */
 function successorOf(first: TargetActor | undefined, build: Digest, barred: BarredBuilds | undefined): Digest | null {
-  if (first?.record == null) return null;
+  if (first === undefined || first.record === null) return null;
   const { head } = first;
   const coming = head === null || head.result !== null || head.state.phase === 'aborting' ? null : subjectOf(head);
   if (coming !== null && coming.build !== build && barred?.[coming.build] === undefined) return coming.build;
