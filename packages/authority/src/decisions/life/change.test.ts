@@ -34,3 +34,20 @@ test('a repeat changes nothing, --stop overtakes a --replace, and retire takes n
   const revoked = lifeOf(NEW, 'revoked');
   assert.deepEqual([after(revoked, 'revoke'), after(revoked, 'retire')], ['unchanged', 'release-revoked']);
 });
+
+test('the operator’s repeat of a tenant’s word becomes the operator’s, so the tenant cannot take it back', () => {
+  const replacing = { ...lifeOf(NEW, 'retired'), replacing: { operation: 'op-0' } };
+  const cases = [
+    [lifeOf(NEW, 'revoked'), 'revoke'],
+    [lifeOf(NEW, 'retired'), 'retire'],
+    [replacing, 'revoke'],
+  ] as const;
+  const fresh = { uses: serves(OLD.subject.build), now: NOW, operation: 'op-1' };
+  for (const [before, verb] of cases) {
+    const record = { ...before, actor: 'socket:ci', tenant: 'acme' };
+    const by = (tenant: string) =>
+      changeLife(record, { ...SECURITY, tenant, build: '', verb, inUse: 'replace' }, fresh);
+    assert.deepEqual(by('acme'), { ok: true, value: record });
+    assert.deepEqual(by('local'), { ok: true, value: { ...record, ...SECURITY, tenant: 'local', at: NOW } });
+  }
+});

@@ -29,8 +29,12 @@ export function changeLife(
   command: ReleaseCommand,
   { uses, now, operation }: { readonly uses: readonly ReleaseUse[]; readonly now: Moment; readonly operation: string },
 ): Outcome<ReleaseRecord> {
+  // A tenant may take its own word back, so the operator's repeat of that word takes its place.
+  const isTakenOver = command.tenant === 'local' && record.tenant !== 'local' && record.state !== 'admitted';
   const to = (state: ReleaseRecord['state']): ReleaseRecord =>
-    record.state === state && record.replacing === undefined ? record : withState(record, state, command, now);
+    record.state === state && record.replacing === undefined && !isTakenOver
+      ? record
+      : withState(record, state, command, now);
   if (command.verb === 'admit') return ok(to('admitted'));
   const build = shortBuild(record.build);
   if (command.verb === 'retire') {
@@ -42,7 +46,10 @@ export function changeLife(
   const serving = uses.filter(({ role }) => role === 'serves');
   if (record.state === 'revoked' || serving.length === 0 || command.inUse === 'stop') return ok(to('revoked'));
   if (command.inUse === undefined) return refused(inUse(serving));
-  if (record.replacing !== undefined && record.replacing.failure === undefined) return ok(record);
+  const { replacing } = record;
+  if (replacing !== undefined && replacing.failure === undefined) {
+    return ok(isTakenOver ? { ...withState(record, 'retired', command, now), replacing } : record);
+  }
   const stuck = serving.filter(({ replacement }) => replacement === null);
   if (stuck.length === 0) return ok({ ...withState(record, 'retired', command, now), replacing: { operation } });
   return refused(refusal('release-not-replaced', `No other build of ${named(stuck)} is retained and admitted.`));

@@ -130,7 +130,7 @@ export class ReleaseDesk implements ReleasesApi {
       return ok({ ...view, changed: false });
     }
     // A copy that outlived the commit would revoke the build again at the next start.
-    if (view.state === 'revoked') await ports.revocations?.forget(build);
+    if (view.state === 'revoked' && next.value.state !== 'revoked') await ports.revocations?.forget(build);
     const options = { targets: view.uses.map(({ target }) => target), guards: guardsOf(command, 'release', build) };
     if (!(await this.book.write(next.value, options))) return null;
     return ok({ ...this.#view(this.book.get(build) ?? found.value), changed: true });
