@@ -102,6 +102,7 @@ export function packageTransfers(ground: Ground, { packages, release, source }: 
       if (reference === null) return invalid('a pull needs REPOSITORY@DIGEST or REPOSITORY:TAG');
       const opened = await packages.documents(repository, reference, signal, progress);
       if (!opened.ok) return opened;
+      await packages.store.usedByReleasesOf(opened.value.held.digest, opened.value.statement.build);
       const pulled = await packages.layers(repository, opened.value.held, signal, progress);
       return pulled.ok ? answer(opened.value) : pulled;
     }

@@ -3,12 +3,13 @@ import { mkdir, mkdtemp, readdir, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { digestBytes, signingKeyFromSeed, systemClock } from '@idunn/kernel';
+import { canonicalJson, digestBytes, ok, refusal, refused, signingKeyFromSeed, systemClock } from '@idunn/kernel';
 import { artifactDifference } from '../adapters/artifact-files.ts';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
 import { parseBinding } from '../binding/parse.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import type { RegistryPort } from '../ports/registry-port.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
 import { exampleStaticPlan, faultLines, refusalOf, STATIC_RECIPE, valueOf } from '../testing/documents.ts';
 import { contentsOf } from './contents.ts';
@@ -17,6 +18,7 @@ import { packLayer, unpackLayer } from './layers.ts';
 import { jsonOf, readLayout } from './manifest.ts';
 import { packRelease } from './pack.ts';
 import { parsePackageName } from './reference.ts';
+import { createPackageSource } from './source.ts';
 import { createBlobStore } from './store.ts';
 
 const key = signingKeyFromSeed(Buffer.alloc(32, 1).toString('base64'));
@@ -124,6 +126,40 @@ test('a package that was pushed before stays while another push of it is unfinis
   await utimes(place, twoHoursAgo, twoHoursAgo);
   await store.sweep();
   assert.notEqual(valueOf(await heldPackage(root, held.digest)), null);
+});
+
+test('a package that is pulled again stays with the releases of its build, and with no others', async (t) => {
+  const { root, store, held, place } = await packed(t, []);
+  const { build } = valueOf(contentsOf(held)).statement;
+  const [own, other] = [placeOf(root, digestBytes('own')), placeOf(root, digestBytes('other'))];
+  for (const release of [own, other]) {
+    await mkdir(release);
+    await writeFile(join(release, 'release.json'), canonicalJson({ build: release === own ? build : digestBytes('') }));
+  }
+  await store.usedByReleasesOf(held.digest, build);
+  await utimes(place, 0, 0);
+  await store.sweep();
+  assert.notEqual(valueOf(await heldPackage(root, held.digest)), null);
+  await removeTree(own);
+  await store.sweep();
+  assert.equal(valueOf(await heldPackage(root, held.digest)), null);
+});
+
+test('I11: --ref names no package that the machine holds from another repository', async (t) => {
+  const { root, held } = await packed(t, []);
+  const { digest } = held;
+  const empty: Partial<RegistryPort> = { manifest: async () => refused(refusal('package-unknown', 'It is empty.')) };
+  const means = { open: async () => empty as RegistryPort, judge: async () => ok(null) };
+  const packages = createPackageSource({ releases: root, stages: root, clock, ...means });
+  const resolve = (repository: string, line: string, served?: Parameters<typeof packages.resolve>[3]) => {
+    const text = `schema = "idunn.binding/v1"\ntarget = "a"\n[source]\npackage = "${repository}"\n${line}`;
+    return packages.resolve(valueOf(parseBinding(text, 'a')), digest, signal, served);
+  };
+  const own = valueOf(await resolve('localhost/a', 'tag = "v1"')).package ?? assert.fail('it is no package');
+  assert.equal(refusalOf(await resolve('localhost/b', 'tag = "v1"')).code, 'package-unknown');
+  assert.equal(refusalOf(await resolve('localhost/b', 'tag = "v1"', own)).code, 'package-unknown');
+  valueOf(await resolve('localhost/b', 'tag = "v1"', { ...own, repository: 'localhost/b' }));
+  valueOf(await resolve('localhost/b', `digest = "${digest}"`));
 });
 
 test('a name has a host, and its port is no tag', () => {

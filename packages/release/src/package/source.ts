@@ -57,14 +57,24 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
     return moveBlobs(means, 'download', await store.open(held.digest), held.layout.artifacts);
   }
 
-  /** A digest that is here and passes needs no registry. One that does not pass may have been signed since. */
-  async function trusted(bound: BindingDocument, repository: string, reference: string, signal: AbortSignal) {
+  /**
+   * A digest that is here and passes needs no registry. One that does not pass may have been signed since. One that a
+   * caller chose must be the repository's: the machine also holds the packages of other targets (I11).
+   */
+  async function trusted(
+    bound: BindingDocument,
+    repository: string,
+    reference: string,
+    signal: AbortSignal,
+    isChosen = false,
+  ) {
     const judged = async (opened: Outcome<OpenedPackage>): Promise<Outcome<OpenedPackage>> => {
       const verdict = opened.ok ? await judge(bound, opened.value.held) : opened;
       return verdict.ok ? opened : verdict;
     };
     const before = isDigest(reference) ? await read(reference) : null;
-    const here = before?.ok === true ? await judged(before) : null;
+    const isHere = before?.ok === true && (!isChosen || before.value.held.repository === repository);
+    const here = isHere ? await judged(before) : null;
     if (here?.ok === true) return here;
     const pulled = await documents(repository, reference, signal, () => {});
     return pulled.ok ? judged(pulled) : (here ?? pulled);
@@ -82,6 +92,7 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
       bound: BindingDocument,
       wanted: string | undefined,
       signal: AbortSignal,
+      served?: PackageContract,
     ): Promise<Outcome<ResolvedPackage>> {
       const { target, source } = bound.binding;
       const { package: repository = '', tag, digest = '' } = source;
@@ -95,7 +106,8 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
         return notAdmitted(`The binding of ${target} admits ${admitted}, not ${reference.slice(0, 200)}.`);
       }
       const askedMs = clock.monotonicMs();
-      const opened = await trusted(bound, repository, reference, signal);
+      const isServed = served?.repository === repository && served.digest === reference;
+      const opened = await trusted(bound, repository, reference, signal, reference !== ref && !isServed);
       if (!opened.ok) return opened;
       const { held, statement } = opened.value;
       const { source: from, recipe, inputs, steps } = statement.content;

@@ -1,7 +1,8 @@
-import { link, mkdir, readdir, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { link, mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, canonicalJson, type Digest, digestBytes } from '@idunn/kernel';
+import { type Clock, canonicalJson, type Digest, digestBytes, isDigest } from '@idunn/kernel';
 import { absentAsNull, digestFile, removeTree, writeDurably } from '../adapters/files.ts';
+import { RECORD } from '../adapters/release-store.ts';
 import { createLanes } from '../service/work.ts';
 import { HELD, packagesDirectory, placeOf } from './held.ts';
 import type { OciDescriptor } from './manifest.ts';
@@ -58,6 +59,15 @@ export function createBlobStore(releases: string, clock: Clock) {
     /** The package stays for as long as this release does. */
     usedBy: (digest: Digest, release: Digest | 'push'): Promise<void> =>
       writeFile(join(placeOf(directory, digest), USED_BY + release.replace('sha256:', '')), ''),
+
+    /** A package that was lost and is pulled again stays with the releases of its build, as it did before. */
+    async usedByReleasesOf(digest: Digest, build: Digest): Promise<void> {
+      for (const name of (await names(releases)).filter((one) => isDigest(`sha256:${one}`))) {
+        const record = await readFile(join(releases, name, RECORD), 'utf8').catch(() => '');
+        if (record.includes(`"build":"${build}"`))
+          await writeFile(join(placeOf(directory, digest), USED_BY + name), '');
+      }
+    },
 
     async sweep(): Promise<void> {
       const held = await names(directory);

@@ -62,7 +62,8 @@ export async function resolvePackage(
   signal: AbortSignal,
 ): ReturnType<PackageSource['resolve']> {
   const last = ref === undefined ? undefined : (await served(bound.binding.target))?.plan;
-  return packages.resolve(bound, last !== undefined && last.source.commit === ref ? pinnedRef(last) : ref, signal);
+  const wanted = last !== undefined && last.source.commit === ref ? pinnedRef(last) : ref;
+  return packages.resolve(bound, wanted, signal, last?.package);
 }
 
 /** The provider of each dependency that the bindings alone do not settle, by capability. */
