@@ -257,7 +257,8 @@ export class TargetActor {
     // What continuity is still minting or publishing would outlast the stop.
     if (run.tx.state.phase === 'stopping' && this.restarts.effects.busy) return;
     if (this.record === null) return;
-    const evidence = await gather(this.#core, run, this.record.value, this.#firstWrites.shown, this.restarts.waits);
+    const { shown } = this.#firstWrites;
+    const evidence = await gather(this.#core, run, this.record.value, shown, this.restarts.waits, this.runs);
     if (this.#core.stopped || this.#stale || evidence.barred !== this.#core.releases?.book.barred) return this.#again();
     const decision = this.#core.decide(run.tx, evidence);
     this.#teller.reached(run, decision, evidence.now);

@@ -1,5 +1,6 @@
 import { moment } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
+import { isTakeOff } from '../decisions/life/take-off.ts';
 import type { DeployEvidence, Marks } from '../decisions/steps/evidence.ts';
 import { capabilitiesFor } from '../ports/capabilities.ts';
 import type { TargetRecord } from '../records/target.ts';
@@ -20,6 +21,7 @@ export async function gather(
   target: TargetRecord,
   firstWrites: Marks['firstWrites'],
   restartWaits: boolean,
+  runs: ReadonlyMap<string, TransactionRun>,
 ): Promise<DeployEvidence> {
   const { plans, incarnations } =
     core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
@@ -40,6 +42,7 @@ export async function gather(
   const rollout = staged === null ? null : { rollout: await staged };
   const slots = words(context, run, target, readings);
   run.hear(slots);
+  const beside = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
   return {
     ...readings,
     ...stop,
@@ -48,6 +51,7 @@ export async function gather(
     ...rollout,
     ...graph,
     ...(trust === null ? null : { trust }),
+    ...(beside !== undefined && isTakeOff(beside.tx) ? { isTakingOff: true } : null),
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, routeAtHand(plan, plans)),
     home: core.ports.home?.standing(target.target),

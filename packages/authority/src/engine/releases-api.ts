@@ -61,8 +61,8 @@ export interface ReleasesApi {
   /** The retired and revoked builds; `undefined` while there is none. */
   readonly barred: BarredBuilds | undefined;
   /**
-   * Takes a target down as soon as no handover owns it, if it serves this plan by then. Until that has begun the wish
-   * is in memory only. `null` takes it back.
+   * Takes each replica of a target down that serves this plan, as soon as no handover owns it. The wish is in memory
+   * only, and stands until `null` takes it back.
    */
   takeOff(target: string, wish: (Requester & { readonly plan: Digest }) | null): void;
 }

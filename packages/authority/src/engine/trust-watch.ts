@@ -148,7 +148,8 @@ export class TrustWatch implements TrustQuestions {
       if (verdict === null || verdict.kind === 'trusted') continue;
       const told = `Build ${shortBuild(build)}: ${verdict.why.reason}`;
       causes.set(verdict.kind === 'unknown' ? 'trust-unjudged' : 'trust-lapsed', `${told} ${verdict.why.remedy}`);
-      if (verdict.kind === 'refused' && verdict.stops) wish = { ...BY, plan, reason: told.slice(0, 512) };
+      // The first replica's plan goes first, because its stop ends all replicas.
+      if (verdict.kind === 'refused' && verdict.stops) wish ??= { ...BY, plan, reason: told.slice(0, 512) };
     }
     if (this.#core.stopped) return;
     // What cannot be judged now has not ceased to be lapsed (I10).

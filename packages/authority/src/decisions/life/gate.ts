@@ -45,13 +45,13 @@ function* permitted(tx: TransactionRecord, e: DeployEvidence): Fallible {
   }
 }
 
-/** A revoked incumbent may drain for longer than the candidate that waits for it has time. Then nobody would serve. */
+/** An incumbent that is taken off may drain for longer than the candidate has time. Then nobody would serve. */
 function outlastTakeOff(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { state, clock } = tx;
   const { awaitedBy, restart } = e.target;
   if (awaitedBy !== tx.id || restart === null) return null;
   if (state.phase !== 'activation-issued' && state.phase !== 'warming') return null;
-  if (!incumbentsOf(e).some(({ build }) => isRevoked(e, build))) return null;
+  if (e.isTakingOff !== true && !incumbentsOf(e).some(({ build }) => isRevoked(e, build))) return null;
   const untilMs = deadlineMs(tx, state.phase, planOf(e, state.subject.plan));
   const isHalfOver = untilMs !== null && isPast(e, (clock.startedAt.monotonicMs + untilMs) / 2);
   return isHalfOver ? persist(state, { clock: 'restart' }) : null;

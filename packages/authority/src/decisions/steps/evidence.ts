@@ -110,6 +110,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly rollout?: RolloutEvidence;
   /** Absent where no rule of trust concerns the transaction's build. Ask through `passPermit`. */
   readonly trust?: TrustEvidence;
+  /** Idunn is taking a revoked or lapsed build off the target, beside this transaction. */
+  readonly isTakingOff?: true;
   /** The target's other launches that may run; read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
   /** Absent where the phase asks nothing of other targets. */

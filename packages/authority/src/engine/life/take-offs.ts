@@ -56,7 +56,6 @@ export class TakeOffs {
     const wish = this.#wishes.get(targetOf(actor.target));
     if (wish !== undefined && served.some(({ plan }) => plan === wish.plan))
       return this.#begin(actor, held, requesterIn(wish));
-    if (!isFurther(actor.target)) this.#wishes.delete(actor.target);
     return isFurther(actor.target) ? null : this.#report(held.value);
   }
 
