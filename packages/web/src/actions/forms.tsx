@@ -44,7 +44,9 @@ export default function ActionDialog({ action, onClose }: FormProps) {
     <Dialog action={action} order={plainOrder(action as ActionOf<typeof kind>)} onClose={onClose}>
       <p>{EFFECTS[kind]}</p>
       {kind === 'down' && <Dependents target={action.target} />}
-      {(kind === 'down' || kind === 'restart') && <Ahead target={action.target} isFrozen={false} />}
+      {(kind === 'down' || kind === 'restart') && (
+        <Ahead target={action.target} isFrozen={false} isDown={kind === 'down'} />
+      )}
     </Dialog>
   );
 }

@@ -1,4 +1,5 @@
 import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
+import { isInStages } from '@idunn/client/words';
 import { useEffect, useState } from 'react';
 import { post, useAnswer } from '../api.ts';
 import { useTarget } from '../live/index.ts';
@@ -24,11 +25,21 @@ function usePlan<T>(path: string, body: object | false, turn = 0): Answer<T> | n
 
 const Planning = () => <p role="status">Planning… Nothing is touched yet.</p>;
 
+interface AheadProps {
+  readonly target: string;
+  readonly isFrozen?: boolean;
+  readonly isDown?: boolean;
+}
+
 /** What a command meets before it can begin. */
-export function Ahead({ target, isFrozen = true }: { readonly target: string; readonly isFrozen?: boolean }) {
-  const { transaction = null, freezes = [] } = useTarget(target) ?? {};
+export function Ahead({ target, isFrozen = true, isDown = false }: AheadProps) {
+  const { transaction = null, freezes = [], staged } = useTarget(target) ?? {};
+  const cancels = isDown && staged !== undefined && isInStages(staged);
   const notes = [
-    ...(transaction === null ? [] : [`It queues behind the ${transaction.kind} that is in ${transaction.phase}.`]),
+    ...(cancels ? ['It cancels the rollout that is under way.'] : []),
+    ...(cancels || transaction === null
+      ? []
+      : [`It queues behind the ${transaction.kind} that is in ${transaction.phase}.`]),
     ...(isFrozen ? freezes : []).map(({ by, reason }) => `It will wait on the freeze of ${by}: ${reason}`),
   ];
   return notes.map((note) => (

@@ -12,6 +12,7 @@ const EFFECTS = {
   advance: 'Moves on without evidence, and the record names you. After the last stage the handover begins.',
   abort: 'All traffic goes back to the incumbent. The candidate finishes its open requests and ends.',
 };
+const WITHOUT_SHARE = 'This rollout has no share, so it skips every stage. The handover begins, with any migration.';
 
 export function Steer({ action, onClose }: FormProps<ActionOf<SteerVerb>>) {
   const { kind, target } = action;
@@ -20,14 +21,15 @@ export function Steer({ action, onClose }: FormProps<ActionOf<SteerVerb>>) {
   const [all, setAll] = useState(false);
   const isSame = staged !== undefined && staged.transaction === opened?.transaction;
   const isLeft = kind === 'advance' && staged?.stage !== opened?.stage;
+  const skipsStages = kind === 'advance' && staged?.shareOf === 'none';
   const order = isSame && !isLeft ? steerOrder(target, kind, staged.revision, all) : null;
   return (
     <Dialog action={action} order={order} onClose={onClose}>
-      <p>{EFFECTS[kind]}</p>
+      {skipsStages ? <p className="notice warn">{WITHOUT_SHARE}</p> : <p>{EFFECTS[kind]}</p>}
       {!isSame && <p className="notice warn">This rollout of {target} is not under way.</p>}
       {isSame && <p className="notice">Now in {stageText(staged)}.</p>}
       {isSame && isLeft && <p className="notice warn">The stage has changed. Close this and look again.</p>}
-      {kind === 'advance' && (
+      {kind === 'advance' && !skipsStages && (
         <label>
           <input type="checkbox" checked={all} onChange={(event) => setAll(event.target.checked)} /> Past every stage,
           to the handover

@@ -1,5 +1,6 @@
 import type { RolloutAnswer, StagedStatus, TargetStatus } from '@idunn/client';
 import { isInStages, passRules, percent, stageText } from '@idunn/client/words';
+import type { ReactNode } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { Ago, Digest, Duration, durationText } from '../../parts/index.ts';
@@ -19,9 +20,10 @@ export function Rollout({ status: { target, staged }, transaction, hadOne, versi
   const ended = latest?.ok && latest.value.transaction === transaction ? latest.value : null;
   const rollout = staged ?? ended;
   if (!rollout) return null;
-  const { state, policy, rules, decisions, window } = rollout;
+  const { state, policy, rules, decisions, window, shareOf } = rollout;
   const counts = window ?? decisions.findLast((one) => one.counts !== undefined)?.counts;
-  const verbs = isInStages(rollout) ? ([state === 'paused' ? 'resume' : 'pause', 'advance', 'abort'] as const) : [];
+  const pausing = shareOf === 'none' ? [] : ([state === 'paused' ? 'resume' : 'pause'] as const);
+  const verbs = isInStages(rollout) ? ([...pausing, 'advance', 'abort'] as const) : [];
   return (
     <>
       <section className="card" aria-label="Rollout">
@@ -35,7 +37,7 @@ export function Rollout({ status: { target, staged }, transaction, hadOne, versi
         </div>
         <Stages rollout={rollout} />
         <p className="muted">
-          Policy {policy.name}. A stage passes by {passRules(rules, rollout.shareOf)}.
+          Policy {policy.name}. A stage passes by {passRules(rules, shareOf)}.
         </p>
       </section>
       <Table
@@ -43,13 +45,7 @@ export function Rollout({ status: { target, staged }, transaction, hadOne, versi
         rows={counts && SIDES.map(([side, of]) => ({ side, build: rollout[of].build, ...counts[side] }))}
         columns={{
           Side: ({ side, build }) => words(side, <Digest value={build} />),
-          Requests: ({ requests }) => requests.toLocaleString(),
-          Good: ({ success }) => (success === null ? 'no answer yet' : percent(success)),
-          '4xx': ({ clientErrors }) => clientErrors,
-          '5xx': ({ serverErrors }) => serverErrors,
-          Failed: ({ failed }) => failed,
-          Open: ({ open }) => open,
-          p95: ({ p95Ms }) => p95Ms !== null && <Duration ms={p95Ms} />,
+          ...(shareOf === 'connections' ? OF_CONNECTIONS : OF_ANSWERS),
         }}
       />
       <Table
@@ -66,6 +62,22 @@ export function Rollout({ status: { target, staged }, transaction, hadOne, versi
   );
 }
 
+type Columns = Readonly<Record<string, (counts: NonNullable<StagedStatus['window']>['candidate']) => ReactNode>>;
+
+const OF_ANSWERS: Columns = {
+  Requests: ({ requests }) => requests.toLocaleString(),
+  Good: ({ success }) => (success === null ? 'no answer yet' : percent(success)),
+  '4xx': ({ clientErrors }) => clientErrors,
+  '5xx': ({ serverErrors }) => serverErrors,
+  Failed: ({ failed }) => failed,
+  Open: ({ open }) => open,
+  p95: ({ p95Ms }) => p95Ms !== null && <Duration ms={p95Ms} />,
+};
+const OF_CONNECTIONS: Columns = {
+  Connections: ({ requests }) => requests.toLocaleString(),
+  Failed: ({ failed }) => failed,
+};
+
 const SIDES = [
   ['candidate', 'candidate'],
   ['incumbent', 'base'],
@@ -77,6 +89,8 @@ function Stages({ rollout }: { readonly rollout: StagedStatus }) {
   const { rules, stage, state, window, decisions } = rollout;
   const wordOf = (number: number): string => {
     if (decisions.some((one) => one.stage === number && one.verdict === 'pass')) return 'passed';
+    // The record keeps only its newest decisions.
+    if (number < (decisions[0]?.stage ?? 0)) return 'over';
     if (number < stage || state.startsWith('promot')) return 'advanced';
     return number === stage ? state : isInStages(rollout) ? 'to come' : 'not reached';
   };
