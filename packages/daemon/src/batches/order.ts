@@ -1,16 +1,20 @@
 import type { BatchEntry, BatchOrder, DeploymentOrder } from '@idunn/authority';
 import type { BatchPlanRequest, BatchRequest } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { pinnedRef, resolveTime } from '@idunn/release';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type AnyPlan, pinnedRef, resolveTime } from '@idunn/release';
 import type { ApiParts } from '../api/parts.ts';
 
 const DEFAULT_PARALLEL = 4;
 const DEFAULT_LATENESS_MS = 3_600_000;
 
-export type Ordering = Pick<ApiParts, 'engine' | 'graph' | 'plan' | 'clock' | 'batchSettings'>;
+export type Ordering = Pick<
+  ApiParts,
+  'engine' | 'graph' | 'plan' | 'clock' | 'batchSettings' | 'policyOf' | 'compared'
+>;
 type Asked = BatchPlanRequest['targets'];
 
 export const parallelOf = (parts: Ordering): number => parts.batchSettings().parallel ?? DEFAULT_PARALLEL;
+const latenessOf = (parts: Ordering): number => parts.batchSettings().latenessMs ?? DEFAULT_LATENESS_MS;
 
 /** What a request comes to: who goes after whom, with which command, and when. It changes nothing. */
 export async function orderOf(
@@ -47,7 +51,7 @@ export async function orderOf(
       };
     },
   );
-  const latenessMs = parts.batchSettings().latenessMs ?? DEFAULT_LATENESS_MS;
+  const latenessMs = latenessOf(parts);
   const schedule = at &&
     dueMs.value !== null && { schedule: { dueMs: dueMs.value, timeZone: at.timeZone, latenessMs } };
   return ok({ ...common, ...schedule, entries, reused: order.value.reused });
@@ -87,6 +91,8 @@ export async function pinnedOrder(
         const reason = `The authorization of ${target} ends before that time, at ${authorization.notAfter}.`;
         return refused(refusal('schedule-time-invalid', reason, { remedy: 'Sign one that lasts longer.' }));
       }
+      const tooLong = dueMs === 0 ? null : await whyStagesOutlast(parts, plan.value);
+      if (tooLong !== null) return refused(tooLong);
       commits.set(target, pinnedRef(plan.value));
     }
     return null;
@@ -97,4 +103,18 @@ export async function pinnedOrder(
   const unpinned = await pin(order.value.targets.map(({ target }) => ({ target, ref: null })));
   const targets = order.value.targets.map((one) => ({ ...one, commit: commits.get(one.target) ?? '' }));
   return unpinned ?? ok({ targets, reused: order.value.reused });
+}
+
+/** Such a schedule is sure to be cancelled. Stages that only an operator moves may take any time, so they pass. */
+async function whyStagesOutlast(parts: Ordering, plan: AnyPlan): Promise<Refusal | null> {
+  const rollout = (await parts.policyOf?.(plan))?.rollout;
+  if (!rollout?.pass || (rollout.shareOf !== 'clients' && rollout.shareOf !== 'reads')) return null;
+  const stagesMs = rollout.stages.reduce((sum, { windowMs }) => sum + windowMs, 0);
+  const latenessMs = latenessOf(parts);
+  if (stagesMs < latenessMs) return null;
+  const { difference } = await parts.compared(plan);
+  if (difference === undefined || difference.down || difference.changes.length === 0) return null;
+  const reason = `The stages of ${plan.target} take at least ${stagesMs} ms, and a schedule ends after ${latenessMs} ms.`;
+  const remedy = 'Raise daemon.lateness_ms in fleet.toml, shorten the stages, or deploy without --at.';
+  return refusal('schedule-time-invalid', reason, { remedy });
 }
