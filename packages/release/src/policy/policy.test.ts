@@ -78,6 +78,19 @@ test('what a share means, or why there can be none', () => {
   );
 });
 
+test('I9: stages need a third port, on which the incumbent can be restarted', () => {
+  const withPorts = (count: number) => {
+    const endpoint = { protocol: 'http', host: '127.0.0.1', fromPort: 21_001, toPort: 21_000 + count } as const;
+    return { ...writer, state: null, launch: { ...writer.launch, endpoint } };
+  };
+  const [two, three] = [withPorts(2), withPorts(3)];
+  const found = [shareOf(three, three), shareOf(two, null), shareOf(three, two)];
+  assert.deepEqual(
+    found.map((share) => (share.ok ? share.value : share.refusal.reason.split('; ')[1])),
+    ['clients', 'widen its [endpoint].', `run idunn restart ${writer.target} to give it the wider range.`],
+  );
+});
+
 test('planning points at the binding and the stages, and a policy without stages suits any target', () => {
   const bound = binding(docsExample('binding').replace(/^target = .*$/m, '$&\npolicy = "web"'));
   const [fault] = checkStages(writer, bound, valueOf(parsePolicy(DOCUMENTED, FILE)));

@@ -9,6 +9,8 @@ import type { PolicyDocument } from './policy.ts';
 /** What a share is a part of. `none`: the candidate gets no traffic before its handover, and waits for an operator. */
 export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
 
+const THIRD_PORT = 'with a range of two ports, its incumbent could not be restarted beside the candidate';
+
 /** What a rollout can give this candidate beside that incumbent; `null`: beside whatever fits it. */
 export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<ShareKind> {
   const not = (code: Code, why: string) => refused(refusal(code, `${plan.target} cannot have stages: ${why}.`));
@@ -27,6 +29,10 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<Share
       'it keeps state under a lease, and its candidate answers nothing before the grant',
     );
   }
+  if (lacksPort(plan)) return not('rollout-unsupported', `${THIRD_PORT}; widen its [endpoint]`);
+  if (incumbent !== null && lacksPort(incumbent)) {
+    return not('rollout-unsupported', `${THIRD_PORT}; run idunn restart ${plan.target} to give it the wider range`);
+  }
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
   if (state !== null) return ok('reads');
   return ok(route.protocol === 'tcp' ? 'connections' : 'clients');
@@ -39,6 +45,13 @@ export function checkStages(plan: AnyPlan, bound: BindingDocument, named: Policy
   if (share.ok) return [];
   const { code, reason } = share.refusal;
   return [faultAt(bound.document, ['policy'], code, reason.slice(0, -1), named.document.place(['rollout']))];
+}
+
+/** A dead incumbent keeps its port until its restart is admitted, and a candidate keeps another for days (I9). */
+function lacksPort(plan: AnyPlan): boolean {
+  if (isStaticPlan(plan) || plan.rollout.strategy === 'stop-then-start') return false;
+  const { endpoint } = plan.launch;
+  return endpoint !== null && endpoint.toPort - endpoint.fromPort < 2;
 }
 
 const readsBeforeGrant = ({ health, route }: Plan): boolean =>
