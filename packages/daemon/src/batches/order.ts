@@ -114,7 +114,7 @@ async function whyStagesOutlast(parts: Ordering, plan: AnyPlan): Promise<Refusal
   if (stagesMs < latenessMs) return null;
   const { difference } = await parts.compared(plan);
   if (difference === undefined || difference.down || difference.changes.length === 0) return null;
-  const reason = `The stages of ${plan.target} take at least ${stagesMs} ms, and a schedule ends after ${latenessMs} ms.`;
+  const reason = `The stages of ${plan.target} need ${stagesMs} ms, and a schedule ends after ${latenessMs} ms.`;
   const remedy = 'Raise daemon.lateness_ms in fleet.toml, shorten the stages, or deploy without --at.';
   return refusal('schedule-time-invalid', reason, { remedy });
 }
