@@ -84,10 +84,11 @@ test('I9: stages need a third port, on which the incumbent can be restarted', ()
     return { ...writer, state: null, launch: { ...writer.launch, endpoint } };
   };
   const [two, three] = [withPorts(2), withPorts(3)];
+  const remedy = 'widen its [endpoint], and deploy once without stages.';
   const found = [shareOf(three, three), shareOf(two, null), shareOf(three, two)];
   assert.deepEqual(
     found.map((share) => (share.ok ? share.value : share.refusal.reason.split('; ')[1])),
-    ['clients', 'widen its [endpoint].', `run idunn restart ${writer.target} to give it the wider range.`],
+    ['clients', remedy, remedy],
   );
 });
 

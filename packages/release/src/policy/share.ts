@@ -29,9 +29,8 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null): Outcome<Share
       'it keeps state under a lease, and its candidate answers nothing before the grant',
     );
   }
-  if (lacksPort(plan)) return not('rollout-unsupported', `${THIRD_PORT}; widen its [endpoint]`);
-  if (incumbent !== null && lacksPort(incumbent)) {
-    return not('rollout-unsupported', `${THIRD_PORT}; run idunn restart ${plan.target} to give it the wider range`);
+  if (lacksPort(plan) || (incumbent !== null && lacksPort(incumbent))) {
+    return not('rollout-unsupported', `${THIRD_PORT}; widen its [endpoint], and deploy once without stages`);
   }
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
   if (state !== null) return ok('reads');

@@ -95,7 +95,7 @@ test('the replicas of a deployment all serve, whenever their old build lapses', 
 });
 
 test('an up of the lapsed build, trusted again while it is taken off, brings it back', async () => {
-  for (const emptyMs of [500, 5_000]) {
+  for (const emptyMs of [500, 130_000]) {
     const { fleet, distrust } = underPolicy({ stores: 1 }, emptyMs);
     await fleet.resultOf(await fleet.give({ kind: 'up', ref: 'good/1' }));
     distrust('good/1');

@@ -116,7 +116,13 @@ export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string }
 
 /** The admitted plan is not deployed again while it serves or restarts. A held or delayed restart does not count. */
 function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
-  const status = e.isTakingOff === true ? 'fallen' : standsAsAdmitted(e, admitted);
+  if (e.isTakingOff === true) {
+    // The drain may last longer than this phase has time, and then nobody would serve.
+    const isHalfOver = untilMs !== null && isPast(e, (tx.clock.startedAt.monotonicMs + untilMs) / 2);
+    if (isHalfOver) yield persist(tx.state, { clock: 'restart' });
+    yield wait('the stop of what is admitted', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+  }
+  const status = standsAsAdmitted(e, admitted);
   if (status === 'stands') yield conclude(tx.state, 'unchanged', resultAbout(admitted, null));
   const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_WORD_MS : RESTART_SOON_MS);
   const briefly = { untilMs: limitMs, wakeAtMs: e.now.monotonicMs + 50 };
