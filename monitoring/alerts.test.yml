@@ -27,6 +27,7 @@ tests:
       - { series: 'idunn_target_health{target="a",health="unhealthy"}', values: _x89 1 1 }
       - { series: 'idunn_target_health{target="b",health="degraded"}', values: 1x90 }
       - { series: 'idunn_restarts_total{target="a"}', values: 0+1x90 }
+      - { series: 'idunn_rollout_stage{target="c",state="paused"}', values: 1x90 }
       - { series: 'idunn_incidents_open{target="a",code="x"}', values: 1x90 }
       - { series: 'idunn_transactions_total{target="a",outcome="rolled-back"}', values: 0x80 1x10 }
       - { series: 'idunn_current_phase_seconds{target="b",phase="sealed"}', values: 0+60x90 }
@@ -46,6 +47,7 @@ tests:
           - { labels: '{alertname="IdunnIncidentOpen"}', value: 1 }
           - { labels: '{alertname="IdunnDeploymentFailed"}', value: 1 }
           - { labels: '{alertname="IdunnDeploymentStuck"}', value: 1 }
+          - { labels: '{alertname="IdunnRolloutPaused"}', value: 1 }
           - { labels: '{alertname="IdunnRequestsFailing"}', value: 1 }
           - { labels: '{alertname="IdunnCertificateExpiring"}', value: 1 }
           - { labels: '{alertname="IdunnCopyBehind"}', value: 1 }

@@ -16,6 +16,7 @@ const ALLOWED: ReadonlySet<string> = new Set([
   'POST /v1/targets/notes/pushes',
   'POST /v1/targets/notes/artifacts',
   'GET /v1/targets/notes/certificates',
+  'GET /v1/targets/notes/rollout',
 ]);
 
 /** The words of commands that need more than a target’s name for each required argument. */

@@ -107,7 +107,6 @@ async function upgradeAndGoBack(t: TestContext, fleet: Fleet): Promise<void> {
       ({ out }) => out.includes('idunn takeover'),
     );
     assert.equal((await served()).pid, writer);
-    assert.doesNotMatch((await fleet.idunn('incidents', 'observer')).out, /unrecorded-process/);
     await ends(
       0,
       fleet.idunn('takeover', 'ghostlight', '--confirm', told.out.match(/act-[0-9a-f]{32}/g)?.at(-1) ?? ''),

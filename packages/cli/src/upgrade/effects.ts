@@ -54,8 +54,8 @@ export function upgradeEffects({ context, versions, unit, say, onRecordsAside }:
       const check = await askVersion(context, versions, version);
       if (!check.ok) return check;
       if (check.value?.unreadable === null) return answered(null);
-      // The older records do not name the newer observer, so their daemon would start a second one beside it.
-      await endObserver(context.directories);
+      // A daemon from before builds had names cannot read the ticket of a newer observer, and would deploy nothing.
+      if (version.unnamed === true) await endObserver(context.directories);
       const aside = await maintain(located.directory, 'returnRecords', { build: version.build });
       if (aside.ok && aside.value !== null) {
         say(`brought back the records from before the upgrade; the newer ones are in ${aside.value}`);
