@@ -56,7 +56,7 @@ function named(value: Readonly<Record<string, unknown>>, nowMs: number): Told {
   if ('monotonicMs' in value) return { text: `@${distance(value['monotonicMs'] as number, nowMs)}`, timeless: false };
   // The clock of a window: a moment fills it, and instants do not.
   if ('elapsedMs' in value) {
-    const { atMs: _, elapsedMs, ...clock } = value;
+    const { atMs: _, begunMs: _begun, elapsedMs, ...clock } = value;
     return named({ ...clock, isFull: (elapsedMs as number) >= 1 }, nowMs);
   }
   const keys = Object.keys(value);
