@@ -15,8 +15,8 @@ import { filesOf, groupsOf, isListening, mentionsOf, OPERATORS, openFilesOf, wor
 const TARGET = 'ghostlight';
 /** The daemon is killed as the removal enters one of these phases, in turn. */
 const DEATHS = ['removing', null, 'stopping', 'planned'] as const;
-/** What the command calls the receipts of its commands. One transaction, the removal's own, stays with them. */
-const RECEIPTS = /^record (?:operation|receipts)$/;
+/** What the command names beside the history. One transaction, the removal's own, stays with the receipts. */
+const NAMED = /^record (?:operation|receipts|release)$/;
 /** How long a removal's last traces may take to go: incidents and stops are closed just after its outcome. */
 const SETTLE_MS = 2_000;
 
@@ -166,7 +166,7 @@ async function remains(fleet: Fleet, before: ReadonlySet<string>): Promise<reado
 }
 
 function recordsLeft(fleet: Fleet, target: string): readonly string[] {
-  const records = mentionsOf(fleet, target).filter((line) => !RECEIPTS.test(line));
+  const records = mentionsOf(fleet, target).filter((line) => !NAMED.test(line));
   const removal = records.indexOf('record transaction');
   return records.filter((_, index) => index !== removal);
 }

@@ -14,7 +14,7 @@ const WORDS: Readonly<Record<Leftover['what'], string>> = {
   backups: 'backups',
   binding: 'the binding; idunn up deploys it anew',
   'steward-freeze': 'the steward’s freeze record',
-  history: 'its entries in the history, with the receipts of its commands',
+  history: 'its entries in the history, the receipts of its commands, and the states of its builds',
   'fleet-logs': 'lines about it in the logs of the daemon and its helpers',
   'fleet-files': 'fleet.toml and the bindings',
   other: 'not made by this fleet, or not deletable',
