@@ -16,7 +16,7 @@ export const proof: Proof = {
   run: (run) =>
     withScope(async (scope) => {
       const stage = await setStage(scope, {
-        server: { ...NOMAD_SERVER, shared: [ROOT] },
+        server: NOMAD_SERVER,
         prepare: startNomad,
         fleet: NOMAD_TABLE,
         tables: { workload: 'driver = "nomad"' },

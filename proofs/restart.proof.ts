@@ -89,7 +89,7 @@ async function bySystemd(
 StartLimitIntervalSec=0
 
 [Service]
-ExecStart=${process.execPath} ${join(fleet.repository, 'src/main.js')}
+ExecStart="${process.execPath}" ${join(fleet.repository, 'src/main.js')}
 Environment=PORT=${port} ${journal}
 Restart=always
 ${name === 'at-once' ? 'RestartSec=0' : ''}

@@ -12,7 +12,7 @@ test('a unit of systemd: programs have a delegated group of their own, and outli
 }, async (t) => {
   const fleet = await makeFleet(t);
   const systemd = await bootSystemd(t, { shared: [fleet.work, ROOT], name: fleet.id, unified: true });
-  const daemon = `${ROOT}node_modules/.bin/node ${ROOT}packages/cli/bin/idunn.mjs daemon`;
+  const daemon = `"${ROOT}node_modules/.bin/node" "${ROOT}packages/cli/bin/idunn.mjs" daemon`;
   const environment = `Environment=IDUNN_FLEET=${fleet.directory} PATH=/usr/local/bin:/usr/bin:/bin`;
   await systemd.start(
     'idunn.service',

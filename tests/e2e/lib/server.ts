@@ -1,7 +1,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { chmod, copyFile, cp, mkdir, mkdtemp, rm, rmdir, symlink, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, cp, mkdir, mkdtemp, rm, rmdir, stat, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -47,7 +47,10 @@ export interface Session {
   readonly input?: string;
 }
 
-/** A booted systemd machine over this machine's files. What it writes stays on a disk of its own, over reboots. */
+/**
+ * A booted systemd machine over this machine's files. What it writes stays on a disk of its own, over reboots. All its
+ * users can read this clone at its usual path, wherever the clone lies.
+ */
 export interface Server {
   /** Runs a program there to its end. */
   run(argv: readonly string[], session?: Session): Promise<Ran>;
@@ -130,7 +133,16 @@ async function makeDisk(ends: AsyncDisposableStack): Promise<string> {
   await writeFile(join(units, 'run-proc.mount'), WHOLE_PROC);
   await symlink('../run-proc.mount', join(units, 'sysinit.target.wants/run-proc.mount'));
   await writeFile(join(disk, 'etc/machine-id'), `${crypto.randomUUID().replaceAll('-', '')}\n`);
+  await openWayToClone(disk);
   return disk;
+}
+
+/** The clone may lie below a directory that only root can enter. The modes change on the server's disk alone. */
+async function openWayToClone(disk: string): Promise<void> {
+  for (let above = dirname(ROOT); above !== '/'; above = dirname(above)) {
+    const status = await stat(join(disk, above)).catch(() => null);
+    if (status !== null) await chmod(join(disk, above), status.mode | 0o011);
+  }
 }
 
 /** The kernel lets a sandbox mount /proc only while one is wholly visible, and a container's is partly covered. */
@@ -176,6 +188,8 @@ async function boot(disk: string, options: ServerOptions): Promise<Booted> {
     ...(network === 'own' ? ['--private-network'] : []),
     ...(typeof network === 'function' ? [`--network-namespace-path=${await network()}`] : []),
     ...(hostname === undefined ? [] : [`--hostname=${hostname}`]),
+    // The disk lacks a clone that is on another file system, and the server's own /tmp covers one below /tmp.
+    `--bind-ro=${ROOT}`,
     ...Object.entries(volumes).map(([there, here]) => `--bind=${here}:${there}`),
     ...shared.map((path) => `--bind=${path}`),
     '/lib/systemd/systemd',
