@@ -19,7 +19,7 @@ const refusalOf = (job: Job, { place, user: who, bubblewrap }: Case): string | n
 const user = new User();
 try {
   chmodSync(user.work, 0o755);
-  const prefix = user.install(user.pack());
+  const prefix = await user.install(await user.pack());
   chmodSync(prefix, 0o755);
   const jobs: readonly Job[] = [{ name: 'quickstart' }, { name: 'own-service', idunn: join(prefix, 'bin/idunn') }];
   console.log('place        user bubblewrap  quickstart   own service');

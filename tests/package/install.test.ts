@@ -6,29 +6,42 @@ import { followPage, served } from '../e2e/lib/page.ts';
 import { USERS_PATH } from './lib/machine.ts';
 import { ROOT, User } from './lib/user.ts';
 
+// Packing and installing each take minutes on a busy machine. So each is a test of its own: it has its own time limit,
+// and its end shows `verify` that this file is not stuck.
 const user = new User();
 after(() => user.leave());
-const packed = user.pack();
+let packed = '';
+
+test('the repository is packed', async () => {
+  packed = await user.pack();
+  assert.match(packed, /\/idunn-[\d.]+\.tgz$/);
+});
 
 /** Installs the command into an empty place, and does there all that the first page for users says. */
-function installed(name: string, source: string): void {
-  test(`${name} brings the command, and it does the main job`, async (t) => {
-    const node = user.run(user.work, 'node', '--version');
-    const prefix = user.install(source);
+function installed(name: string, source: () => Promise<string>): void {
+  let prefix = '';
+
+  test(`${name} brings the command`, async () => {
+    const node = await user.run(user.work, 'node', '--version');
+    prefix = await user.install(await source());
     assert.deepEqual(readdirSync(join(prefix, 'bin')), ['idunn'], 'no node is put beside the user’s own');
-    assert.equal(user.run(user.work, 'node', '--version'), node);
+    assert.equal(await user.run(user.work, 'node', '--version'), node);
     assert.ok(!readdirSync(user.home).includes('.npmrc'), 'what npm is set to stays');
+    assert.match(await user.run(user.work, join(prefix, 'bin/idunn'), '--version'), /^\d+\.\d+\.\d+$/);
+  });
+
+  test(`the command from ${name} does the main job`, async (t) => {
+    assert.notEqual(prefix, '', 'it was not installed');
     const idunn = join(prefix, 'bin/idunn');
-    assert.match(user.run(user.work, idunn, '--version'), /^\d+\.\d+\.\d+$/);
     const fleet = await followPage(t, { idunn: [idunn], path: USERS_PATH });
 
     const before = await served();
-    user.install(packed, prefix);
+    await user.install(packed, prefix);
     assert.equal(await served(), before, 'an upgrade is not noticed by what runs');
-    user.run(user.work, idunn, '--fleet', fleet, 'restart', 'notes');
+    await user.run(user.work, idunn, '--fleet', fleet, 'restart', 'notes');
     assert.equal(await served(), before, 'and the daemon from before goes on with it');
   });
 }
 
-installed('a package from npm pack', packed);
-installed('a git address', `git+file://${ROOT}#${user.run(ROOT, 'git', 'rev-parse', 'HEAD')}`);
+installed('a package from npm pack', async () => packed);
+installed('a git address', async () => `git+file://${ROOT}#${await user.run(ROOT, 'git', 'rev-parse', 'HEAD')}`);

@@ -7,16 +7,16 @@ import { User } from './lib/user.ts';
 const user = new User();
 after(() => user.leave());
 
-test('the libraries are installed alone', () => {
+test('the libraries are installed alone', async () => {
   const project = mkdtempSync(join(user.work, 'project-'));
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
   for (const [name, word] of [
     ['@idunn/workload', 'Idunn'],
     ['@idunn/ladder', 'parseLadder'],
   ]) {
-    user.run(project, 'npm', 'install', user.pack('--workspace', name ?? ''));
+    await user.run(project, 'npm', 'install', await user.pack('--workspace', name ?? ''));
     const code = `import * as library from '${name}'; console.log(typeof library.${word});`;
-    assert.equal(user.run(project, process.execPath, '--input-type=module', '--eval', code), 'function');
+    assert.equal(await user.run(project, process.execPath, '--input-type=module', '--eval', code), 'function');
   }
   assert.deepEqual(readdirSync(join(project, 'node_modules/@idunn')), ['ladder', 'workload']);
 });

@@ -1,7 +1,8 @@
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { USERS_PATH } from './machine.ts';
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url)).replace(/\/$/, '');
@@ -15,20 +16,20 @@ export class User {
     mkdirSync(this.home);
   }
 
-  run(directory: string, program: string, ...words: readonly string[]): string {
+  async run(directory: string, program: string, ...words: readonly string[]): Promise<string> {
     const env = { ...process.env, PATH: USERS_PATH, HOME: this.home, npm_config_cache: join(this.work, 'npm-cache') };
-    return execFileSync(program, words, { cwd: directory, env, encoding: 'utf8', stdio: 'pipe' }).trim();
+    return (await promisify(execFile)(program, words, { cwd: directory, env })).stdout.trim();
   }
 
   /** Packs this repository, or a library of it; answers the file. */
-  pack(...words: readonly string[]): string {
-    const said = this.run(ROOT, 'npm', 'pack', '--silent', '--pack-destination', this.work, ...words);
+  async pack(...words: readonly string[]): Promise<string> {
+    const said = await this.run(ROOT, 'npm', 'pack', '--silent', '--pack-destination', this.work, ...words);
     return join(this.work, said.split('\n').at(-1) ?? '');
   }
 
   /** Installs the command into a place of its own; answers the place. */
-  install(from: string, prefix: string = mkdtempSync(join(this.work, 'prefix-'))): string {
-    this.run(this.work, 'npm', 'install', '--global', '--prefix', prefix, from);
+  async install(from: string, prefix: string = mkdtempSync(join(this.work, 'prefix-'))): Promise<string> {
+    await this.run(this.work, 'npm', 'install', '--global', '--prefix', prefix, from);
     return prefix;
   }
 
