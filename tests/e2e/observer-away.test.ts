@@ -91,10 +91,12 @@ test('the observer kept away: what runs goes on, and nothing begins that changes
       await appendFile(`${node}.new`, 'a later version');
       await rename(`${node}.new`, node);
       await fleet.edit('package.json', (text) => text.replace(/"1\.\d+\.0"/, '"1.5.0"'));
-      const going = await fleet.idunn('up', 'ghostlight', '--timeout', '8', '--operation-id', 'pending');
+      const going = await fleet.idunn('up', 'ghostlight', '--timeout', '2', '--operation-id', 'pending');
       assert.equal(going.code, 4, going.out + going.err);
-      const waiting = await statusOf(fleet, 'ghostlight');
-      assert.match(waiting.transaction?.waitingOn?.what ?? '', /^the observer: /);
+      const waiting = await until(
+        () => statusOf(fleet, 'ghostlight'),
+        ({ transaction }) => transaction?.waitingOn?.what.startsWith('the observer: ') === true,
+      );
       const candidate = waiting.incarnations.find(({ role }) => role === 'candidate');
       assert.deepEqual(
         [candidate?.activation ?? null, candidate?.present ?? null],
