@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { chaos } from './lib/chaos/chaos.ts';
 import type { Proof } from './lib/proof.ts';
 
-/** What `--quick` plays; the whole proof takes a new one each time. */
+/** So short a schedule does too little with most seeds. The whole proof takes a new seed each time. */
 const QUICK = { seed: 11, minutes: 0.3 };
 const MINUTES = 30;
 

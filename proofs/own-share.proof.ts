@@ -2,21 +2,27 @@ import { type Fleet, makeFleet } from '../tests/e2e/lib/fleet.ts';
 import { NO_RELEASE, RELEASE, runByRelease } from '../tests/e2e/lib/released.ts';
 import { claim, type Proof, round, spread } from './lib/proof.ts';
 import { withScope } from './lib/stage.ts';
+import { callsOf, countSyscalls, NO_STRACE } from './lib/syscalls.ts';
 
 /** Deployments before the measured ones: a daemon that has just started compiles its own code first. */
 const COLD = 4;
 const AIM_MS = 300;
+/** Deployments after the timed ones, because tracing slows the daemon. */
+const TRACED = 3;
+/** What the daemon does for one `up` of ghostlight; docs/proofs.md says what they are for. */
+const MOST = { forks: 6, syncs: 100 };
 
 export const proof: Proof = {
   name: 'own-share',
   promise: `Idunn's own share of \`up\` is under ${AIM_MS} ms; ${RELEASE} is measured beside it.`,
-  skip: NO_RELEASE,
+  skip: NO_RELEASE || NO_STRACE,
   run: ({ quick }) =>
     withScope(async (scope) => {
       const deploys = quick ? 10 : 40;
       const [ours, released] = [await makeFleet(scope), await makeFleet(scope)];
       await runByRelease(released);
-      for (const fleet of [ours, released]) await fleet.daemon();
+      const daemon = await ours.daemon();
+      await released.daemon();
       const turns: { readonly now: Times; readonly before: Times }[] = [];
       // In turns, so that whatever else the machine does weighs on both.
       for (let turn = 0; turn < COLD + deploys; turn++)
@@ -24,10 +30,17 @@ export const proof: Proof = {
       const of = (side: 'now' | 'before', time: keyof Times) =>
         spread(turns.slice(COLD).map((turn) => turn[side][time]));
       const ownMs = of('now', 'ownMs');
+      const traces = [];
+      for (let turn = 0; turn < TRACED; turn++)
+        traces.push(await countSyscalls([daemon], () => deploy(ours, COLD + deploys + turn)));
+      const forks = spread(traces.map((calls) => callsOf(calls, /^(?:clone|v?fork)$/))).p50;
+      const syncs = spread(traces.map((calls) => callsOf(calls, /^(?:f(?:data)?sync|syncfs|sync)$/))).p50;
       return {
         figures: {
           deploys,
           ownMs,
+          forks,
+          syncs,
           coldOwnMs: spread(turns.slice(1, COLD).map(({ now }) => now.ownMs)),
           durationMs: of('now', 'durationMs'),
           commandMs: of('now', 'commandMs'),
@@ -36,7 +49,8 @@ export const proof: Proof = {
           commandRatio: round(of('now', 'commandMs').p50 / of('before', 'commandMs').p50),
         },
         claims: [
-          claim('the own share is measured, not nothing', ownMs.p50 > 1),
+          claim(`the daemon forks at most ${MOST.forks} times (${forks})`, forks > 0 && forks <= MOST.forks),
+          claim(`the daemon syncs at most ${MOST.syncs} times (${syncs})`, syncs > 0 && syncs <= MOST.syncs),
           ...(quick ? [] : [claim(`the median of the own share is under ${AIM_MS} ms`, ownMs.p50 < AIM_MS)]),
         ],
       };

@@ -13,7 +13,7 @@ export const proof: Proof = {
   run: ({ quick, note }) =>
     withScope(async (scope) => {
       const examples = quick ? [ALMANAC] : [GHOSTLIGHT, ALMANAC];
-      const stage = await stageRegion(scope, { hosts: quick ? 2 : 3 });
+      const stage = await stageRegion(scope, { hosts: quick ? 2 : 3, powerSwitch: quick });
       for (const example of examples) await stage.deploy(example);
       const said = new SaidLosses();
       const whole = async () =>
@@ -28,7 +28,7 @@ export const proof: Proof = {
       await whole();
       const writers = examples.map((example) => new Writers(example, stage.hosts, 25));
       for (const each of writers) scope.after(() => each.stop());
-      const kills: { offMs: number; backMs: number }[] = [];
+      const kills: { machine: string; offMs: number; backMs: number }[] = [];
       const count = quick ? 1 : 50;
       while (kills.length < count) {
         const view = await whole();
@@ -37,10 +37,12 @@ export const proof: Proof = {
         await Promise.all(writers.map((each) => each.more(randomInt(100, 300))));
         await victim.powerOff();
         const offMs = Date.now();
-        await declareEnded(stage, victim);
+        // Fifty waits for the end driver would take long; the full `region-chaos` has many of them.
+        if (quick) await stage.until('the end driver turns the machine off', () => stage.switched.length > 0);
+        else await declareEnded(stage, victim);
         const provenMs = Date.now();
         await Promise.all(writers.map((each) => each.more(1)));
-        kills.push({ offMs, backMs: Date.now() - provenMs });
+        kills.push({ machine: victim.name, offMs, backMs: Date.now() - provenMs });
         note(`kill ${kills.length}: ${victim.name}, back ${kills.at(-1)?.backMs} ms after the proof`);
         await victim.reboot();
       }
@@ -54,6 +56,7 @@ export const proof: Proof = {
         kills.map((_, index) => spanLost(lost, kills[index - 1]?.offMs ?? 0, kills[index]?.offMs ?? 0)),
       );
       const spans = examples.flatMap(({ name }) => said.of(name));
+      const isOnlyVictimOff = [...new Set(stage.switched)].join() === kills[0]?.machine;
       const wrong = audits.reduce((sum, { doubled, stale }) => sum + doubled + stale, 0);
       return {
         figures: {
@@ -71,7 +74,7 @@ export const proof: Proof = {
           claim('no write was lost outside a span that was said', unsaid.length === 0),
           claim('no write was doubled, or taken by an old home', wrong === 0),
           ...(quick
-            ? []
+            ? [claim('without a person, the end driver turned off the dead machine and no other', isOnlyVictimOff)]
             : [claim('kills did lose writes, and each at most 1 s of them', lost.length > 0 && lostMs.max <= 1_000)]),
         ],
       };

@@ -24,17 +24,17 @@ const prove = (args, out = 'inherit') =>
 installDependencies();
 installRegionTools();
 if (words.includes('component')) installWasmTools();
-if (words.some((word) => word.endsWith('-wine'))) installWineTools();
+if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);
 process.exitCode ||= run(OWN_NODE, ['scripts/bundle-for-tests.mjs']);
 process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
-if (process.exitCode === 0) process.exitCode = words.includes('--all') ? await proveAll() : (prove(words).status ?? 1);
+if (process.exitCode === 0) process.exitCode = words.includes('--all') ? proveAll() : (prove(words).status ?? 1);
 
-async function proveAll() {
+function proveAll() {
   const others = words.filter((word) => word !== '--all');
   const [failed, skipped] = [[], []];
-  const names = await proofNames();
+  const names = proofNames();
   for (const name of names) {
     console.log(`\n== ${name}`);
     const { status, stdout } = prove([name, ...others], 'pipe');

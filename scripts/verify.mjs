@@ -1,103 +1,188 @@
-// Runs all that CI runs: `npm run verify`, or `npm run verify -- SUITE…` for some of it. Plain JavaScript, so that the
-// machine's own Node (20 or newer) can bring everything else. The last line is `N passed, N failed, N skipped`.
+// @ts-check
+// `npm run verify`. Plain JavaScript, so that the machine's own Node (20 or newer) can bring everything else.
+// The last line is `N passed, N failed, N skipped`.
 
 import { availableParallelism } from 'node:os';
-import {
-  installDebianPackages,
-  installDependencies,
-  installNomad,
-  installRegionTools,
-  requireTools,
-} from './lib/preparation.mjs';
-import { TESTED_COMMAND } from './lib/root.mjs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { changedFiles, checkoutDigest, currentCommit } from './lib/checkout.mjs';
+import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
+import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
+import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
+import { installDependencies, installNomad, installRegionTools, requireTools } from './lib/preparation.mjs';
+import { openProgress } from './lib/progress.mjs';
+import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
 import { runJobs } from './lib/run-jobs.mjs';
 import { endAll } from './lib/run-program.mjs';
-import { jobsOf, requireEveryTest } from './lib/run-suite.mjs';
-import { SUITES, WHOLE_BUDGET_S } from './lib/suites.mjs';
+import { jobsOf } from './lib/run-suite.mjs';
+import { sliceOrder } from './lib/slice.mjs';
+import { SUITES } from './lib/suites.mjs';
+import { requireEveryTest } from './lib/test-files.mjs';
+
+/** @typedef {import('./lib/run-jobs.mjs').Job} Job */
+
+const USAGE = `usage: npm run verify [-- OPTION | SUITE…]
+  (nothing)             types, lint, unit tests, the simulator, and an end-to-end path through each promise
+  --all [--restart]     every test and quick proof; goes on where an interrupted or failed run ended
+  --ci [--since REV]    what .ci/run runs: the default, then slow tests for the changes, and a rotating share
+  SUITE…                whole suites: ${SUITES.map(({ name }) => name).join(', ')}`;
 
 /** Most jobs wait for processes and disks half of their time. */
 const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
 const SLOWEST_SHOWN = 10;
+const BUDGETS_S = { verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
+/** CI starts no job of its slice after this time, except for the first few. The slowest take about five minutes. */
+const SLICE = { untilS: 22 * 60, leastJobs: 6 };
+const PROGRESS_FILE = join(ROOT, 'node_modules/.cache/verify-progress.json');
 
 const begun = performance.now();
 const elapsedS = () => (performance.now() - begun) / 1000;
+const options = readOptions();
 
-for (const signal of ['SIGINT', 'SIGTERM']) {
-  process.once(signal, () => {
-    endAll();
-    process.exit(1);
-  });
-}
+/** @type {Map<string, import('./lib/progress.mjs').Result>} */
+const results = new Map();
+/** @type {readonly Job[]} */
+let allJobs = [];
+/** @type {readonly import('./lib/debian-packages.mjs').DebianPackage[]} */
+let missing = [];
 
-/** @type {{ name: string, tookS: number }[]} */
-const ended = [];
-const names = process.argv.slice(2);
-const total = { passed: 0, failed: 0, skipped: 0, ran: 0 };
 try {
-  await verify(chosenSuites());
+  await verify();
+  finish(null);
 } catch (error) {
-  endAll();
-  total.failed += 1;
-  console.error(error.message);
+  await endAll();
+  finish(error instanceof Error ? error.message : String(error));
 }
-// A run of everything in which no test ran has shown nothing; of chosen suites any check will do.
-const shown = names.length === 0 ? total.ran : total.passed;
-if (shown === 0) console.log('Nothing was shown, and that is a failure.');
-process.exitCode = total.failed === 0 && shown > 0 ? 0 : 1;
-console.log(countsOf(total));
 
-function chosenSuites() {
-  const unknown = names.find((name) => !SUITES.some((suite) => suite.name === name));
-  if (unknown !== undefined) {
-    throw new Error(`There is no suite ${unknown}; there are ${SUITES.map((suite) => suite.name).join(', ')}.`);
+function readOptions() {
+  const flag = /** @type {const} */ ({ type: 'boolean' });
+  try {
+    const { values, positionals: suites } = parseArgs({
+      allowPositionals: true,
+      options: { all: flag, restart: flag, ci: flag, since: { type: 'string' }, help: { ...flag, short: 'h' } },
+    });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
+    const unknown = suites.find((name) => !SUITES.some((suite) => suite.name === name));
+    if (unknown !== undefined) throw new Error(`There is no suite ${unknown}.`);
+    if ([values.all, values.ci, suites.length > 0].filter(Boolean).length > 1) {
+      throw new Error('Choose one of --all, --ci and suites.');
+    }
+    if (values.restart && !values.all) throw new Error('--restart goes with --all.');
+    if (values.since !== undefined && !values.ci) throw new Error('--since goes with --ci.');
+    return { ...values, suites, changed: values.ci ? changedFiles(values.since) : [] };
+  } catch (error) {
+    console.error(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`);
+    return process.exit(2);
   }
-  // Tests run built files, which must be of these sources.
-  return SUITES.filter(({ name }) => names.length === 0 || name === 'build' || names.includes(name));
 }
 
-async function verify(suites) {
+async function verify() {
+  const { all, ci, suites } = options;
   requireEveryTest(SUITES);
   requireTools();
   installDependencies();
-  installDebianPackages();
-  installRegionTools();
-  installNomad();
-  process.env.IDUNN_E2E_COMMAND = TESTED_COMMAND;
-  await runJobs(suites.flatMap(reportingJobs), JOBS_AT_ONCE);
+  if (suites.length === 0 || SUITES.some(({ name, static: isStatic }) => suites.includes(name) && !isStatic)) {
+    missing = await installDebianPackages(DEBIAN_PACKAGES);
+    installRegionTools();
+    if (all || ci || suites.length > 0) installNomad();
+  }
+  process.env['IDUNN_E2E_COMMAND'] = TESTED_COMMAND;
+  allJobs = SUITES.flatMap((suite) => jobsOf(suite, missing));
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, interrupt);
+
+  // Tests run built files, which must be of these sources.
+  if (suites.length > 0) await run(allJobs.filter(({ suite }) => suite === 'build' || suites.includes(suite)));
+  else if (all) await runEverything();
+  else await run(allJobs.filter(({ tier }) => tier === 'verify'));
+  if (ci) {
+    console.log(`${timeLine('verify', elapsedS(), BUDGETS_S.verify)}   ${countsLine(sumOf(results.values()))}`);
+    await runSlice();
+  }
+
   console.log('the slowest jobs:');
-  for (const { name, tookS } of ended.toSorted((one, other) => other.tookS - one.tookS).slice(0, SLOWEST_SHOWN)) {
+  for (const [name, { tookS }] of [...results].toSorted(([, a], [, b]) => b.tookS - a.tookS).slice(0, SLOWEST_SHOWN)) {
     console.log(`${tookS.toFixed(1).padStart(9)} s  ${name}`);
   }
-  console.log(tookOf('all', elapsedS(), WHOLE_BUDGET_S));
+  console.log(timeLine('all', elapsedS(), BUDGETS_S[all || suites.length > 0 ? 'all' : ci ? 'ci' : 'verify']));
+  requireEvidence();
 }
 
-/** The jobs of a suite; the last one to end prints its line. */
-function reportingJobs(suite) {
-  const tally = { passed: 0, failed: 0, skipped: 0, ran: 0 };
-  const jobs = jobsOf(suite, tally);
-  let left = jobs.length;
-  let tookS = 0;
-  return jobs.map((job) => ({
-    ...job,
-    async run() {
-      const startedS = elapsedS();
-      await job.run();
-      const jobS = elapsedS() - startedS;
-      ended.push({ name: job.name, tookS: jobS });
-      tookS += jobS;
-      if (--left > 0) return;
-      console.log(`${tookOf(suite.name, tookS, suite.budgetS)}   ${countsOf(tally)}`);
-      for (const name of Object.keys(total)) total[name] += tally[name];
-    },
-  }));
+/** A run in which nothing was tried has shown nothing. In CI the same holds for each proof that it always runs. */
+function requireEvidence() {
+  const hasRun = (/** @type {Job} */ { name }) => (results.get(name)?.skipped ?? 1) === 0;
+  const notRun = allJobs.filter((job) => job.kind === 'proof' && job.tier !== 'all' && !hasRun(job));
+  if (options.ci && process.env['CI'] && notRun.length > 0) {
+    throw new Error(`CI must not skip ${notRun.map(({ name }) => name).join(', ')}; the reasons are above.`);
+  }
+  const tests = allJobs.flatMap(({ kind, name }) => (kind === 'program' ? [] : (results.get(name) ?? [])));
+  if (options.suites.length === 0 && sumOf(tests).passed === 0) throw new Error('No test passed.');
 }
 
-function countsOf({ passed, failed, skipped }) {
-  return `${passed} passed, ${failed} failed, ${skipped} skipped`;
+/**
+ * Prints a line for each job that ends.
+ *
+ * @param {readonly Job[]} jobs
+ * @param {{ mayStart?: (job: Job) => boolean, ended?: ReturnType<typeof openProgress>['record'] }} hooks
+ */
+async function run(jobs, { mayStart = () => true, ended = () => {} } = {}) {
+  await runJobs(jobs, JOBS_AT_ONCE, async (job) => {
+    if (!mayStart(job)) return;
+    const startedS = elapsedS();
+    const result = { ...(await job.run()), tookS: elapsedS() - startedS };
+    results.set(job.name, result);
+    ended(job.name, result);
+    const verdict = result.failed > 0 ? 'FAILED' : result.passed > 0 ? 'ok' : 'skipped';
+    const place = `${jobs.filter(({ name }) => results.has(name)).length}/${jobs.length}`;
+    console.log(`${place.padStart(7)} ${verdict.padEnd(7)} ${result.tookS.toFixed(1).padStart(6)} s  ${job.name}`);
+    if (job.suite === 'build' && result.failed > 0) throw new Error('The tests need the build, so none was started.');
+  });
 }
 
-/** A machine may be slow or busy, so that a budget that is passed is told and fails nothing. */
-function tookOf(name, tookS, budgetS) {
-  const took = `${name.padEnd(24)} ${tookS.toFixed(1).padStart(7)} s of ${String(budgetS).padStart(4)} s`;
-  return tookS > budgetS ? `${took}   slower than it should be` : took;
+async function runEverything() {
+  const digest = checkoutDigest();
+  if (digest === null) return run(allJobs);
+  if (options.restart) openProgress(PROGRESS_FILE, '').forget();
+  const settings = Object.entries(process.env).filter(([name]) => /^IDUNN_|_(?:SEEDS?|RUNS)$/.test(name));
+  const key = JSON.stringify([digest, process.getuid?.(), missing.map((one) => one.package), settings]);
+  const progress = openProgress(PROGRESS_FILE, key);
+  // Git ignores what the build makes, so the digest does not show whether that is still there.
+  for (const { name, suite } of allJobs) {
+    const earlier = progress.earlier.get(name);
+    if (earlier !== undefined && suite !== 'build') results.set(name, earlier);
+  }
+  const resumed = `${results.size} jobs passed in an earlier run of these sources, and are counted; --restart runs them again`;
+  const isResumed = results.size > 0;
+  if (isResumed) console.log(resumed);
+  await run(
+    allJobs.filter(({ name }) => !results.has(name)),
+    { ended: progress.record },
+  );
+  if (isResumed) console.log(resumed);
+  if (sumOf(results.values()).failed === 0) progress.forget();
+}
+
+async function runSlice() {
+  const always = allJobs.filter(({ tier }) => tier === 'ci');
+  const slow = allJobs.filter(({ tier }) => tier === 'all');
+  const jobs = [...always, ...sliceOrder(slow, options.changed, currentCommit())];
+  console.log(`slow tests for ${options.changed.length} changed files, until minute ${SLICE.untilS / 60}`);
+  await run(jobs, {
+    mayStart: (job) => jobs.indexOf(job) < always.length + SLICE.leastJobs || elapsedS() < SLICE.untilS,
+  });
+}
+
+function interrupt() {
+  const advice = options.all ? ' The same command goes on from here.' : '';
+  void endAll().then(() => finish(`Interrupted.${advice}`));
+}
+
+/** @param {string | null} error What ended the run, other than its jobs. */
+function finish(error) {
+  if (error !== null) console.log(error);
+  if (missing.length > 0) console.log(howToInstall(missing));
+  console.log(closingLines(allJobs, results, error === null ? 0 : 1).join('\n'));
+  process.exitCode = error === null && sumOf(results.values()).failed === 0 ? 0 : 1;
 }

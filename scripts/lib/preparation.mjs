@@ -2,7 +2,6 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { ROOT } from './root.mjs';
-import { DEBIAN_PACKAGES } from './suites.mjs';
 
 /** The repository's own Node, whatever the machine has. */
 export const OWN_NODE = join(ROOT, 'node_modules/.bin/node');
@@ -37,23 +36,6 @@ export function installDependencies() {
 function linkOwnNode() {
   const installed = `../node-linux-${process.arch}/bin/node`;
   if (!existsSync(OWN_NODE) && existsSync(join(OWN_NODE, '..', installed))) symlinkSync(installed, OWN_NODE);
-}
-
-/** Installs missing Debian packages as root, else says which are missing. */
-export function installDebianPackages(needed = DEBIAN_PACKAGES) {
-  const missing = needed.filter(({ program }) => spawnSync(program, ['--version']).error?.code === 'ENOENT');
-  if (missing.length === 0) return;
-  const names = missing.map((one) => one.package);
-  if (process.geteuid?.() !== 0)
-    throw new Error(`Missing Debian packages; run: sudo apt-get install ${names.join(' ')}`);
-  console.log(`installing ${names.join(', ')}`);
-  runs('apt-get', ['update']);
-  // Running the tests must not open ports 22 and 80 of the machine. Offline, systemctl starts nothing.
-  const servers = missing.flatMap(({ unit }) => unit ?? []);
-  const offline = { ...process.env, SYSTEMD_OFFLINE: '1' };
-  const installed = runs('apt-get', ['install', '--yes', '--no-install-recommends', ...names], offline);
-  for (const unit of servers) runs('systemctl', ['disable', unit], offline);
-  if (!installed) throw new Error(`The Debian packages ${names.join(', ')} could not be installed.`);
 }
 
 /** Installs MinIO and Litestream, which the tests of a region start. */
@@ -108,7 +90,7 @@ function installFromConda(directory, packages, elsewhere) {
   }
 }
 
-const runs = (program, args, env = process.env) =>
+export const runs = (program, args, env = process.env) =>
   spawnSync(program, args, { cwd: ROOT, stdio: 'inherit', env }).status === 0;
 
 /** True when npm's own note of what it installed has every package of the lock that this machine needs. */

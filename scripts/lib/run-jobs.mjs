@@ -1,25 +1,37 @@
+// @ts-check
+
+/** @typedef {{ passed: number, failed: number, skipped: number }} Tally */
+
 /**
  * @typedef {object} Job
  * @property {string} name
- * @property {() => Promise<void>} run
+ * @property {string} suite
+ * @property {'program' | 'tests' | 'proof'} kind
+ * @property {import('./suites.mjs').Tier} tier
+ * @property {readonly string[]} files Its test files, or the file of its proof.
  * @property {boolean} alone Begins when all before it have ended, and ends before any other begins.
  * @property {readonly string[]} uses What no other job may use meanwhile.
+ * @property {() => Promise<Tally>} run
  */
 
 /**
  * Runs jobs in their order, some at once. One that would use what is in use is passed over until that is free.
+ * Proofs put their servers under load, so they get at most half of the places.
  *
  * @param {readonly Job[]} jobs
  * @param {number} atOnce
+ * @param {(job: Job) => Promise<void>} run
  */
-export async function runJobs(jobs, atOnce) {
+export async function runJobs(jobs, atOnce, run) {
   const waiting = [...jobs];
   /** @type {Map<Job, Promise<unknown>>} */
   const running = new Map();
-  const fits = (job) =>
-    [...running.keys()].every(
-      (other) => !job.alone && !other.alone && !other.uses.some((one) => job.uses.includes(one)),
-    );
+  /** @param {Job} job */
+  const fits = (job) => {
+    const others = [...running.keys()];
+    if (job.kind === 'proof' && others.filter(({ kind }) => kind === 'proof').length >= atOnce / 2) return false;
+    return others.every((other) => !job.alone && !other.alone && !other.uses.some((one) => job.uses.includes(one)));
+  };
   while (waiting.length + running.size > 0) {
     const chosen = waiting.find((job) => job.alone || fits(job));
     if (chosen === undefined || !fits(chosen) || running.size >= atOnce) {
@@ -29,7 +41,7 @@ export async function runJobs(jobs, atOnce) {
     waiting.splice(waiting.indexOf(chosen), 1);
     running.set(
       chosen,
-      chosen.run().then(() => running.delete(chosen)),
+      run(chosen).then(() => running.delete(chosen)),
     );
   }
 }

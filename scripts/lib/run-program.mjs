@@ -1,5 +1,8 @@
+// @ts-check
 import { spawn } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { ROOT } from './root.mjs';
 
 /** Most output that is kept of one program; the end of it is what tells why it failed. */
@@ -9,12 +12,14 @@ const SILENCE_MS = 10 * 60_000;
 /** How long a stuck program may take to end by itself. */
 const GRACE_MS = 5_000;
 
-/** @type {Set<number>} Process groups that run at this moment. */
-const running = new Set();
+/** @type {Map<import('node:child_process').ChildProcess, Promise<unknown>>} The programs that run, and their ends. */
+const running = new Map();
+let isEnding = false;
 
-/** Ends everything that was started here: called when verify itself is told to stop. */
-export function endAll() {
-  for (const group of running) signalGroup(group, 'SIGKILL');
+/** Ends everything that was started here. From then on no program starts, and none returns a result. */
+export async function endAll() {
+  isEnding = true;
+  await Promise.all([...running.keys()].map(endWithDescendants));
 }
 
 /**
@@ -25,17 +30,19 @@ export function endAll() {
  */
 export function runProgram([program = '', ...args]) {
   return new Promise((resolve) => {
+    if (isEnding) return;
     const child = spawn(program, args, {
       cwd: ROOT,
       detached: true,
       env: {
         ...process.env,
-        PATH: `${join(ROOT, 'node_modules/.bin')}${delimiter}${process.env.PATH}`,
+        PATH: `${join(ROOT, 'node_modules/.bin')}${delimiter}${process.env['PATH']}`,
         NODE_OPTIONS: '',
       },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const kept = { output: '', stdout: '' };
+    /** @type {(name: keyof typeof kept, chunk: string) => void} */
     const keep = (name, chunk) => {
       silence.refresh();
       kept[name] = (kept[name] + chunk).slice(-MAX_OUTPUT_BYTES);
@@ -47,19 +54,18 @@ export function runProgram([program = '', ...args]) {
     child.stderr.setEncoding('utf8').on('data', (chunk) => keep('output', chunk));
 
     let stuck = false;
-    const group = child.pid;
-    if (group !== undefined) running.add(group);
+    running.set(child, new Promise((exited) => child.once('exit', exited)));
     const silence = setTimeout(() => {
       stuck = true;
-      signalGroup(group, 'SIGTERM');
-      setTimeout(() => signalGroup(group, 'SIGKILL'), GRACE_MS).unref();
+      void endWithDescendants(child);
     }, SILENCE_MS);
+    /** @param {boolean} ok */
     const end = (ok) => {
       clearTimeout(silence);
       // What the program left behind would disturb the next one.
-      signalGroup(group, 'SIGKILL');
-      running.delete(group);
-      resolve({ ok: ok && !stuck, stuck, ...kept });
+      if (child.pid !== undefined) signal(-child.pid, 'SIGKILL');
+      running.delete(child);
+      if (!isEnding) resolve({ ok: ok && !stuck, stuck, ...kept });
     };
     child.once('error', (error) => {
       keep('output', `${error.message}\n`);
@@ -69,10 +75,48 @@ export function runProgram([program = '', ...args]) {
   });
 }
 
-function signalGroup(group, signal) {
+/**
+ * The daemons of a test leave its process group, and would keep their ports. So they are found by their parents,
+ * while those live.
+ *
+ * @param {import('node:child_process').ChildProcess} child
+ */
+async function endWithDescendants(child) {
+  if (child.pid === undefined) return;
+  const family = new Map(processes().flatMap(({ pid, startTime }) => (pid === child.pid ? [[pid, startTime]] : [])));
+  const addDescendants = () => {
+    const now = processes();
+    const found = now.filter(({ pid, startTime }) => family.get(pid) === startTime);
+    // What is added meanwhile is walked too.
+    for (const { pid } of found) found.push(...now.filter((one) => one.parent === pid && !found.includes(one)));
+    for (const { pid, startTime } of found) family.set(pid, startTime);
+    return found;
+  };
+  addDescendants();
+  signal(-child.pid, 'SIGTERM');
+  await Promise.race([running.get(child), pause(GRACE_MS, null, { ref: false })]);
+  for (const { pid } of addDescendants()) signal(pid, 'SIGKILL');
+}
+
+/** The start time tells a process from a later one with its id. */
+const processes = () =>
+  readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap((name) => {
+      try {
+        const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
+        const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+        return { pid: Number(name), parent: Number(fields[1]), startTime: fields[19] };
+      } catch {
+        return []; // It has ended.
+      }
+    });
+
+/** @type {(pid: number, name: NodeJS.Signals) => void} A negative `pid` names a process group. */
+function signal(pid, name) {
   try {
-    if (group !== undefined) process.kill(-group, signal);
+    process.kill(pid, name);
   } catch (error) {
-    if (error.code !== 'ESRCH') throw error;
+    if (/** @type {NodeJS.ErrnoException} */ (error).code !== 'ESRCH') throw error;
   }
 }

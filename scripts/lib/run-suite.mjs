@@ -1,16 +1,19 @@
-import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+// @ts-check
+import { spawnSync } from 'node:child_process';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { PROOF_RUNNER, proofNames, whySkipped } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { runProgram } from './run-program.mjs';
 import { EXCLUSIVE } from './suites.mjs';
+import { declaredTests, filesOf } from './test-files.mjs';
 
-/**
- * What became of a suite. `ran` counts real tests, without builds and checks of form.
- *
- * @typedef {{ passed: number, failed: number, skipped: number, ran: number }} Tally
- */
+/** @typedef {import('./suites.mjs').Suite} Suite */
+/** @typedef {import('./suites.mjs').Tests} Tests */
+/** @typedef {import('./run-jobs.mjs').Job} Job */
+/** @typedef {import('./run-jobs.mjs').Tally} Tally */
+/** @typedef {readonly import('./debian-packages.mjs').DebianPackage[]} Missing */
 
 const REPORTER = join(ROOT, 'scripts/lib/counting-reporter.mjs');
 /** A test that waits for what never comes fails with its name, before its job is taken for stuck. */
@@ -24,147 +27,135 @@ const PROCESS_FOR_EACH = [
 const IN_ONE_PROCESS = ['scripts/lib/run-in-one-process.mjs', String(TEST_TIMEOUT_MS)];
 /** The compiled source, kept from one test process to the next; the sticky bit lets every user keep theirs. */
 const COMPILED = join(ROOT, 'node_modules/.cache/compiled');
+/** The ordinary user of every Debian. */
+const NOBODY = 65_534;
+/** @type {Tally} */
+const NOTHING = { passed: 0, failed: 0, skipped: 0 };
 
 /**
- * Cuts a suite into jobs, which count into the tally. Whatever fails is told at once.
+ * Cuts a suite into jobs. A job prints at once what fails or is skipped.
  *
- * @param {import('./suites.mjs').Suite} suite
- * @param {Tally} tally
- * @returns {import('./run-jobs.mjs').Job[]}
+ * @param {Suite} suite
+ * @param {Missing} missing
+ * @returns {Job[]}
  */
-export function jobsOf(suite, tally) {
-  const { name, programs = [], tests = [], proofs, alone = false } = suite;
-  const manner = mannerOf(suite);
-  const job = (what, run, files = []) => ({
-    name: `${name}: ${what}`,
-    run,
+export function jobsOf(suite, missing) {
+  const { programs = [], tests = [], proofs, alone = false } = suite;
+  /** @type {(what: string, job: Pick<Job, 'kind' | 'files' | 'run'>, tier: Job['tier'] | undefined) => Job} */
+  const jobOf = (what, job, tier) => ({
+    ...job,
+    name: `${suite.name}: ${what}`,
+    suite: suite.name,
+    tier: tier ?? suite.tier ?? 'verify',
     alone,
-    uses: Object.keys(EXCLUSIVE).filter((what) => files.some((file) => EXCLUSIVE[what].test(file))),
-  });
-  if (manner === null) {
-    tally.skipped = tests.flatMap(filesOf).length;
-    const told = `${name}: ${tally.skipped} files skipped, since only root can run them so`;
-    return [job('skipped', async () => console.log(told))];
-  }
-  return [
-    ...programs.map((argv) => job(argv.join(' '), () => runCheck(tally, argv.join(' '), argv))),
-    ...tests.flatMap((some) =>
-      groupsOf(some).map((files) => job(nameOf(files), () => runTests(tally, some, files, manner), files)),
+    uses: Object.entries(EXCLUSIVE).flatMap(([thing, users]) =>
+      job.files.some((file) => users.test(file)) ? thing : [],
     ),
-    ...(proofs === undefined ? [] : [job('quick forms', () => runProofs(tally, proofs.startWithinS * 1000))]),
+  });
+  return [
+    ...programs.map((argv) =>
+      jobOf(argv.join(' '), { kind: 'program', files: [], run: () => runCheck(argv.join(' '), argv) }, undefined),
+    ),
+    ...tests.flatMap((some) =>
+      groupsOf(some).map((files) =>
+        jobOf(nameOf(files), { kind: 'tests', files, run: () => runTests(suite, some, files, missing) }, some.tier),
+      ),
+    ),
+    ...(proofs === undefined ? [] : [...new Set([...Object.keys(proofs), ...proofNames()])]).map((name) => {
+      const file = `proofs/${name}.proof.ts`;
+      const run = async () =>
+        hasPackages(file, missing)
+          ? runCheck(`proof ${name}`, [...PROOF_RUNNER, name, '--quick'])
+          : { ...NOTHING, skipped: 1 };
+      return jobOf(name, { kind: 'proof', files: [file], run }, proofs?.[name]);
+    }),
   ];
 }
 
-/** Throws where a test would silently never run: its file is in no suite, or a suite names a file that is gone. */
-export function requireEveryTest(suites) {
-  const all = suites.flatMap(({ tests = [] }) => tests);
-  const run = new Set(all.flatMap(filesOf));
-  const named = all.flatMap(({ folder, only = [] }) => only.map((name) => `${folder}/${name}.test.ts`));
-  const there = ['bench', 'examples', 'packages', 'proofs', 'scripts', 'tests'].flatMap(testFiles);
-  const lost = [...named, ...there].filter((file) => !run.has(file));
-  if (lost.length > 0) throw new Error(`No suite runs ${lost.join(', ')}; correct scripts/lib/suites.mjs.`);
-}
-
-/** The files of each job. */
+/** @param {Tests} tests Returns the files of each job. */
 function groupsOf(tests) {
   const files = filesOf(tests);
   if (files.length === 0) throw new Error(`There are no tests in ${tests.folder}.`);
-  const partOf = (file) => files.indexOf(file) % (tests.parts ?? 1);
-  const keyOf = { file: (file) => file, directory: dirname, 'one-process': partOf }[tests.job];
+  /** @type {Record<Tests['job'], (file: string) => unknown>} */
+  const keys = {
+    file: (file) => file,
+    directory: dirname,
+    'one-process': (file) => files.indexOf(file) % (tests.parts ?? 1),
+  };
+  const keyOf = keys[tests.job];
   return [...new Set(files.map(keyOf))].map((key) => files.filter((file) => keyOf(file) === key));
 }
 
-const nameOf = ([first, ...others]) => (others.length === 0 ? first : `${first} and ${others.length} more`);
+/** @param {readonly string[]} files */
+const nameOf = ([first, ...others]) => (others.length === 0 ? `${first}` : `${first} and ${others.length} more`);
 
-/** One program that passes or fails as a whole. */
-async function runCheck(tally, name, argv) {
+/** @type {(file: string, missing: Missing) => boolean} Prints why the file is skipped, if it is. */
+function hasPackages(file, missing) {
+  const names = missing.filter(({ neededBy }) => neededBy?.test(file)).map((one) => one.package);
+  if (names.length > 0) console.log(`skipped ${file}: it needs ${names.join(', ')}`);
+  return names.length === 0;
+}
+
+/** @type {(name: string, argv: readonly string[]) => Promise<Tally>} One program that passes or fails as a whole. */
+async function runCheck(name, argv) {
   const result = await runProgram(argv);
-  if (result.ok) {
-    tally.passed += 1;
-    return;
-  }
+  if (result.ok) return { ...NOTHING, passed: 1 };
   const skipped = whySkipped(result.stdout);
   if (skipped !== undefined) {
-    tally.skipped += 1;
     console.log(`skipped ${name}: ${skipped}`);
-    return;
+    return { ...NOTHING, skipped: 1 };
   }
-  tally.failed += 1;
-  tell(name, result);
+  printFailure(name, result);
+  return { ...NOTHING, failed: 1 };
 }
 
-/** What is put before a test run so that it happens as the suite says; `null` where this user cannot. */
-function mannerOf({ as }) {
-  if (as === undefined) return [];
-  if (process.getuid?.() !== 0) return null;
-  if (as === 'own-users') return ['env', 'IDUNN_E2E_USERS=own'];
-  const home = mkdtempSync(join(tmpdir(), 'idunn-nobody-'));
-  process.once('exit', () => rmSync(home, { recursive: true, force: true }));
-  chownSync(home, NOBODY, NOBODY);
-  const become = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups', '--no-new-privs'];
-  return [...become, '--inh-caps=-all', '--bounding-set=-all', '--', 'env', `HOME=${home}`];
-}
+/** @type {(suite: Suite, tests: Tests, files: readonly string[], missing: Missing) => Promise<Tally>} */
+async function runTests(suite, { job, built }, allFiles, missing) {
+  const user = userOf(suite);
+  if ('why' in user) console.log(`skipped ${suite.name} of ${nameOf(allFiles)}: ${user.why}`);
+  const files = 'why' in user ? [] : allFiles.filter((file) => hasPackages(file, missing));
+  const notRun = declaredTests(allFiles.filter((file) => !files.includes(file)));
+  if ('why' in user || files.length === 0) return { ...NOTHING, skipped: notRun };
 
-/** The ordinary user of every Debian. */
-const NOBODY = 65_534;
-
-/** The test files of a folder: those that are named, or all but what lies in certain folders. */
-const filesOf = ({ folder, only, except = [] }) =>
-  testFiles(folder)
-    .filter((file) => only === undefined || only.some((name) => file === `${folder}/${name}.test.ts`))
-    .filter((file) => !except.some((path) => file === path || file.startsWith(`${path}/`)));
-
-async function runTests(tally, { job, built }, files, manner) {
   const options = ['--conditions=source', '--require=./scripts/lib/untracked-promises.mjs'];
   if (built === true) options.push('--import=./scripts/lib/built-modules.mjs');
   options.push(...(job === 'one-process' ? IN_ONE_PROCESS : PROCESS_FOR_EACH));
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
-  const result = await runProgram([...manner, 'env', `NODE_COMPILE_CACHE=${COMPILED}`, 'node', ...options, ...files]);
-  const counts = countsOf(result.stdout);
-  tally.passed += counts.passed;
-  tally.failed += counts.failed;
-  tally.skipped += counts.skipped;
-  tally.ran += counts.passed + counts.failed;
-  for (const [, skipped] of result.stdout.matchAll(/^#(skipped .*)$/gm)) console.log(skipped);
-  if (result.ok && counts.failed === 0) return;
+  const environment = ['env', `NODE_COMPILE_CACHE=${COMPILED}`, ...(suite.environment ?? [])];
+  const result = await runProgram([...user.argv, ...environment, 'node', ...options, ...files]);
+  const { passed, failed, skipped } = countsOf(result.stdout);
+  for (const [, line] of result.stdout.matchAll(/^#(skipped .*)$/gm)) console.log(line);
+  if (!result.ok || failed > 0) printFailure(`${suite.name}: ${nameOf(files)}`, result);
   // A runner that ended badly without saying which test failed is a failure all the same.
-  if (counts.failed === 0) tally.failed += 1;
-  tell(`tests in ${files.length === 1 ? files[0] : dirname(files[0])}`, result);
+  return { passed, failed: result.ok ? failed : Math.max(1, failed), skipped: skipped + notRun };
 }
 
-/** Starts no further proof after a while, and names those that are left. */
-async function runProofs(tally, startWithinMs) {
-  const begun = performance.now();
-  const names = await proofNames();
-  while (names.length > 0 && performance.now() - begun < startWithinMs) {
-    const name = names.shift();
-    await runCheck(tally, `proof ${name}`, [...PROOF_RUNNER, name, '--quick']);
-    tally.ran += 1;
+/** @type {(suite: Suite) => { argv: string[] } | { why: string }} What runs a program as the suite's user. */
+function userOf({ as }) {
+  if (as === undefined) return { argv: [] };
+  if (process.getuid?.() !== 0) return { why: 'only root can run programs as other users' };
+  if (as === 'own-users') return { argv: ['env', 'IDUNN_E2E_USERS=own'] };
+  const become = [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups', '--no-new-privs'];
+  become.push('--inh-caps=-all', '--bounding-set=-all', '--');
+  if (spawnSync('setpriv', [...become, 'test', '-r', join(ROOT, 'package.json')]).status !== 0) {
+    return { why: `the user nobody cannot read ${ROOT}` };
   }
-  if (names.length > 0) console.log(`proofs left for npm run proof -- --all --quick: ${names.join(', ')}`);
+  const home = mkdtempSync(join(tmpdir(), 'idunn-nobody-'));
+  process.once('exit', () => rmSync(home, { recursive: true, force: true }));
+  chownSync(home, NOBODY, NOBODY);
+  return { argv: ['setpriv', ...become, 'env', `HOME=${home}`] };
 }
 
-function tell(name, { stuck, output }) {
+/** @type {(name: string, result: { stuck: boolean, output: string }) => void} */
+function printFailure(name, { stuck, output }) {
   console.log(`\n${name}: ${stuck ? 'printed nothing for minutes and was ended' : 'failed'}`);
   console.log(output.replace(/^#(?:(?:counts|skipped) .*)?\n/gm, '').trimEnd());
   console.log('');
 }
 
+/** @type {(stdout: string) => Tally} */
 function countsOf(stdout) {
   const line = stdout.split('\n').findLast((each) => each.startsWith('#counts '));
-  return line === undefined ? { passed: 0, failed: 0, skipped: 0 } : JSON.parse(line.slice('#counts '.length));
-}
-
-/** The `*.test.ts` files under a folder, in order; none when it is not there. */
-function testFiles(folder) {
-  if (!existsSync(join(ROOT, folder))) return [];
-  return readdirSync(join(ROOT, folder), { withFileTypes: true })
-    .filter((entry) => entry.name !== 'node_modules' && entry.name !== 'dist')
-    .flatMap((entry) => {
-      const path = `${folder}/${entry.name}`;
-      if (entry.isDirectory()) return testFiles(path);
-      return entry.name.endsWith('.test.ts') ? [path] : [];
-    })
-    .toSorted((one, other) => (one < other ? -1 : 1));
+  return line === undefined ? NOTHING : JSON.parse(line.slice('#counts '.length));
 }

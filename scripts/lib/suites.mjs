@@ -1,14 +1,26 @@
+// @ts-check
+import { currentCommit, seedOf } from './checkout.mjs';
+
 /**
- * What `npm run verify` runs. A suite is programs by argv, tests for Node's test runner, or the proofs; all run by the
+ * The first run that includes a job. `verify`: every run. `ci`: every run of `.ci/run`. `all`: `verify -- --all`, and
+ * `.ci/run` when the job is in its slice.
+ *
+ * @typedef {'verify' | 'ci' | 'all'} Tier
+ */
+
+/**
+ * What `npm run verify` can run. A suite is programs by argv, tests for Node's test runner, or the proofs; all run by the
  * repository's own Node. Suites are cut into jobs, which begin in this order, long ones first, and run side by side.
  *
  * @typedef {object} Suite
  * @property {string} name
- * @property {number} budgetS Seconds that its jobs should take together; a longer run is told, never ended.
+ * @property {Tier} [tier] Of its jobs that name none; `verify` by default.
  * @property {readonly (readonly string[])[]} [programs] Each ends with 0 or fails the suite; counts as one test.
  * @property {readonly Tests[]} [tests]
  * @property {'nobody' | 'own-users'} [as] Needs root: run as an ordinary user, or with a user for each workload.
- * @property {{ startWithinS: number }} [proofs] Runs the proofs in their order, each as one test.
+ * @property {Readonly<Record<string, Tier>>} [proofs] Runs each quick proof as one test; these with their own tier.
+ * @property {readonly string[]} [environment] `NAME=VALUE` for its tests.
+ * @property {boolean} [static] It only reads the sources, so it needs no package of the system.
  * @property {boolean} [alone] It changes the checkout, so nothing runs beside it.
  */
 
@@ -17,6 +29,7 @@
  *
  * @typedef {object} Tests
  * @property {string} folder
+ * @property {Tier} [tier]
  * @property {'file' | 'directory' | 'one-process'} job What one job runs. `one-process`: all, without a process for
  *   each file; for tests that share nothing and change nothing of their process.
  * @property {number} [parts] Cuts a `one-process` job into so many.
@@ -36,16 +49,30 @@ const BUILT_IN_ONE = ['packages/cli', 'packages/daemon'];
 /** A job of its own, since it is among `EXCLUSIVE`. */
 const INIT = 'packages/cli/src/init';
 const SIMULATOR = 'packages/simulator';
+/** @type {Tests} */
 const END_TO_END = { folder: 'tests/e2e', job: 'file' };
+/** A path through each promise, from the command line. */
+const PROMISES = {
+  'never two writers': ['deploy', 'gated'],
+  'nothing serves that was not sealed and proven': ['verify'],
+  'a deployment survives the death of the deployer': ['crash'],
+  'a service is brought back for ever': ['continuity'],
+  'a status is never a guess': ['observer-away'],
+  'a refusal says what to do next': ['failures'],
+};
+const CORE = Object.values(PROMISES).flat();
 /** These start and stop most. Root runs them with separate users and as an ordinary user, not a third time. */
 const AS_OTHERS = ['deploy', 'crash', 'gated', 'stop-then-start'];
-const RUN_ELSEWHERE = process.getuid?.() === 0 ? AS_OTHERS.map((name) => `tests/e2e/${name}.test.ts`) : [];
+const RUN_ELSEWHERE = process.getuid?.() === 0 ? AS_OTHERS : [];
+
+/** @type {(folders: readonly string[], how: Omit<Tests, 'folder'>) => Tests[]} */
+const inEach = (folders, how) => folders.map((folder) => ({ ...how, folder }));
 
 /** @type {readonly Suite[]} */
 export const SUITES = [
   {
     name: 'build',
-    budgetS: 30,
+    static: true,
     alone: true,
     programs: [
       ['tsc', '-b'],
@@ -54,65 +81,75 @@ export const SUITES = [
   },
   {
     name: 'libraries',
-    budgetS: 30,
+    tier: 'all',
     alone: true,
     tests: [{ folder: 'tests/package', job: 'file', only: ['libraries'] }],
   },
-  { name: 'types', budgetS: 60, programs: [['tsc', '-b', 'tsconfig.tests.json']] },
+  { name: 'types', static: true, programs: [['tsc', '-b', 'tsconfig.tests.json']] },
   {
     name: 'lint',
-    budgetS: 60,
+    static: true,
     programs: [
       ['oxlint', '--deny-warnings'],
       ['biome', 'check', '.'],
     ],
   },
-  { name: 'docs', budgetS: 60, programs: [['node', 'scripts/docs.mjs']] },
-  { name: 'house', budgetS: 60, tests: [{ folder: 'tests/house', job: 'one-process' }] },
+  { name: 'docs', tier: 'ci', static: true, programs: [['node', 'scripts/docs.mjs']] },
+  { name: 'house', static: true, tests: [{ folder: 'tests/house', job: 'one-process' }] },
   // Packs and installs Idunn as its users do, and runs the quickstart as on other machines.
-  { name: 'package', budgetS: 360, tests: [{ folder: 'tests/package', job: 'file', only: ['everywhere', 'install'] }] },
+  {
+    name: 'package',
+    tier: 'all',
+    tests: [
+      { folder: 'tests/package', job: 'file', only: ['everywhere'], tier: 'ci' },
+      { folder: 'tests/package', job: 'file', only: ['install'] },
+    ],
+  },
   {
     name: 'chaos',
-    budgetS: 240,
-    programs: [['node', '--conditions=source', 'proofs/chaos.ts', '--minutes', '2', '--seed', '1']],
+    tier: 'ci',
+    programs: [
+      ['node', '--conditions=source', 'proofs/chaos.ts', '--minutes', '2', '--seed', `${seedOf(currentCommit())}`],
+    ],
   },
-  // Eight minutes in all: chaos takes three of them, and the last proof that starts takes up to one.
-  { name: 'proofs', budgetS: 360, proofs: { startWithinS: 240 } },
+  // CI always tries the page in a browser, an automatic failover, and a staged rollout of real processes.
+  { name: 'proofs', tier: 'all', proofs: { page: 'ci', 'region-kill': 'ci', 'canary-good': 'ci' } },
   {
     name: 'end-to-end-own-users',
-    budgetS: 240,
     as: 'own-users',
-    tests: [{ ...END_TO_END, only: AS_OTHERS }],
+    tests: [
+      { ...END_TO_END, only: AS_OTHERS.filter((name) => CORE.includes(name)) },
+      { ...END_TO_END, only: AS_OTHERS.filter((name) => !CORE.includes(name)), tier: 'all' },
+    ],
   },
-  { name: 'end-to-end', budgetS: 1_200, tests: [{ ...END_TO_END, except: RUN_ELSEWHERE }] },
+  {
+    name: 'end-to-end',
+    tests: [
+      { ...END_TO_END, only: CORE.filter((name) => !RUN_ELSEWHERE.includes(name)) },
+      { ...END_TO_END, except: [...CORE, ...RUN_ELSEWHERE].map((name) => `tests/e2e/${name}.test.ts`), tier: 'all' },
+    ],
+  },
   // A process compiles and optimises the engine once; a single one would end after all else.
-  { name: 'simulator', budgetS: 600, tests: [{ folder: SIMULATOR, job: 'one-process', parts: 4 }] },
+  { name: 'simulator', tests: [{ folder: SIMULATOR, job: 'one-process', parts: 4 }] },
   {
     name: 'end-to-end-unprivileged',
-    budgetS: 240,
+    tier: 'all',
     as: 'nobody',
     tests: [{ ...END_TO_END, only: [...AS_OTHERS, 'failures'] }],
   },
   // Release operations over a real Kubernetes control plane, from packages that are pinned by digest.
-  { name: 'cluster', budgetS: 120, tests: [{ folder: 'tests/cluster', job: 'file' }] },
-  {
-    name: 'simulate',
-    budgetS: 60,
-    programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']],
-  },
-  { name: 'router', budgetS: 180, tests: [{ folder: 'tests/router', job: 'file', built: true }] },
+  { name: 'cluster', tier: 'all', tests: [{ folder: 'tests/cluster', job: 'file' }] },
+  { name: 'simulate', programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']] },
+  { name: 'router', tier: 'all', tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',
-    budgetS: 1_200,
     tests: [
-      ...BUILT.map((folder) => ({ folder, job: 'directory', built: true })),
+      ...inEach(BUILT, { job: 'directory', built: true }),
       { folder: INIT, job: 'one-process', built: true },
-      ...BUILT_IN_ONE.map((folder) => ({ folder, job: 'one-process', built: true, except: [INIT] })),
+      ...inEach(BUILT_IN_ONE, { job: 'one-process', built: true, except: [INIT] }),
       { folder: 'packages', job: 'directory', except: [...BUILT, ...BUILT_IN_ONE, ...ONE_PROCESS, SIMULATOR] },
-      ...ONE_PROCESS.map((folder) => ({ folder, job: 'one-process' })),
-      { folder: 'examples', job: 'directory' },
-      { folder: 'proofs', job: 'directory' },
-      { folder: 'bench', job: 'directory' },
+      ...inEach(ONE_PROCESS, { job: 'one-process' }),
+      ...inEach(['examples', 'proofs', 'bench', 'scripts'], { job: 'directory' }),
     ],
   },
 ];
@@ -124,67 +161,3 @@ export const EXCLUSIVE = {
   'the control groups of sandboxed steps': /^packages\/drivers\/src\/(?:bubblewrap|runner)\//,
   'the bundled command': /^tests\/package\//,
 };
-
-/** Seconds that everything together should take. */
-export const WHOLE_BUDGET_S = 15 * 60;
-
-/**
- * Debian packages that a suite needs, each with a program that shows whether it is there. `unit` is a server
- * that the package would start and enable; the tests start their own.
- *
- * @type {readonly { package: string, program: string, because: string, unit?: string | string[] }[]}
- */
-export const DEBIAN_PACKAGES = [
-  { package: 'git', program: 'git', because: 'sources are read by git plumbing' },
-  { package: 'util-linux', program: 'prlimit', because: 'the store is starved of file size' },
-  { package: 'acl', program: 'setfacl', because: 'a closed directory is opened to the reader alone (as root)' },
-  { package: 'bubblewrap', program: 'bwrap', because: 'steps are run in sandboxes' },
-  { package: 'python3', program: 'python3', because: 'hostile steps try the sandbox' },
-  { package: 'mount', program: 'mount', because: 'the store is put on a full disk (as root)' },
-  { package: 'postgresql', program: 'pg_lsclusters', because: 'databases are carried down the ladder' },
-  { package: 'python3', program: 'python3', because: 'almanac, an example that knows nothing of Idunn, is tried' },
-  { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
-  { package: 'redis-server', program: 'redis-server', because: 'a service depends on it', unit: 'redis-server' },
-  { package: 'iproute2', program: 'ip', because: 'the hosts of a region have a network of their own' },
-  { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
-  { package: 'nginx', program: '/usr/sbin/nginx', because: 'a guide puts it in front of a route', unit: 'nginx' },
-  {
-    package: 'libnginx-mod-stream',
-    program: '/usr/lib/nginx/modules/ngx_stream_module.so',
-    because: 'nginx carries streams',
-  },
-  { package: 'docker-registry', program: 'docker-registry', because: 'it carries packages', unit: 'docker-registry' },
-  { package: 'haproxy', program: '/usr/sbin/haproxy', because: 'it carries routes', unit: 'haproxy' },
-  { package: 'nftables', program: '/usr/sbin/nft', because: 'routes are allowed in a firewall', unit: 'nftables' },
-  {
-    package: 'podman',
-    program: 'podman',
-    because: 'programs and steps run in containers',
-    unit: ['podman.service', 'podman.socket', 'podman-restart', 'podman-auto-update', 'podman-auto-update.timer'],
-  },
-  { package: 'runc', program: 'runc', because: 'Podman starts containers with it' },
-  { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
-  { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
-  { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh', unit: 'ssh' },
-  { package: 'sudo', program: 'sudo', because: 'an ordinary user sets a server up' },
-  { package: 'libpam-systemd', program: 'loginctl', because: 'a user of a booted server has a systemd of its own' },
-  { package: 'python3-pip', program: '/usr/bin/pip', because: 'a published app is installed from PyPI' },
-  { package: 'chromium', program: 'chromium', because: 'the page is used in a real browser' },
-  { package: 'sqlite3', program: 'sqlite3', because: 'the manual dumps a database with it' },
-  {
-    package: 'prometheus',
-    program: 'promtool',
-    because: 'it reads the metrics, the alert rules and the queries of the dashboard',
-    unit: 'prometheus',
-  },
-  { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
-];
-
-/** The same for the proofs under Wine, which `verify` does not install. */
-export const WINE_PACKAGES = [
-  { package: 'wine64', program: '/usr/lib/wine/wine64', because: 'the agent runs on Windows' },
-  { package: 'gcc-mingw-w64-x86-64-win32', program: 'x86_64-w64-mingw32-gcc', because: 'Git is compiled for Windows' },
-  { package: 'libz-mingw-w64-dev', program: '/usr/x86_64-w64-mingw32/lib/libz.a', because: 'Git needs it' },
-  { package: 'make', program: 'make', because: 'Git is compiled with it' },
-  { package: 'xz-utils', program: 'xz', because: 'the source of Git is unpacked' },
-];

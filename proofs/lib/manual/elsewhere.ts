@@ -25,7 +25,7 @@ export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
   { page: 'docs/your-service.md', begins: 'npm install --global', by: 'tests/package/install.test.ts' },
   { page: 'docs/quickstart.md', begins: 'git clone', by: 'tests/package/everywhere.test.ts' },
   { page: 'docs/quickstart.md', begins: 'npm run quickstart -- --stop', by: 'tests/package/everywhere.test.ts' },
-  { page: 'docs/proofs.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
+  { page: 'docs/testing.md', begins: 'npm run verify', by: 'scripts/verify.mjs' },
   { page: 'docs/proofs.md', begins: 'npm run proof', by: 'scripts/verify.mjs' },
   { page: 'docs/simulator.md', begins: 'MIGRATION_SEEDS', by: 'packages/simulator/src/migrations.test.ts' },
 ];

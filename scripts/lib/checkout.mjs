@@ -1,0 +1,49 @@
+// @ts-check
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { ROOT } from './root.mjs';
+
+/** A CI job has only a clone, which does not record the commit that was tested before. */
+const RECENT_S = 24 * 60 * 60;
+
+/** @param {string[]} words Returns nothing where Git fails, as outside a repository. */
+const git = (...words) => {
+  const { status, stdout } = spawnSync('git', words, { cwd: ROOT, encoding: 'utf8', maxBuffer: 256 * 1024 * 1024 });
+  return status === 0 ? stdout : '';
+};
+
+/** @param {string} output Of a Git command with `-z`. */
+const pathsIn = (output) => output.split('\0').filter((path) => path !== '');
+
+const untrackedFiles = () => pathsIn(git('ls-files', '-z', '--others', '--exclude-standard'));
+
+/** Empty outside a repository. */
+export const currentCommit = () => git('rev-parse', 'HEAD').trim();
+
+/** @param {string} commit */
+export const seedOf = (commit) => Number.parseInt(commit.slice(0, 7) || '1', 16);
+
+/**
+ * The files that differ from a revision, committed or not. Without one: those of the 24 hours up to the newest commit.
+ *
+ * @param {string | undefined} since
+ */
+export function changedFiles(since) {
+  const beforeS = Number(git('log', '-1', '--format=%ct')) - RECENT_S;
+  const base =
+    since === undefined
+      ? git('rev-list', '-1', `--before=${beforeS}`, 'HEAD').trim() || 'HEAD'
+      : git('rev-parse', '--verify', '--end-of-options', `${since}^{commit}`).trim();
+  if (base === '') throw new Error(`--since: this clone has no commit ${since}.`);
+  return [...pathsIn(git('diff', '-z', '--name-only', base, '--')), ...untrackedFiles()];
+}
+
+/** A digest that changes with any file that Git does not ignore; `null` outside a repository. */
+export function checkoutDigest() {
+  const commit = currentCommit();
+  if (commit === '') return null;
+  const untracked = untrackedFiles().flatMap((file) => [file, git('hash-object', '--', file)]);
+  return createHash('sha256')
+    .update(JSON.stringify([commit, git('diff', '--binary', 'HEAD', '--'), untracked]))
+    .digest('hex');
+}

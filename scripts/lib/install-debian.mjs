@@ -1,0 +1,55 @@
+// @ts-check
+import { existsSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { runs } from './preparation.mjs';
+
+/** @typedef {import('./debian-packages.mjs').DebianPackage} DebianPackage */
+
+/** @param {string} program */
+const exists = (program) =>
+  (process.env['PATH'] ?? '').split(delimiter).some((directory) => existsSync(resolve(directory, program)));
+
+/**
+ * Installs the missing packages if this user can. At a terminal it asks first. Returns those that are still missing.
+ *
+ * @param {readonly DebianPackage[]} needed
+ * @returns {Promise<readonly DebianPackage[]>}
+ */
+export async function installDebianPackages(needed) {
+  const missing = needed.filter(({ program }) => !exists(program));
+  if (missing.length === 0) return [];
+  const canInstall = process.geteuid?.() === 0 && exists('apt-get');
+  const mustAsk = process.stdin.isTTY && !process.env['CI'];
+  if (!canInstall || (mustAsk && !(await userAgrees(missing)))) {
+    console.log(howToInstall(missing));
+    return missing;
+  }
+  const names = missing.map((one) => one.package);
+  console.log(`installing ${names.join(', ')}`);
+  runs('apt-get', ['update']);
+  // Running the tests must not open ports 22 and 80 of the machine. Offline, systemctl starts nothing.
+  const offline = { ...process.env, SYSTEMD_OFFLINE: '1' };
+  const installed = runs('apt-get', ['install', '--yes', '--no-install-recommends', ...names], offline);
+  for (const unit of missing.flatMap((one) => one.unit ?? [])) runs('systemctl', ['disable', unit], offline);
+  if (installed) return [];
+  if (process.env['CI']) throw new Error(`The Debian packages ${names.join(', ')} could not be installed.`);
+  console.log(howToInstall(missing));
+  return missing;
+}
+
+/** @param {readonly DebianPackage[]} missing */
+export const howToInstall = (missing) =>
+  'Tests that need missing packages are skipped. On Debian, install them with: ' +
+  `sudo apt-get install --no-install-recommends ${missing.map((one) => one.package).join(' ')}`;
+
+/** @param {readonly DebianPackage[]} missing */
+async function userAgrees(missing) {
+  console.error('Some tests need these Debian packages. Their servers will not be started or enabled.');
+  for (const one of missing) console.error(`  ${one.package.padEnd(28)} ${one.because}`);
+  const terminal = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
+  process.stderr.write('Install them with apt-get? Otherwise those tests are skipped. [y/N] ');
+  const { value = '' } = await terminal[Symbol.asyncIterator]().next();
+  terminal.close();
+  return /^y(?:es)?$/i.test(value.trim());
+}

@@ -1,0 +1,77 @@
+// @ts-check
+import { createHash } from 'node:crypto';
+
+/** @typedef {Pick<import('./run-jobs.mjs').Job, 'name' | 'files'>} Named */
+
+/**
+ * For each package, the slow tests and proofs that depend most on it, by the first word of their names.
+ * All of them run the whole product, so imports cannot tell.
+ *
+ * @type {Readonly<Record<string, string>>}
+ */
+export const COVERED_BY = {
+  agent: 'agent machine hub',
+  attendant: 'attended gated wrapped start idle',
+  authority: 'deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts lost older',
+  cli: 'manual init your guides setup adopt upgrade remote ci install everywhere',
+  client: 'init remote ci libraries',
+  daemon: 'acme telemetry tenants notices backup restored gone page profile own footprint',
+  drivers: 'systemd podman containers nomad haproxy nginx hostile secrets copy static shared reboot web',
+  kernel: 'receipts upgrade key fleets shared',
+  ladder: 'ladder bundles guard libraries',
+  machine: 'machine hub agent',
+  observer: 'observer lost readopt',
+  readiness: 'observer dependencies bad profile',
+  region: 'region bucket copy',
+  release: 'hostile sandbox prebuilt trust registry authorize settings verify',
+  router: 'router routes wire parser protocols canary http http2 tls switch succession',
+  simulator: 'simulator',
+  web: 'page',
+  workload: 'deploy mixed upgrade libraries',
+};
+
+/** @param {string} path `region` for `proofs/region-kill.proof.ts`, and for a folder `region`. */
+export const topicOf = (path) => path.split('/').at(-1)?.split(/[-.]/)[0] ?? '';
+
+/**
+ * How closely a job is tied to the changed files. 3: its own file changed. 2: a changed file or one of its folders
+ * is named like the job. 1: it covers a changed package. 0: none of these.
+ *
+ * @type {(job: Named, changed: readonly string[]) => number}
+ */
+function closeness({ name, files }, changed) {
+  if (files.some((file) => changed.includes(file))) return 3;
+  const topics = new Set(files.length === 1 ? files.map(topicOf) : [topicOf(name.split(':')[0] ?? '')]);
+  const code = changed.filter((path) => !/\.md$|\.test\.ts$/.test(path));
+  if (code.some((path) => path.split('/').some((part) => topics.has(topicOf(part))))) return 2;
+  const packages = new Set(code.flatMap((path) => /^packages\/([^/]+)\//.exec(path)?.[1] ?? []));
+  return [...packages].some((one) => COVERED_BY[one]?.split(' ').some((topic) => topics.has(topic))) ? 1 : 0;
+}
+
+/**
+ * The order in which CI tries the slow jobs until its time is used. Two of three are tied to the changes, the closest
+ * first. Each third comes from an order that differs with each commit, so that over time every job has its turn.
+ *
+ * @template {Named} Job
+ * @param {readonly Job[]} jobs
+ * @param {readonly string[]} changed
+ * @param {string} commit
+ * @returns {Job[]}
+ */
+export function sliceOrder(jobs, changed, commit) {
+  const ranked = jobs.map((job) => ({
+    job,
+    closeness: closeness(job, changed),
+    turn: createHash('sha256').update(`${commit} ${job.name}`).digest().readUInt32BE(),
+  }));
+  const rotating = ranked.toSorted((one, other) => one.turn - other.turn);
+  const touched = rotating.filter((one) => one.closeness > 0).toSorted((one, other) => other.closeness - one.closeness);
+  const queues = { touched: [...touched, ...rotating].values(), rotating: rotating.values() };
+  /** @type {Set<Job>} */
+  const order = new Set();
+  for (;;) {
+    const next = queues[order.size % 3 === 2 ? 'rotating' : 'touched'].next().value;
+    if (next === undefined) return [...order];
+    order.add(next.job);
+  }
+}

@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempDisposableSync, readdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { closingLines } from './closing-lines.mjs';
+import { DEBIAN_PACKAGES } from './debian-packages.mjs';
+import { openProgress } from './progress.mjs';
+import { proofNames } from './proofs.mjs';
+import { ROOT } from './root.mjs';
+import { type Job, runJobs } from './run-jobs.mjs';
+import { jobsOf } from './run-suite.mjs';
+import { COVERED_BY, sliceOrder, topicOf } from './slice.mjs';
+import { SUITES } from './suites.mjs';
+import { declaredTests } from './test-files.mjs';
+
+const jobs = SUITES.flatMap((suite) => jobsOf(suite, []));
+const slow = jobs.filter(({ tier }) => tier === 'all');
+const namesOf = (some: readonly Job[]) => some.map(({ name }) => name);
+const PASSED = { passed: 1, failed: 0, skipped: 0 };
+
+test('every job has a name of its own, and every proof is a job', () => {
+  assert.equal(new Set(namesOf(jobs)).size, jobs.length);
+  assert.deepEqual(
+    namesOf(jobs.filter(({ kind }) => kind === 'proof')).toSorted(),
+    proofNames().map((name) => `proofs: ${name}`),
+  );
+});
+
+test('the default runs every test file of the packages, and CI a rollout, the page and a failover', () => {
+  const filesIn = (some: readonly Job[]) =>
+    new Set(some.flatMap(({ files }) => files).filter((file) => file.startsWith('packages/')));
+  assert.deepEqual(filesIn(jobs.filter(({ tier }) => tier === 'verify')), filesIn(jobs));
+  const always = namesOf(jobs.filter(({ tier }) => tier !== 'all'));
+  for (const name of ['canary-good', 'page', 'region-kill']) assert.ok(always.includes(`proofs: ${name}`), name);
+});
+
+test('the slice begins with a changed test, then with those named like a changed folder', () => {
+  const changed = ['packages/drivers/src/nomad/manager.ts', 'tests/e2e/tenants.test.ts', 'docs/region.md'];
+  const order = namesOf(sliceOrder(slow, changed, 'a'));
+  assert.equal(order[0], 'end-to-end: tests/e2e/tenants.test.ts');
+  for (const name of ['proofs: nomad', 'end-to-end: tests/e2e/nomad.test.ts']) assert.ok(order.indexOf(name) < 4, name);
+  assert.deepEqual(order.toSorted(), namesOf(slow).toSorted());
+});
+
+test('a changed package brings the jobs that cover it to the front', () => {
+  const order = namesOf(sliceOrder(slow, ['packages/ladder/src/index.ts'], 'a'));
+  for (const name of ['proofs: bundles', 'proofs: guard']) assert.ok(order.indexOf(name) < 10, name);
+});
+
+test('whatever has changed, each job is early in the slice of some commit, and a commit has one order', () => {
+  const changed = ['packages/router/src/main.ts'];
+  const early = Array.from({ length: 150 }, (_, commit) => sliceOrder(slow, changed, `${commit}`).slice(0, 36));
+  assert.equal(new Set(early.flat()).size, slow.length);
+  assert.deepEqual(namesOf(sliceOrder(slow, changed, '0').slice(0, 36)), namesOf(early[0] ?? []));
+});
+
+test('each package is covered by jobs that exist, and each Debian package is needed by files that exist', () => {
+  assert.deepEqual(Object.keys(COVERED_BY), readdirSync(join(ROOT, 'packages')).toSorted());
+  const files = jobs.flatMap((job) => job.files);
+  const topics = new Set([...files.map(topicOf), ...jobs.map(({ suite }) => suite)]);
+  const unknown = Object.values(COVERED_BY).flatMap((row) => row.split(' ').filter((topic) => !topics.has(topic)));
+  assert.deepEqual(unknown, []);
+  assert.deepEqual(
+    DEBIAN_PACKAGES.filter(({ neededBy }) => neededBy !== undefined && !files.some((file) => neededBy.test(file))),
+    [],
+  );
+});
+
+test('a file that needs a missing package does not run, and its tests count as skipped', async (t) => {
+  const log = t.mock.method(console, 'log', () => {});
+  const missing = [{ package: 'absent', program: 'absent', because: '', neededBy: /telemetry/ }];
+  const suite = { name: 'one', tests: [{ folder: 'tests/e2e', job: 'file' as const, only: ['telemetry'] }] };
+  const tally = await jobsOf(suite, missing)[0]?.run();
+  assert.deepEqual([tally?.passed, tally?.failed], [0, 0]);
+  assert.ok((tally?.skipped ?? 0) > 2, 'each test counts, not the file');
+  assert.deepEqual(log.mock.calls[0]?.arguments, ['skipped tests/e2e/telemetry.test.ts: it needs absent']);
+});
+
+test('the closing lines count what was skipped and what was left, and name what failed', () => {
+  const some = ['lint: biome check .', 'proofs: page', 'proofs: wire', 'end-to-end: tests/e2e/tenants.test.ts'];
+  const four = jobs.filter(({ name }) => some.includes(name));
+  const tests = declaredTests(['tests/e2e/tenants.test.ts']);
+  const results = new Map([['proofs: page', { passed: 5, failed: 1, skipped: 2 }]]);
+  assert.deepEqual(closingLines(four, results, 0), [
+    'failed: proofs: page',
+    'skipped on this machine: 2 tests and proofs',
+    `left to npm run verify -- --all: at least ${tests} tests in 1 files, 1 of 2 proofs, other checks: 1`,
+    `5 passed, 1 failed, ${tests + 4} skipped`,
+  ]);
+  assert.deepEqual(closingLines(four, new Map(some.map((name) => [name, PASSED])), 1).slice(1), [
+    'left to npm run verify -- --all: nothing',
+    '4 passed, 1 failed, 0 skipped',
+  ]);
+});
+
+test('a later run takes over only what passed, and only for the same sources', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-progress-'));
+  const file = join(directory.path, 'cache/progress.json');
+  const first = openProgress(file, 'sources');
+  first.record('passed', { ...PASSED, tookS: 1 });
+  first.record('failed', { passed: 3, failed: 1, skipped: 0, tookS: 1 });
+  first.record('skipped', { passed: 0, failed: 0, skipped: 1, tookS: 1 });
+  openProgress(file, 'sources').record('later', { ...PASSED, tookS: 2 });
+  assert.deepEqual([...openProgress(file, 'sources').earlier.keys()], ['passed', 'later']);
+  assert.equal(openProgress(file, 'other sources').earlier.size, 0);
+  writeFileSync(file, '');
+  assert.equal(openProgress(file, 'sources').earlier.size, 0);
+});
+
+test('jobs fill their places, proofs take at most half, and no two share what exists once', async () => {
+  const running = new Set<Job>();
+  const seen: Job[][] = [];
+  await runJobs(jobs, 4, async (job) => {
+    seen.push([...running.add(job)]);
+    await nextTurn();
+    running.delete(job);
+  });
+  assert.equal(seen.length, jobs.length);
+  assert.equal(Math.max(...seen.map((together) => together.length)), 4);
+  assert.equal(Math.max(...seen.map((together) => together.filter(({ kind }) => kind === 'proof').length)), 2);
+  for (const together of seen) {
+    const used = together.flatMap(({ uses }) => uses);
+    assert.equal(new Set(used).size, used.length);
+    assert.ok(together.length === 1 || !together.some(({ alone }) => alone));
+  }
+});
+
+test('wrong words end verify before it does anything, with the usage', () => {
+  for (const words of [['nothing'], ['--al'], ['--all', 'lint'], ['--restart'], ['--ci', '--since', 'no-such']]) {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, 'scripts/verify.mjs'), ...words]);
+    assert.deepEqual([status, `${stdout}`], [2, '']);
+    assert.match(`${stderr}`, /^usage: npm run verify/m);
+  }
+});
