@@ -6,9 +6,11 @@ import { runs } from './preparation.mjs';
 
 /** @typedef {import('./debian-packages.mjs').DebianPackage} DebianPackage */
 
-/** @param {string} program */
+/** @param {string} program An ordinary user's PATH lacks /usr/sbin. */
 const exists = (program) =>
-  (process.env['PATH'] ?? '').split(delimiter).some((directory) => existsSync(resolve(directory, program)));
+  [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'].some((directory) =>
+    existsSync(resolve(directory, program)),
+  );
 
 /**
  * Installs the missing packages if this user can. At a terminal it asks first. Returns those that are still missing.
