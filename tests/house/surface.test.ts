@@ -1,30 +1,133 @@
 import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { fieldPaths } from './lib/documented.ts';
+import { ROOT } from './lib/repository.ts';
 import { breaksOf } from './lib/surface/compare.ts';
-import { releasedSurface, surfaceNow } from './lib/surface/surface.ts';
-import type { Surface } from './lib/surface/tree.ts';
+import { faultsOf, readReleases } from './lib/surface/releases.ts';
+import { documentedSchemas } from './lib/surface/sources.ts';
+import { surfaceNow } from './lib/surface/surface.ts';
+import type { Surface, Tree } from './lib/surface/tree.ts';
 
-/** What was released wrong and had to change: a break as it is told here, with the reason. */
-const CORRECTED: Readonly<Record<string, string>> = {
-  'recipe migration [] argv is gone': 'Every recipe with a migration was refused. It is args, as for every program.',
-  'recipe migration [] reversible is no longer boolean, else false': 'Every recipe with a migration was refused.',
-  [`binding endpoint host is no longer '127.0.0.1', else "127.0.0.1"`]:
-    'It also takes an address of another machine now. The old value and the default mean what they did.',
-};
+const releases = readReleases();
+const now = await surfaceNow();
 
-test('what was released keeps working: exports, commands, routes, files and documents', async () => {
-  const breaks = breaksOf(releasedSurface(), await surfaceNow());
-  const found = breaks.filter((text) => !(text in CORRECTED));
-  assert.equal(
-    found.length,
-    0,
-    `Keep the old beside the new, or say in CORRECTED why it had to change:\n${found.join('\n')}`,
-  );
-  const stale = Object.keys(CORRECTED).filter((text) => !breaks.includes(text));
-  assert.deepEqual(stale, [], 'nothing of this broke');
+test('what each release had keeps working', () => {
+  const faults = faultsOf(releases, now);
+  const remedy = 'Keep the old beside the new, or say in CORRECTED of lib/surface/releases.ts why it had to change';
+  assert.equal(faults.length, 0, `${remedy}:\n${faults.join('\n')}`);
 });
 
-const RELEASED: Surface = {
+test('a correction excuses a break of its own release only, and must name one', () => {
+  const released = { metrics: { idunn_up: 'gauge' } };
+  const corrected = { old: { 'idunn_up is gone': 'It was wrong.', 'idunn_down is gone': 'It was wrong.' } };
+  assert.deepEqual(faultsOf({ old: released, new: released }, {}, corrected), [
+    'old: CORRECTED names no break: idunn_down is gone',
+    'new: idunn_up is gone',
+  ]);
+});
+
+// A record holds only what its reader saw. The next tests compare each reader with a second source.
+
+const page = (name: string): string => readFileSync(join(ROOT, 'docs', name), 'utf8');
+const sources = globSync('packages/*/src/**/*.ts', { cwd: ROOT })
+  .filter((path) => !/\.test\.ts$|\/testing\//.test(path))
+  .map((path) => readFileSync(join(ROOT, path), 'utf8'));
+const matches = (text: string, pattern: RegExp): readonly string[] =>
+  [...text.matchAll(pattern)].map(([, found = '']) => found);
+const stepsOf = (tree: Tree = {}): readonly string[] => Object.keys(tree).map((step) => step.replace(/\?$/, ''));
+
+function assertSeen(listed: Iterable<string>, seen: readonly string[]): void {
+  const names = [...listed];
+  assert.notEqual(names.length, 0, 'the second source lists nothing');
+  const missed = names.filter((name) => !seen.includes(name));
+  assert.equal(missed.length, 0, `the surface lacks:\n${missed.join('\n')}`);
+}
+
+test('the surface has every command and option of the reference, and those of the agent’s page', () => {
+  const listed = page('reference/commands.md')
+    .split(/^#{2,3} /m)
+    .slice(1)
+    .flatMap((section) => {
+      const [command = ''] = section.split('\n');
+      return [command, ...matches(section, /^\| `(?:-\w, )?(--[\w-]+)/gm).map((flag) => `${command} ${flag}`)];
+    });
+  const seen = Object.entries(now.commands).flatMap(([name, tree]) => [
+    name,
+    ...stepsOf(tree).map((step) => `${name} ${step}`),
+  ]);
+  assertSeen(listed, seen);
+  assertSeen(
+    matches(page('agent.md'), /^\| `node idunn-agent (\w+)/gm).map((command) => `agent ${command}`),
+    seen,
+  );
+});
+
+test('the surface has every route that the reference, the sources or a gate names', () => {
+  const seen = Object.keys(now.requests);
+  assertSeen(
+    matches(page('reference/api.md'), /^### (.+)/gm).map((route) => route.replaceAll(/\{(\w+)\}/g, ':$1')),
+    seen,
+  );
+  assertSeen(Object.keys(now.routes), seen);
+  assertSeen(matches(Object.keys(now.permits).join('\n'), /((?:GET|POST) .+)/g), seen);
+});
+
+test('the surface has every TOML file that Idunn parses, and every key of the reference', () => {
+  assertSeen(
+    sources.flatMap((text) => matches(text, /parseSections\((\w+)Shape\b/g)),
+    Object.keys(now.files),
+  );
+  const pages = { ladder: ['places', 'ladder-v1.json', 'topology-v1.json', 'bundle-v1.json'] };
+  const single = ['recipe', 'binding', 'fleet', 'policy'].map((file) => [file, [file]] as const);
+  for (const [name, files] of [...single, ...Object.entries(pages)]) {
+    const keys = matches(page(`reference/${name}.md`), /^\| `([^`]+)`/gm);
+    const paths = files.flatMap((file) => fieldPaths(now.files[file] ?? {}));
+    assertSeen(
+      keys.map((key) => key.replaceAll(/\[\]|\.NAME\b/g, '')),
+      paths.flatMap((path) => path.map((_, last) => path.slice(0, last + 1).join('.'))),
+    );
+  }
+});
+
+test('the surface has every document that the docs name', () => {
+  const tagged = matches(JSON.stringify(now), /"(?:schema|apiVersion)":"'([^']+)'"/g);
+  assertSeen(documentedSchemas(), [...Object.keys(now.documents), ...Object.keys(now.formats), ...tagged]);
+});
+
+test('the surface has every error, incident and exit code of the docs', () => {
+  const codes = Object.keys(now.codes);
+  const rows = (text: string, kind: string): readonly string[] =>
+    matches(text, /^\| `([a-z0-9]+-[a-z0-9-]+)` \|/gm).map((code) => `${kind} ${code}`);
+  assertSeen(rows(page('errors.md'), 'error'), codes);
+  assertSeen(rows(page('incidents.md').split('## Notifications')[0] ?? '', 'incident'), codes);
+  const exits = Object.values(now.codes).filter((one) => typeof one === 'string');
+  assertSeen(matches(page('cli.md'), /^\| (\d+) \|/gm), exits);
+});
+
+test('the surface has every metric and label of the docs, and the docs have each of the surface', () => {
+  const listed = matches(page('metrics.md'), /^\| (`idunn_[^|]+\|[^|]*)\|/gm).flatMap((row) => {
+    const [names = [], labels = []] = row.split('|').map((cell) => matches(cell, /`(\w+)`/g));
+    return names.flatMap((name) => ['type', ...labels.map((one) => `label ${one}`)].map((step) => `${name} ${step}`));
+  });
+  const seen = Object.entries(now.metrics).flatMap(([name, tree]) => stepsOf(tree).map((step) => `${name} ${step}`));
+  assert.deepEqual(seen.toSorted(), listed.toSorted());
+});
+
+test('the surface has every name that one package imports from another', () => {
+  const listed = sources.flatMap((text) =>
+    [...text.matchAll(/^import (?:type )?\{([^}]+)\} from '@idunn\/([^']+)'/gm)].flatMap(([, names = '', door]) =>
+      matches(names, /(?:^|,)\s*(?:type )?(\w+)/g).map((name) => `${door}.${name}`),
+    ),
+  );
+  const others = Object.entries(now.exports).flatMap(([door, names]) =>
+    matches(JSON.stringify(names), /(\w+)/g).map((name) => `${door.slice('@idunn/'.length)}.${name}`),
+  );
+  assertSeen(new Set(listed), [...Object.keys(now.types), ...Object.keys(now.values), ...others]);
+});
+
+const RELEASED: Partial<Surface> = {
   types: {
     Answer: [{ ok: 'true', value: 'T' }, { ok: 'false' }],
     Options: { 'log?': 'string' },
@@ -37,7 +140,7 @@ const RELEASED: Surface = {
   routes: { 'GET /v1/status': 'route' },
   files: { binding: { 'node?': 'string, else "local"', target: 'string' } },
 };
-type Change = { readonly [Section in keyof Surface]?: Surface[Section] };
+type Change = Partial<Surface>;
 
 /** The breaks after some entries were exchanged. */
 function after(change: Change): readonly string[] {
@@ -91,14 +194,15 @@ test('what is gone, means something else or has to be given is named', () => {
   for (const [change, told] of cases) assert.ok(after(change).includes(told), `${told}: ${after(change).join('; ')}`);
 });
 
-test('whatever is taken away from the release is named', () => {
-  const released = releasedSurface();
-  const nothing = { types: {}, values: {}, exports: {}, documents: {}, commands: {}, routes: {}, files: {} };
-  const named = new Set(breaksOf(released, nothing));
-  const names = Object.values(released).flatMap((entries) => Object.keys(entries));
-  assert.ok(names.length > 500);
-  assert.deepEqual(
-    names.filter((name) => !named.has(`${name} is gone`)),
-    [],
-  );
+test('whatever is taken away from a release is named', () => {
+  for (const commit of new Set(['a3f8b42', '56900372', ...Object.keys(releases)])) {
+    const released = releases[commit] ?? {};
+    const named = new Set(breaksOf(released, {}));
+    const names = Object.values(released).flatMap((entries) => Object.keys(entries));
+    assert.ok(names.length > 500, commit);
+    assert.deepEqual(
+      names.filter((name) => !named.has(`${name} is gone`)),
+      [],
+    );
+  }
 });

@@ -22,7 +22,7 @@ const label = program.refine(
   'a field of the top level, which belongs above the first [table]',
 );
 
-const agentShape = {
+export const agentShape = {
   schema: z.literal('idunn.agent/v1'),
   targets: list(target),
   directory: ownPath.optional(),

@@ -1,20 +1,30 @@
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { Command, Option } from 'commander';
-import { ROOT } from '../repository.ts';
+import { imported } from './files.ts';
 import { type Entries, oneOf, type Tree } from './tree.ts';
 
 export type { Command };
 
 /** The parser of `idunn`. It has no environment, so no command can act. */
 export async function commandLine(): Promise<Command> {
-  const module = pathToFileURL(join(ROOT, 'packages/cli/src/program.ts')).href;
-  const { program } = (await import(module)) as { program: (environment: null, finish: () => void) => Command };
+  const program = await imported<(environment: null, finish: () => void) => Command>('cli/src/program.ts', 'program');
   return program(null, () => {});
 }
 
 /** Every command of `idunn`, hidden ones too, with its arguments and options. */
-export const commandEntries = async (): Promise<Entries> => Object.fromEntries(entriesOf(await commandLine(), ''));
+export async function commandEntries(): Promise<Entries> {
+  type AddOption = (idunn: Command, environment: object) => void;
+  const idunn = await commandLine();
+  // `run.ts` adds these two to the parser.
+  (await imported<AddOption>('cli/src/program-remote.ts', 'hostOption'))(idunn, { argv: [] });
+  (await imported<AddOption>('cli/src/program-tenant.ts', 'socketOption'))(idunn, {});
+  return Object.fromEntries(entriesOf(idunn, ''));
+}
+
+/** The same of the agent's own command. */
+export async function agentEntries(): Promise<Entries> {
+  const program = await imported<(edges: object, console: object) => Command>('agent/src/program.ts', 'agentProgram');
+  return Object.fromEntries(entriesOf(program({ version: '0' }, { folder: '.' }).name('agent'), ''));
+}
 
 function entriesOf(command: Command, above: string): readonly (readonly [string, Tree])[] {
   const words = command.registeredArguments.map(({ required, variadic, argChoices }, index) => [
@@ -29,10 +39,7 @@ function entriesOf(command: Command, above: string): readonly (readonly [string,
   const tree = Object.fromEntries([...words, ...options]) as Tree;
   return [
     ...[command.name(), ...command.aliases()].map((name) => [`${above}${name}`, tree] as const),
-    // What begins with __ is asked by our own completion scripts.
-    ...command.commands
-      .filter((inner) => !inner.name().startsWith('__'))
-      .flatMap((inner) => entriesOf(inner, `${above}${command.name()} `)),
+    ...command.commands.flatMap((inner) => entriesOf(inner, `${above}${command.name()} `)),
   ];
 }
 

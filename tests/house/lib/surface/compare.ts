@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { alternativesOf, type Entries, type Inside, isInside, oneOf, type Surface, type Tree } from './tree.ts';
 
 /** Whether users hand a value to us or get it from us. Of a type that no call takes or answers nobody can say. */
@@ -7,21 +8,30 @@ const WAYS: Readonly<Record<keyof Surface, Way>> = {
   values: 'told',
   exports: 'told',
   documents: 'told',
+  formats: 'told',
   commands: 'given',
   routes: 'given',
+  requests: 'given',
+  answers: 'told',
+  permits: 'given',
   files: 'given',
+  codes: 'told',
+  metrics: 'told',
 };
 const TURNED: Readonly<Record<Way, Way>> = { given: 'told', told: 'given', unknown: 'unknown' };
 
 const isLiteral = (tree: Tree): boolean => typeof tree === 'string' && /^(?:'[^']*'|true|false)$/.test(tree);
 
-/** What was written against the release and would fail now, each with its place. Additions break nothing. */
-export function breaksOf(released: Surface, now: Surface): readonly string[] {
-  const comparison = new Comparison(released.types, now.types);
+/**
+ * What was written against the release and would fail now, each with its place. Additions break nothing. The record of
+ * an old release may lack sections.
+ */
+export function breaksOf(released: Partial<Surface>, now: Partial<Surface>): readonly string[] {
+  const comparison = new Comparison(released.types ?? {}, now.types ?? {});
   const sections = Object.keys(WAYS) as readonly (keyof Surface)[];
   const found = sections.flatMap((section) =>
-    Object.entries(released[section]).flatMap(([name, before]) => {
-      const after = now[section][name];
+    Object.entries(released[section] ?? {}).flatMap(([name, before]) => {
+      const after = now[section]?.[name];
       return after === undefined ? [`${name} is gone`] : [...comparison.at(name, before, after, WAYS[section])];
     }),
   );
@@ -116,8 +126,10 @@ class Comparison {
   }
 }
 
-/** Of several the one with the same tags, such as `kind`; of those the one with the same fields. */
+/** Of several the unchanged one. Else one with the same tags, such as `kind`, and if possible the same fields. */
 function counterpart(one: Inside, now: readonly Inside[]): Inside | undefined {
+  const unchanged = now.find((other) => isDeepStrictEqual(one, other));
+  if (unchanged !== undefined) return unchanged;
   const tags = [...steps(one)].filter(([, { tree }]) => isLiteral(tree));
   const hasTag = (other: Inside, step: string, tag: Tree): boolean =>
     alternativesOf(steps(other).get(step)?.tree ?? []).some((one) => one === tag);

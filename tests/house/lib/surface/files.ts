@@ -4,9 +4,10 @@ import { jsonSchemas } from '@idunn/ladder';
 import { ROOT } from '../repository.ts';
 import { type Entries, oneOf, type Tree } from './tree.ts';
 
-/** The part of JSON Schema that zod writes for our files. */
-interface Schema {
-  readonly type?: string;
+/** The part of JSON Schema that zod writes for our files and the API. */
+export interface Schema {
+  readonly $ref?: string;
+  readonly type?: string | readonly string[];
   readonly const?: unknown;
   readonly enum?: readonly unknown[];
   readonly default?: unknown;
@@ -24,15 +25,17 @@ interface Reader {
   toJSONSchema(options: { readonly io: 'input'; readonly unrepresentable: 'any' }): Schema;
 }
 
-/** The files that people write, each as the schema says that it is read with. */
+const read = (reader: Reader): Schema => reader.toJSONSchema({ io: 'input', unrepresentable: 'any' });
+
+async function sections(path: string, name: string): Promise<Schema> {
+  const shape = Object.entries(await imported<Readonly<Record<string, Reader>>>(`release/src/${path}`, name));
+  const required = shape.flatMap(([section, reader]) => (reader.isOptional() ? [] : [section]));
+  const properties = Object.fromEntries(shape.map(([section, reader]) => [section, read(reader)]));
+  return { type: 'object', properties, required };
+}
+
+/** The files that docs/reference describes, each as the schema says that it is read with. */
 export async function fileSchemas(): Promise<Readonly<Record<string, Schema>>> {
-  const read = (reader: Reader): Schema => reader.toJSONSchema({ io: 'input', unrepresentable: 'any' });
-  const sections = async (path: string, name: string): Promise<Schema> => {
-    const shape = Object.entries(await imported<Readonly<Record<string, Reader>>>(`release/src/${path}`, name));
-    const required = shape.flatMap(([section, reader]) => (reader.isOptional() ? [] : [section]));
-    const properties = Object.fromEntries(shape.map(([section, reader]) => [section, read(reader)]));
-    return { type: 'object', properties, required };
-  };
   const published = jsonSchemas() as Readonly<Record<string, Schema>>;
   return {
     recipe: await sections('recipe/schema.ts', 'recipeShape'),
@@ -44,8 +47,10 @@ export async function fileSchemas(): Promise<Readonly<Record<string, Schema>>> {
   };
 }
 
+/** Every file that people write. */
 export async function fileEntries(): Promise<Entries> {
-  return Object.fromEntries(Object.entries(await fileSchemas()).map(([file, schema]) => [file, treeOf(schema)]));
+  const schemas = { ...(await fileSchemas()), agent: await sections('fleet/agent-file.ts', 'agentShape') };
+  return Object.fromEntries(Object.entries(schemas).map(([file, schema]) => [file, treeOf(schema)]));
 }
 
 export async function imported<T>(path: string, name: string): Promise<T> {
@@ -55,10 +60,12 @@ export async function imported<T>(path: string, name: string): Promise<T> {
   return found;
 }
 
-function treeOf(schema: Schema): Tree {
+export function treeOf(schema: Schema): Tree {
+  if (schema.$ref?.startsWith('#/components/') === true) return schema.$ref.replace(/.*\//, 'api.');
   const either = schema.anyOf ?? schema.oneOf;
   if (either !== undefined) return oneOf(either.map(treeOf));
   const { properties = {}, required = [], additionalProperties, items, type = 'unknown' } = schema;
+  if (typeof type !== 'string') return oneOf(type.map((one) => treeOf({ ...schema, type: one })));
   if (type === 'array') return { '[]': items === undefined ? 'unknown' : treeOf(items) };
   if (type === 'object')
     return Object.fromEntries([

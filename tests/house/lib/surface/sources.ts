@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Node } from 'typescript/unstable/ast';
 import {
@@ -6,11 +6,12 @@ import {
   isPropertyAccessExpression,
   isPropertyAssignment,
   isPropertySignatureDeclaration,
+  isShorthandPropertyAssignment,
   isStringLiteral,
 } from 'typescript/unstable/ast/is';
-import { API, type Checker, type Program, type Symbol, SymbolFlags } from 'typescript/unstable/sync';
+import { API, type Checker, type Program, type Symbol, SymbolFlags, type Type } from 'typescript/unstable/sync';
 import { type Manifest, ROOT } from '../repository.ts';
-import { type Entries, oneOf, type Surface, type Tree } from './tree.ts';
+import { type Entries, isInside, oneOf, type Surface, type Tree } from './tree.ts';
 import { TypeReader } from './types.ts';
 
 /** The packages that the docs tell users to import. */
@@ -18,12 +19,29 @@ const PUBLIC = ['workload', 'ladder', 'client', 'kernel'];
 /** Texts by code; the codes themselves are a type. */
 const TEXTS: ReadonlySet<string> = new Set(['kernel.catalogue', 'kernel.catalogueByRoom']);
 
-/** Where the command writes its documents, and where the API has its routes. */
-const DOCUMENTS = join(ROOT, 'packages/cli/src/');
-const ROUTES = join(ROOT, 'packages/daemon/src/api/');
+/** Which sources to read: by their path below `packages/`, and by their text, which is quicker than the compiler. */
+type Sources = readonly [path: RegExp, text: RegExp];
+const DOCUMENTS: Sources = [/^(?:cli|agent)\//, /'idunn\./];
+const FORMATS: Sources = [/^(?!(?:cli|agent|simulator|web)\/)/, /\bschema[:,]/];
+const ROUTES: Sources = [/^daemon\//, /['`]\/(?:v1\/|metrics)/];
+
+/** What the observer signs, each with its export of `@idunn/readiness`. No source names the two side by side. */
+const OBSERVER_SIGNS = {
+  'idunn.observer-welcome/v1': 'welcomeSchema',
+  'idunn.observer-ack/v1': 'ackSchema',
+  'idunn.observer-batch/v1': 'batchSchema',
+  'idunn.present/v1': 'presentStatementSchema',
+  'idunn.ready/v1': 'readyReceiptSchema',
+};
+
+/** Every `idunn.NAME/vN` that the docs name. The others are Idunn's own, and golden files hold the stored ones. */
+export function documentedSchemas(): ReadonlySet<string> {
+  const pages = globSync(join(ROOT, 'docs/**/*.md')).map((page) => readFileSync(page, 'utf8'));
+  return new Set(pages.flatMap((text) => text.match(/idunn\.[a-z-]+\/v\d+/g) ?? []));
+}
 
 /** What the sources promise, as the compiler understands them. */
-export function sourceSurface(): Omit<Surface, 'commands' | 'files'> {
+export function sourceSurface(): Pick<Surface, 'types' | 'values' | 'exports' | 'documents' | 'formats' | 'routes'> {
   const api = new API({ cwd: ROOT });
   try {
     const config = join(import.meta.dirname, 'tsconfig.json');
@@ -34,8 +52,9 @@ export function sourceSurface(): Omit<Surface, 'commands' | 'files'> {
     return {
       ...readExports(reader, checker, program),
       exports: readOtherExports(checker, program),
-      documents: entriesBelow(program, DOCUMENTS, (node) => readDocument(reader, checker, node)),
-      routes: entriesBelow(program, ROUTES, (node) => readRoute(reader, checker, node)),
+      documents: entriesIn(program, DOCUMENTS, (node) => readDocument(reader, checker, node)),
+      formats: readFormats(reader, checker, program),
+      routes: entriesIn(program, ROUTES, (node) => readRoute(reader, checker, node)),
     };
   } finally {
     api.close();
@@ -93,18 +112,25 @@ function exported(
 
 type Entry = readonly [name: string, tree: Tree];
 
-/** What `read` finds in the sources below a folder. */
-function entriesBelow(program: Program, folder: string, read: (node: Node) => Entry | null): Entries {
+/** What `read` finds in some sources. */
+function entriesIn(program: Program, [place, text]: Sources, read: (node: Node) => Entry | null): Entries {
   const found: Entry[] = [];
   const visit = (node: Node): void => {
     const entry = read(node);
     if (entry !== null) found.push(entry);
     node.forEachChild(visit);
   };
-  for (const path of program.getSourceFileNames().filter((one) => one.startsWith(folder))) {
+  const packages = join(ROOT, 'packages/');
+  const isWanted = (path: string): boolean =>
+    path.startsWith(packages) && place.test(path.slice(packages.length)) && text.test(readFileSync(path, 'utf8'));
+  for (const path of program.getSourceFileNames().filter(isWanted).toSorted()) {
     const source = program.getSourceFile(path);
     if (source !== undefined) visit(source);
   }
+  return merged(found);
+}
+
+function merged(found: readonly Entry[]): Entries {
   const byName = Map.groupBy(found, ([name]) => name);
   return Object.fromEntries([...byName].map(([name, entries]) => [name, oneOf(entries.map(([, tree]) => tree))]));
 }
@@ -115,6 +141,48 @@ function readDocument(reader: TypeReader, checker: Checker, node: Node): Entry |
   const name = node.name.getText() === 'schema' ? /'(idunn\.[^']+)'/.exec(node.getText())?.[1] : undefined;
   const type = name === undefined ? undefined : checker.getTypeAtLocation(node.parent);
   return name === undefined || type === undefined ? null : [name, reader.read(type)];
+}
+
+/** A document is read from its declarations. Only one that has none is read from the objects that Idunn writes. */
+function readFormats(reader: TypeReader, checker: Checker, program: Program): Entries {
+  const documented = documentedSchemas();
+  const link = exported(checker, program, join(ROOT, 'packages/readiness/src/index.ts'));
+  const outputOf = (zod: Type | undefined): Tree => {
+    const tree = zod === undefined ? undefined : reader.read(zod);
+    const output = tree !== undefined && isInside(tree) ? tree['schema'] : undefined;
+    if (output === undefined) throw new Error(`${JSON.stringify(tree)} is no schema of zod`);
+    return output;
+  };
+  const declared: Entry[] = Object.entries(OBSERVER_SIGNS).map(([name, shape]) => {
+    const symbol = link.find((one) => one.name === shape)?.symbol;
+    return [name, outputOf(symbol && checker.getTypeOfSymbol(symbol))];
+  });
+  const written = entriesIn(program, FORMATS, (node) => {
+    const name = schemaAt(checker, node);
+    const type = name === null ? undefined : checker.getTypeAtLocation(node.parent);
+    if (name === null || type === undefined) return null;
+    // `openEnvelope({ schema, shape })` opens a signed document. It is held even if no page names it.
+    const shape = checker.getPropertyOfType(type, 'shape');
+    if (shape !== undefined) declared.push([name, outputOf(checker.getTypeOfSymbol(shape))]);
+    else if (!documented.has(name)) return null;
+    else if (isPropertySignatureDeclaration(node)) declared.push([name, reader.read(type)]);
+    else if (!node.getText().includes('z.literal(')) return [name, reader.read(type)];
+    // A shape outside a call of zod is that of a file which people write, and `files` holds its fields.
+    else if (!isCallExpression(node.parent.parent)) declared.push([name, 'file']);
+    else declared.push([name, outputOf(checker.getTypeAtLocation(node.parent.parent))]);
+    return null;
+  });
+  return { ...written, ...merged(declared) };
+}
+
+/** The name that a field `schema` holds: a text, a constant, or `z.literal` of either. */
+function schemaAt(checker: Checker, node: Node): string | null {
+  const isField =
+    isPropertyAssignment(node) || isShorthandPropertyAssignment(node) || isPropertySignatureDeclaration(node);
+  if (!isField || node.name.getText() !== 'schema') return null;
+  const type = checker.getTypeAtLocation(isPropertyAssignment(node) ? node.initializer : node.name);
+  const text = type === undefined ? '' : checker.typeToString(type);
+  return /^(?:ZodLiteral<)?"(idunn\.[^"]+)">?$/.exec(text)?.[1] ?? null;
 }
 
 /** `server.get<{ Querystring: … }>('/v1/…', …)`. */

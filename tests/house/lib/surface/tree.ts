@@ -11,17 +11,28 @@ export const isInside = (tree: Tree): tree is Inside => typeof tree === 'object'
 /** What users rely on, by its name. */
 export type Entries = Readonly<Record<string, Tree>>;
 export interface Surface {
-  /** Types that can be imported, and the rest that can. */
+  /** Types that can be imported, with the named schemas of the API; and the rest that can be imported. */
   readonly types: Entries;
   readonly values: Entries;
   /** The names that each of the other packages exports. */
   readonly exports: Entries;
   /** What `--json` prints, by `schema`. */
   readonly documents: Entries;
+  /** Signed documents, and all others that the docs name. */
+  readonly formats: Entries;
   readonly commands: Entries;
+  /** The routes as the daemon's sources declare them. */
   readonly routes: Entries;
+  /** What each route takes and answers, by the OpenAPI document. */
+  readonly requests: Entries;
+  readonly answers: Entries;
+  /** The routes and commands that are open to a tenant, to the page, and through `--host`. */
+  readonly permits: Entries;
   /** The files that people write. */
   readonly files: Entries;
+  /** Error codes, incidents and exit codes. */
+  readonly codes: Entries;
+  readonly metrics: Entries;
 }
 
 /** What can stand at a place, one by one. */
