@@ -18,3 +18,4 @@ export {
 export { type HeldRequest, ignoring, startProxy } from '../s3/testing/proxy.ts';
 export { supervisorContract } from '../supervisor/testing/contract.ts';
 export { managerContract } from '../supervisor/testing/manager-contract.ts';
+export { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';
