@@ -1,9 +1,10 @@
 import { fleetProcesses } from '../scripts/lib/end-fleet.mjs';
-import { type Fleet, IDUNN } from '../tests/e2e/lib/fleet.ts';
+import { type Fleet, IDUNN, makeFleet } from '../tests/e2e/lib/fleet.ts';
 import {
   builtRelease,
-  NO_RELEASE,
-  RELEASE,
+  lacksRelease,
+  RELEASES,
+  type Release,
   releasedCommand,
   runByRelease,
   vendorReleasedSdk,
@@ -13,7 +14,7 @@ import { journal, json } from '../tests/e2e/lib/world.ts';
 import { type JournalEvent, judge } from './lib/judge.ts';
 import { Load } from './lib/load.ts';
 import { claim, type Proof, type ProofRun, round, spread } from './lib/proof.ts';
-import { portOf, withFleet } from './lib/stage.ts';
+import { portOf, withScope } from './lib/stage.ts';
 import { addWrapped, judgeEntries, NOTES } from './lib/wrapped.ts';
 
 /** Ghostlight embeds the released SDK from first to last; notes knows nothing of Idunn. */
@@ -22,21 +23,43 @@ const PROGRAMS = ['daemon', 'router', 'observer', 'attendant'] as const;
 
 export const proof: Proof = {
   name: 'upgrade',
-  promise: `This build takes over a fleet of ${RELEASE} under load, touches no workload, and goes on deploying.`,
-  skip: NO_RELEASE,
-  run: (options) => withFleet((fleet) => upgrade(fleet, options)),
+  promise: 'This build takes over a fleet of each release under load, touches no workload, and goes on deploying.',
+  skip: RELEASES.map(lacksRelease).find((why) => why !== false) ?? false,
+  run: (options) =>
+    withScope(async (scope) => {
+      // A build blocks this process, which must not happen under load.
+      for (const release of RELEASES) builtRelease(release);
+      // The fleets mostly wait, so they run side by side.
+      const runs = RELEASES.map(async (release) => {
+        const note = (text: string): void => options.note(`${release}: ${text}`);
+        return { release, ...(await upgrade(await makeFleet(scope), release, { ...options, note })) };
+      });
+      // If one fails, the scope must not end while the other still starts programs.
+      await Promise.allSettled(runs);
+      const results = await Promise.all(runs);
+      return {
+        figures: Object.fromEntries(
+          results.flatMap(({ release, figures }) =>
+            Object.entries(figures).map(([name, value]) => [`${release}.${name}`, value]),
+          ),
+        ),
+        claims: results.flatMap(({ release, claims }) =>
+          claims.map((one) => claim(`${release}: ${one.says}`, one.holds)),
+        ),
+      };
+    }),
 };
 
-async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proof['run']> {
+async function upgrade(fleet: Fleet, release: Release, { quick, note }: ProofRun): ReturnType<Proof['run']> {
   const ports = [portOf(fleet), portOf(fleet) + 19] as const;
   const served = () => Promise.all(ports.map((port) => json<{ pid: number }>(`http://127.0.0.1:${port}`, '/version')));
   const rounds = quick ? 1 : 10;
-  await runByRelease(fleet);
-  await vendorReleasedSdk(fleet);
+  await runByRelease(fleet, release);
+  await vendorReleasedSdk(fleet, release);
   const { database } = await addWrapped(fleet, NOTES, ports[1]);
   await fleet.daemon();
   await deploy(fleet, 1);
-  note(`${RELEASE} runs ${TARGETS.join(' and ')}`);
+  note(`the release runs ${TARGETS.join(' and ')}`);
 
   await using ends = new AsyncDisposableStack();
   const stop = async (running: Load): Promise<void> => void (await running.stop());
@@ -46,12 +69,12 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   const attended = ends.adopt(new Load({ ...load, port: ports[1], paths }), stop);
   const before = await served();
   const begunMs = performance.now();
-  const exchanged = await exchange(fleet, note);
+  const exchanged = await exchange(fleet, release, note);
   const exchangeMs = round(performance.now() - begunMs);
   const ackedInExchange = Math.min(embedded.acked, attended.acked);
   await forEachTarget(fleet, 'verify');
   const pidsUnchanged = (await served()).every(({ pid }, index) => pid > 0 && pid === before[index]?.pid);
-  const returned = quick ? [] : [await backAndForward(fleet)];
+  const returned = quick ? [] : [await backAndForward(fleet, release)];
 
   // A restart launches what the release planned and sealed.
   await forEachTarget(fleet, 'restart');
@@ -81,7 +104,7 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
     },
     claims: [
       claim(`${PROGRAMS.join(', ')}: each was exchanged`, exchanged.length === PROGRAMS.length),
-      ...returned.map((holds) => claim(`after --back, the daemon of ${RELEASE} ran and restarted both`, holds)),
+      ...returned.map((holds) => claim('after --back, the daemon of the release ran and restarted both', holds)),
       claim('both workloads kept their pids across the exchange', pidsUnchanged),
       claim('both wrote enough during the exchange to show it', ackedInExchange >= 100),
       claim('the new daemon then restarted and deployed both', replaced),
@@ -94,9 +117,10 @@ async function upgrade(fleet: Fleet, { quick, note }: ProofRun): ReturnType<Proo
   };
 }
 
-/** Runs `idunn upgrade`, which waits until the old programs are replaced. Answers those that run other code. */
-async function exchange(fleet: Fleet, note: ProofRun['note']): Promise<readonly string[]> {
+/** Runs `idunn upgrade`, which waits until the old programs are replaced. Answers those that now run other files. */
+async function exchange(fleet: Fleet, release: Release, note: ProofRun['note']): Promise<readonly string[]> {
   const old = await programsOf(fleet);
+  if (old.daemon?.script?.startsWith(builtRelease(release)) !== true) throw new Error(`no daemon of ${release} runs`);
   fleet.command = IDUNN;
   await idunn(fleet, 'upgrade');
   await until(
@@ -108,17 +132,17 @@ async function exchange(fleet: Fleet, note: ProofRun['note']): Promise<readonly 
   return PROGRAMS.filter((name) => old[name] && now[name] && old[name].script !== now[name].script);
 }
 
-/** The release replaces no router, so it must get on with the new one. Answers whether its own daemon ran. */
-async function backAndForward(fleet: Fleet): Promise<boolean> {
+/** The first release replaces no router, so it must get on with the new one. Answers whether its daemon ran. */
+async function backAndForward(fleet: Fleet, release: Release): Promise<boolean> {
   // On a busy machine the exchange of the helpers leaves an incident in the history, which is then forgotten.
   await idunn(fleet, 'upgrade', '--back', '--confirm', fleet.id);
   const script = (await programsOf(fleet)).daemon?.script;
-  fleet.command = releasedCommand();
+  fleet.command = releasedCommand(release);
   await forEachTarget(fleet, 'verify');
   await forEachTarget(fleet, 'restart');
   fleet.command = IDUNN;
   await idunn(fleet, 'upgrade');
-  return script?.startsWith(builtRelease()) === true;
+  return script?.startsWith(builtRelease(release)) === true;
 }
 
 const processesOf = ({ directory, runtime }: Fleet) => fleetProcesses({ fleet: directory, runtime });

@@ -14,12 +14,18 @@ import { join } from 'node:path';
 import type { Fleet } from './fleet.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
+/** The first release. The functions here take it unless they are given another. */
 export const RELEASE = 'a3f8b42';
+/** Every released commit, oldest first. */
+export const RELEASES = [RELEASE, '56900372'] as const;
+export type Release = (typeof RELEASES)[number];
 
-/** Why the release cannot be had; `false` when it can. */
-export const NO_RELEASE: string | false =
-  spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: ROOT }).status !== 0 &&
-  `this clone has no commit ${RELEASE}; git fetch --unshallow brings it`;
+/** Why a release cannot be had; `false` when it can. */
+export const lacksRelease = (release: Release): string | false =>
+  spawnSync('git', ['cat-file', '-e', release], { cwd: ROOT }).status !== 0 &&
+  `this clone has no commit ${release}; git fetch --unshallow brings it`;
+
+export const NO_RELEASE = lacksRelease(RELEASE);
 
 /** Puts the sources of the released router below a directory; answers the program by argv. */
 export function releasedRouter(parent: string): readonly [string, ...string[]] {
@@ -36,15 +42,15 @@ export function releasedRouter(parent: string): readonly [string, ...string[]] {
 }
 
 /** Builds the whole release over this checkout's dependencies, once; answers its directory. */
-export function builtRelease(): string {
-  const built = join(ROOT, '.released', RELEASE);
+export function builtRelease(release: Release = RELEASE): string {
+  const built = join(ROOT, '.released', release);
   if (existsSync(built)) return built;
   mkdirSync(join(ROOT, '.released'), { recursive: true });
   const draft = mkdtempSync(`${built}-`);
   chmodSync(draft, 0o755);
   try {
     const archive = join(draft, 'sources.tar');
-    execFileSync('git', ['archive', '-o', archive, RELEASE, 'packages', 'tsconfig.base.json'], { cwd: ROOT });
+    execFileSync('git', ['archive', '-o', archive, release, 'packages', 'tsconfig.base.json'], { cwd: ROOT });
     execFileSync('tar', ['-xf', archive, '--exclude=*.test.ts'], { cwd: draft });
     mkdirSync(join(draft, 'node_modules/@idunn'), { recursive: true });
     for (const name of readdirSync(join(draft, 'packages'))) {
@@ -63,20 +69,22 @@ export function builtRelease(): string {
   }
 }
 
-export const releasedCommand = (): string => join(builtRelease(), 'packages/cli/bin/idunn.mjs');
+export const releasedCommand = (release: Release = RELEASE): string =>
+  join(builtRelease(release), 'packages/cli/bin/idunn.mjs');
 
-/** From now on the release runs the fleet. Ghostlight's recipe loses the field that came after it. */
-export async function runByRelease(fleet: Fleet): Promise<Fleet> {
-  fleet.command = releasedCommand();
+/** From now on the release runs the fleet. For the first, ghostlight's recipe loses a field that came later. */
+export async function runByRelease(fleet: Fleet, release: Release = RELEASE): Promise<Fleet> {
+  fleet.command = releasedCommand(release);
+  if (release !== RELEASE) return fleet;
   await fleet.edit('deployment/idunn/recipe.toml', (recipe) => recipe.replace('reads_before_grant = true\n', ''));
   return fleet;
 }
 
 /** Commits the released SDK in place of this checkout's, which ghostlight's repository has vendored. */
-export async function vendorReleasedSdk(fleet: Fleet): Promise<void> {
+export async function vendorReleasedSdk(fleet: Fleet, release: Release = RELEASE): Promise<void> {
   const vendored = join(fleet.repository, 'vendor/workload');
   rmSync(vendored, { recursive: true });
   const filter = (path: string): boolean => !/\.map$|\.d\.ts$|\.tsbuildinfo$|\/testing$/.test(path);
-  cpSync(join(builtRelease(), 'packages/workload/dist'), vendored, { recursive: true, filter });
-  await fleet.commit({}, `The SDK of ${RELEASE}`);
+  cpSync(join(builtRelease(release), 'packages/workload/dist'), vendored, { recursive: true, filter });
+  await fleet.commit({}, `The SDK of ${release}`);
 }
