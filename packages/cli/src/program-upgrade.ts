@@ -1,8 +1,9 @@
 import { type Command, Option } from 'commander';
+import type { CommonOptions } from './context.ts';
 import type { Environment } from './edge/environment.ts';
 import { type Finish, reason } from './program-options.ts';
 
-/** The command that changes the version of Idunn that runs a fleet. */
+/** The commands that bring a fleet to another version of Idunn. */
 export function upgradeCommands(idunn: Command, environment: Environment, finish: Finish): void {
   idunn
     .command('upgrade')
@@ -17,6 +18,16 @@ export function upgradeCommands(idunn: Command, environment: Environment, finish
       if (spec !== undefined && back === true) command.error('error: --back takes no package');
       const { upgrade } = await import('./commands/upgrade.ts');
       finish(await upgrade(environment, spec, command.optsWithGlobals()));
+    });
+  idunn
+    .command('relocate')
+    .description('move the fleet that --fleet names out of another user’s directory; its services keep running')
+    .argument('<directory>', 'the fleet’s new directory, on the same file system')
+    .action(async (directory: string, _options, command: Command) => {
+      const { fleet, json = false } = command.optsWithGlobals<CommonOptions>();
+      if (fleet === undefined) return command.error('error: name the fleet’s present directory with --fleet');
+      const { relocate } = await import('./commands/relocate.ts');
+      finish(await relocate(environment, directory, { fleet, json }));
     });
   idunn
     .command('__check-fleet', { hidden: true })

@@ -138,6 +138,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${cli}/edge/daemon-process.ts`, rule: 'write', because: 'opens the log of the daemon that it starts' },
   { path: `${cli}/edge/daemon-process.ts`, rule: 'environment', because: 'hands its own on to a foreground daemon' },
   { path: `${cli}/edge/fleet-files.ts`, rule: 'write', because: 'deletes the files of a fleet that has ended' },
+  { path: `${cli}/edge/relocate.ts`, rule: 'write', because: 'moves the directory of a fleet' },
   { path: `${cli}/upgrade/versions.ts`, rule: 'write', because: 'keeps the versions of Idunn that a fleet runs' },
   { path: `${cli}/setup/apply.ts`, rule: 'write', because: 'writes and deletes the files of idunn setup' },
   { path: `${cli}/upgrade/standing.ts`, rule: 'write', because: 'deletes versions that are no longer needed' },

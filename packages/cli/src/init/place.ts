@@ -17,7 +17,7 @@ export interface FleetPlacement {
 }
 
 /** A Unix socket's path has 107 bytes; the longest below the runtime directory takes 36 of them. */
-const LONGEST_RUNTIME_BYTES = 71;
+export const LONGEST_RUNTIME_BYTES = 71;
 
 /** Finds the fleet as every command does; one that `--fleet` names and that is not there is made. */
 export async function placeInFleet(

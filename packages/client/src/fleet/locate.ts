@@ -2,7 +2,7 @@ import { dirname, join, resolve } from 'node:path';
 import { readTextFile } from '@idunn/kernel/text';
 import { type Answer, answered, declined } from '../answer.ts';
 import { readToml } from './toml.ts';
-import { checkTrusted } from './trust.ts';
+import { checkTrusted, relocationRemedy } from './trust.ts';
 
 export const FLEET_FILE = 'fleet.toml';
 export const POINTER_FILE = '.idunn.toml';
@@ -35,8 +35,12 @@ export async function locateFleet(request: LocateRequest): Promise<Answer<Locate
 }
 
 /** Declined where another user may write the fleet's directory, its file or its directory of bindings. */
-export const checkFleetTrusted = (directory: string): Promise<Answer<'trusted'>> =>
-  checkTrusted([directory, join(directory, FLEET_FILE), join(directory, 'bindings')]);
+export async function checkFleetTrusted(directory: string): Promise<Answer<'trusted'>> {
+  const trusted = await checkTrusted([directory, join(directory, FLEET_FILE), join(directory, 'bindings')]);
+  if (trusted.ok || !(await holdsFleet(directory))) return trusted;
+  const remedy = await relocationRemedy(directory);
+  return remedy === null ? trusted : { ok: false, refusal: { ...trusted.refusal, remedy } };
+}
 
 async function findFleet(request: LocateRequest): Promise<Answer<Located>> {
   const { option, directory, home } = request;

@@ -6,7 +6,7 @@ export { connectPinned, failConnect, type Pinned, pin, pinSync, type SyncPinned 
 export { lives } from './process.ts';
 export { sharedRead } from './shared-read.ts';
 export { entriesOf, removeTree, takeDirectory } from './tree.ts';
-export { PathTrust, type Untrusted } from './trusted-path.ts';
+export { PathTrust, quotedPath, type Untrusted } from './trusted-path.ts';
 export { addressOf, KOFFI, koffiPath, windowsCalls } from './win32.ts';
 export {
   creationTime,

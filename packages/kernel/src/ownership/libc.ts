@@ -7,6 +7,7 @@ const CALLS = {
   mkfifo: { arguments: ['string', 'uint32'], return: 'int32' },
   pipe2: { arguments: ['buffer', 'int32'], return: 'int32' },
   ptsname_r: { arguments: ['int32', 'buffer', 'uint64'], return: 'int32' },
+  renameat2: { arguments: ['int32', 'string', 'int32', 'string', 'uint32'], return: 'int32' },
   setxattr: { arguments: ['string', 'string', 'buffer', 'uint64', 'int32'], return: 'int32' },
   unlockpt: { arguments: ['int32'], return: 'int32' },
 } as const;
@@ -18,6 +19,7 @@ interface Libc {
   mkfifo(path: string, mode: number): number;
   pipe2(ends: Int32Array, flags: number): number;
   ptsname_r(descriptor: number, name: Buffer, size: bigint): number;
+  renameat2(fromDirectory: number, from: string, toDirectory: number, to: string, flags: number): number;
   setxattr(path: string, name: string, value: Buffer, size: bigint, flags: number): number;
   unlockpt(descriptor: number): number;
 }

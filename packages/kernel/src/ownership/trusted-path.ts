@@ -80,7 +80,9 @@ export class PathTrust {
     const untrusted = (what: string, command: string): Untrusted => ({
       because: `${path} ${what}`,
       mend:
-        role === 'way' && uid !== this.#uid && uid !== 0 ? `move it out of ${path}` : `run ${command} ${quoted(path)}`,
+        role === 'way' && uid !== this.#uid && uid !== 0
+          ? `move it out of ${path}`
+          : `run ${command} ${quotedPath(path)}`,
     });
     // In a user namespace the machine's root has another number.
     if (uid !== this.#uid && uid !== 0 && uid !== (await this.#statusOf('/'))?.uid) {
@@ -103,7 +105,9 @@ export class PathTrust {
 
 const namesOf = (path: string): string[] => path.split('/').filter((name) => name !== '' && name !== '.');
 
-const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
+/** A path as one word of a command that a person pastes. */
+export const quotedPath = (path: string): string =>
+  /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 
 /** With an access list the group's bits are its mask, and stand for everybody whom it names. */
 const hasAcl = (path: string): boolean =>

@@ -1,0 +1,103 @@
+import { lstat, readdir, readFile, readlink, realpath, symlink, unlink } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { type Answer, answered, checkFleetTrusted, FLEET_FILE } from '@idunn/client';
+import { replaceFile, syncToDisk } from '@idunn/kernel';
+import { libc, PathTrust, pin } from '@idunn/kernel/ownership';
+import { LONGEST_RUNTIME_BYTES } from '../init/place.ts';
+import { decline } from '../upgrade/decline.ts';
+import { exists } from './write-once.ts';
+
+const [AT_FDCWD, RENAME_EXCHANGE] = [-100, 2];
+
+/** What one run did. A run after a finished one does nothing. */
+export interface FleetRelocation {
+  readonly from: string;
+  readonly to: string;
+  readonly moved: boolean;
+  readonly linked: boolean;
+  readonly rewritten: readonly string[];
+}
+
+/**
+ * Renames a fleet's directory to a trusted place. Programs that run keep their open files, and find the others through
+ * a link at the old path. Each step looks first whether it is done (I6). Nothing in the fleet is run.
+ */
+export async function relocateFleet(from: string, to: string): Promise<Answer<FleetRelocation>> {
+  const isSafe = await checkFleetTrusted(to);
+  if (!isSafe.ok) return isSafe;
+  // Another user may swap the directories above the fleet at any moment, so all steps use the one that is held here.
+  await using above = await pin(await realpath(dirname(from)).catch(() => dirname(from)));
+  if (above === null) return noFleetIn(from);
+  const old = join(above.path, basename(from));
+  const isThere = await lstat(old).catch(() => null);
+  const isLinked = (await readlink(old).catch(() => null)) === to;
+  const mustMove = isThere !== null && !isLinked;
+  if (mustMove) {
+    const moved = await move(old, from, to);
+    if (!moved.ok) return moved;
+  }
+  if (!(await exists(join(to, FLEET_FILE)))) return noFleetIn(from);
+  // The operator has moved it to another file system.
+  if (isThere === null) await symlink(to, old);
+  for (const directory of [above.path, dirname(to)]) await syncToDisk(directory);
+  // Only here can no other user change what is checked.
+  const trusted = await checkFleetTrusted(to);
+  if (!trusted.ok) return trusted;
+  const rewritten = await rewritePaths(from, to);
+  return rewritten.ok
+    ? answered({ from, to, moved: mustMove, linked: !isLinked, rewritten: rewritten.value })
+    : rewritten;
+}
+
+const noFleetIn = (directory: string): Answer<never> =>
+  decline('fleet-not-found', `${directory} is no directory that holds ${FLEET_FILE}.`);
+
+async function move(old: string, from: string, to: string): Promise<Answer<'moved'>> {
+  const stays = (because: string, remedy: string) =>
+    decline('files-unusable', `The fleet stays in ${from}: ${because}.`, { remedy });
+  const status = await lstat(old);
+  const text = await readFile(join(old, FLEET_FILE), 'utf8').catch(() => null);
+  if (!status.isDirectory() || text === null) return noFleetIn(from);
+  if (status.uid !== process.geteuid?.()) {
+    return decline('fleet-untrusted', `${from} belongs to another user.`, { remedy: 'Run Idunn as that user.' });
+  }
+  // Otherwise a user's link could lead this command to another fleet of root.
+  if ((await new PathTrust().check(await realpath(old))) === null) {
+    return stays('no other user controls its real path', 'Name that path with --fleet; the fleet needs no move.');
+  }
+  if (/^[^#\n]*["']\.\.\//m.test(text)) {
+    return stays(`a path in ${FLEET_FILE} begins with ../`, 'Make that path absolute, and run the command again.');
+  }
+  if (Buffer.byteLength(join(to, 'run')) > LONGEST_RUNTIME_BYTES && (await exists(join(old, 'run')))) {
+    return stays(`${to} is too long for the paths of its sockets`, 'Name a shorter directory.');
+  }
+  // The link takes the directory's place in one step, or a running daemon would make its directories anew in between.
+  if ((await readlink(to).catch(() => null)) !== to) {
+    if (await exists(to)) return stays(`${to} exists`, 'Name a directory that does not exist yet.');
+    if (!(await exists(dirname(to)))) return stays(`${dirname(to)} does not exist`, 'Make it first.');
+    await symlink(to, to);
+  }
+  if (libc()?.renameat2(AT_FDCWD, old, AT_FDCWD, to, RENAME_EXCHANGE) === 0) return answered('moved');
+  await unlink(to);
+  return stays(
+    `it cannot be renamed to ${to}`,
+    'Name a directory on the same file system. Or end the fleet’s programs, move it with mv, and run this again.',
+  );
+}
+
+/** `init` wrote each state root as an absolute path into the fleet. Answers the files that it changed. */
+async function rewritePaths(from: string, to: string): Promise<Answer<readonly string[]>> {
+  const opening = (directory: string): string => JSON.stringify(`${directory}/`).slice(0, -1);
+  const bindings = (await readdir(join(to, 'bindings')).catch(() => [])).filter((name) => name.endsWith('.toml'));
+  const changed: string[] = [];
+  for (const file of [join(to, FLEET_FILE), ...bindings.map((name) => join(to, 'bindings', name))]) {
+    // A copy would pass for trusted, although another user may have written the original.
+    if ((await new PathTrust().check(file)) !== null || !(await lstat(file)).isFile()) continue;
+    const text = await readFile(file, 'utf8');
+    if (!text.includes(opening(from))) continue;
+    const written = await replaceFile(file, text.split(opening(from)).join(opening(to)));
+    if (written.kind !== 'durable') return decline('files-unusable', `${file}: ${written.because}`);
+    changed.push(file);
+  }
+  return answered(changed);
+}
