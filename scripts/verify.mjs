@@ -153,7 +153,7 @@ async function runEverything() {
     const earlier = progress.earlier.get(name);
     if (earlier !== undefined && suite !== 'build') results.set(name, earlier);
   }
-  const resumed = `${results.size} jobs passed in an earlier run of these sources, and are counted; --restart runs them again`;
+  const resumed = `${results.size} jobs passed in an earlier run of these sources; --restart runs them again`;
   const isResumed = results.size > 0;
   if (isResumed) console.log(resumed);
   await run(

@@ -17,7 +17,7 @@ export function openProgress(file, key) {
     /** @type {ReadonlyMap<string, Result>} */
     earlier: new Map(passed),
     /** @type {(name: string, result: Result) => void} */
-    record(name, result) {
+    record: (name, result) => {
       // A job that was skipped whole costs nothing to try again, and what it lacked may be there by then.
       if (result.failed > 0 || result.passed === 0) return;
       passed.set(name, result);

@@ -87,7 +87,7 @@ function groupsOf(tests) {
 }
 
 /** @param {readonly string[]} files */
-const nameOf = ([first, ...others]) => (others.length === 0 ? `${first}` : `${first} and ${others.length} more`);
+const nameOf = ([first = '', ...others]) => (others.length === 0 ? first : `${first} and ${others.length} more`);
 
 /** @type {(file: string, missing: Missing) => boolean} Prints why the file is skipped, if it is. */
 function hasPackages(file, missing) {
@@ -122,7 +122,7 @@ async function runTests(suite, { job, built }, allFiles, missing) {
   options.push(...(job === 'one-process' ? IN_ONE_PROCESS : PROCESS_FOR_EACH));
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
-  const environment = ['env', `NODE_COMPILE_CACHE=${COMPILED}`, ...(suite.environment ?? [])];
+  const environment = ['env', `NODE_COMPILE_CACHE=${COMPILED}`];
   const result = await runProgram([...user.argv, ...environment, 'node', ...options, ...files]);
   const { passed, failed, skipped } = countsOf(result.stdout);
   for (const [, line] of result.stdout.matchAll(/^#(skipped .*)$/gm)) console.log(line);

@@ -12,7 +12,7 @@ import { createHash } from 'node:crypto';
 export const COVERED_BY = {
   agent: 'agent machine hub',
   attendant: 'attended gated wrapped start idle',
-  authority: 'deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts lost older',
+  authority: 'simulator deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts',
   cli: 'manual init your guides setup adopt upgrade remote ci install everywhere',
   client: 'init remote ci libraries',
   daemon: 'acme telemetry tenants notices backup restored gone page profile own footprint',
@@ -22,7 +22,7 @@ export const COVERED_BY = {
   machine: 'machine hub agent',
   observer: 'observer lost readopt',
   readiness: 'observer dependencies bad profile',
-  region: 'region bucket copy',
+  region: 'region bucket copy simulator',
   release: 'hostile sandbox prebuilt trust registry authorize settings verify',
   router: 'router routes wire parser protocols canary http http2 tls switch succession',
   simulator: 'simulator',

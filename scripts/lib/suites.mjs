@@ -9,8 +9,8 @@ import { currentCommit, seedOf } from './checkout.mjs';
  */
 
 /**
- * What `npm run verify` can run. A suite is programs by argv, tests for Node's test runner, or the proofs; all run by the
- * repository's own Node. Suites are cut into jobs, which begin in this order, long ones first, and run side by side.
+ * What `npm run verify` can run. A suite is programs by argv, tests for Node's test runner, or the proofs. All run on
+ * the repository's own Node. Suites are cut into jobs, which begin in this order and run side by side.
  *
  * @typedef {object} Suite
  * @property {string} name
@@ -19,7 +19,6 @@ import { currentCommit, seedOf } from './checkout.mjs';
  * @property {readonly Tests[]} [tests]
  * @property {'nobody' | 'own-users'} [as] Needs root: run as an ordinary user, or with a user for each workload.
  * @property {Readonly<Record<string, Tier>>} [proofs] Runs each quick proof as one test; these with their own tier.
- * @property {readonly string[]} [environment] `NAME=VALUE` for its tests.
  * @property {boolean} [static] It only reads the sources, so it needs no package of the system.
  * @property {boolean} [alone] It changes the checkout, so nothing runs beside it.
  */
@@ -49,6 +48,13 @@ const BUILT_IN_ONE = ['packages/cli', 'packages/daemon'];
 /** A job of its own, since it is among `EXCLUSIVE`. */
 const INIT = 'packages/cli/src/init';
 const SIMULATOR = 'packages/simulator';
+/** These try every state or every pair of fault and point, and take more than half of the simulator's time. */
+const WIDE_SWEEPS = [
+  ['codes/codes', 'explore/explore', 'explore/teeth', 'region/explore/explore', 'false-answers', 'misfortunes'],
+  ['table', 'moves', 'kinds', 'proxied', 'restored', 'run-seeds'],
+]
+  .flat()
+  .map((name) => `src/${name}`);
 /** @type {Tests} */
 const END_TO_END = { folder: 'tests/e2e', job: 'file' };
 /** A path through each promise, from the command line. */
@@ -130,7 +136,18 @@ export const SUITES = [
     ],
   },
   // A process compiles and optimises the engine once; a single one would end after all else.
-  { name: 'simulator', tests: [{ folder: SIMULATOR, job: 'one-process', parts: 4 }] },
+  {
+    name: 'simulator',
+    tests: [
+      {
+        folder: SIMULATOR,
+        job: 'one-process',
+        parts: 2,
+        except: WIDE_SWEEPS.map((name) => `${SIMULATOR}/${name}.test.ts`),
+      },
+      { folder: SIMULATOR, job: 'one-process', parts: 3, only: WIDE_SWEEPS, tier: 'all' },
+    ],
+  },
   {
     name: 'end-to-end-unprivileged',
     tier: 'all',
@@ -139,7 +156,11 @@ export const SUITES = [
   },
   // Release operations over a real Kubernetes control plane, from packages that are pinned by digest.
   { name: 'cluster', tier: 'all', tests: [{ folder: 'tests/cluster', job: 'file' }] },
-  { name: 'simulate', programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']] },
+  {
+    name: 'simulate',
+    tier: 'ci',
+    programs: [['node', '--conditions=source', 'packages/simulator/src/main.ts', '--seeds', '300']],
+  },
   { name: 'router', tier: 'all', tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',

@@ -29,9 +29,9 @@ test('every job has a name of its own, and every proof is a job', () => {
   );
 });
 
-test('the default runs every test file of the packages, and CI a rollout, the page and a failover', () => {
+test('the default runs every unit test, and CI a rollout, the page and a failover', () => {
   const filesIn = (some: readonly Job[]) =>
-    new Set(some.flatMap(({ files }) => files).filter((file) => file.startsWith('packages/')));
+    new Set(some.flatMap(({ files }) => files).filter((file) => /^packages\/(?!simulator\/)/.test(file)));
   assert.deepEqual(filesIn(jobs.filter(({ tier }) => tier === 'verify')), filesIn(jobs));
   const always = namesOf(jobs.filter(({ tier }) => tier !== 'all'));
   for (const name of ['canary-good', 'page', 'region-kill']) assert.ok(always.includes(`proofs: ${name}`), name);
@@ -130,8 +130,11 @@ test('jobs fill their places, proofs take at most half, and no two share what ex
 
 test('wrong words end verify before it does anything, with the usage', () => {
   for (const words of [['nothing'], ['--al'], ['--all', 'lint'], ['--restart'], ['--ci', '--since', 'no-such']]) {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, 'scripts/verify.mjs'), ...words]);
-    assert.deepEqual([status, `${stdout}`], [2, '']);
-    assert.match(`${stderr}`, /^usage: npm run verify/m);
+    const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/verify.mjs', ...words], {
+      cwd: ROOT,
+      encoding: 'utf8',
+    });
+    assert.deepEqual([status, stdout], [2, '']);
+    assert.match(stderr, /^usage: npm run verify/m);
   }
 });

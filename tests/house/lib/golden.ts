@@ -29,7 +29,12 @@ export async function registeredKinds(repository: Repository): Promise<readonly 
 }
 
 /** Folders whose files are written once: golden records, and vectors that other languages are held to. */
-const WRITTEN_ONCE = ['packages/*/golden/*', 'packages/*/src/golden/*', 'packages/*/vectors/*'];
+const WRITTEN_ONCE = [
+  'packages/*/golden/*',
+  'packages/*/src/golden/*',
+  'packages/*/vectors/*',
+  'tests/house/released-surface*.json',
+];
 
 /** Every golden file of a released version that is gone or says something else now. It may move with its code. */
 export function editedSinceRelease(root: string, untagged: readonly string[] = []): readonly string[] {
