@@ -9,6 +9,7 @@ import { changedFiles, checkoutDigest, currentCommit } from './lib/checkout.mjs'
 import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
+import { rerunFromOpenPlace } from './lib/open-clone.mjs';
 import { installDependencies, installNomad, installRegionTools, requireTools } from './lib/preparation.mjs';
 import { openProgress } from './lib/progress.mjs';
 import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
@@ -38,6 +39,7 @@ const PROGRESS_FILE = join(ROOT, 'node_modules/.cache/verify-progress.json');
 const begun = performance.now();
 const elapsedS = () => (performance.now() - begun) / 1000;
 const options = readOptions();
+await rerunFromOpenPlace('scripts/verify.mjs');
 
 /** @type {Map<string, import('./lib/progress.mjs').Result>} */
 const results = new Map();
@@ -45,6 +47,7 @@ const results = new Map();
 let allJobs = [];
 /** @type {readonly import('./lib/debian-packages.mjs').DebianPackage[]} */
 let missing = [];
+let isInterrupted = false;
 
 try {
   await verify();
@@ -146,7 +149,7 @@ async function runEverything() {
   if (digest === null) return run(allJobs);
   if (options.restart) openProgress(PROGRESS_FILE, '').forget();
   const settings = Object.entries(process.env).filter(([name]) => /^IDUNN_|_(?:SEEDS?|RUNS)$/.test(name));
-  const key = JSON.stringify([digest, process.getuid?.(), missing.map((one) => one.package), settings]);
+  const key = JSON.stringify([digest, process.getuid?.(), settings]);
   const progress = openProgress(PROGRESS_FILE, key);
   // Git ignores what the build makes, so the digest does not show whether that is still there.
   for (const { name, suite } of allJobs) {
@@ -158,7 +161,8 @@ async function runEverything() {
   if (isResumed) console.log(resumed);
   await run(
     allJobs.filter(({ name }) => !results.has(name)),
-    { ended: progress.record },
+    // A job that ran while a file was edited says nothing about these sources.
+    { ended: (name, result) => (checkoutDigest() === digest ? progress.record(name, result) : undefined) },
   );
   if (isResumed) console.log(resumed);
   if (sumOf(results.values()).failed === 0) progress.forget();
@@ -175,8 +179,13 @@ async function runSlice() {
 }
 
 function interrupt() {
+  // Ctrl-C arrives once from the terminal, and once more through npm.
+  if (isInterrupted) return;
+  isInterrupted = true;
   const advice = options.all ? ' The same command goes on from here.' : '';
-  void endAll().then(() => finish(`Interrupted.${advice}`));
+  void endAll()
+    .then(() => finish(`Interrupted.${advice}`))
+    .finally(() => process.exit(1));
 }
 
 /** @param {string | null} error What ended the run, other than its jobs. */

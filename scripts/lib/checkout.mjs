@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { ROOT } from './root.mjs';
 
 /** A CI job has only a clone, which does not record the commit that was tested before. */
-const RECENT_S = 24 * 60 * 60;
+const RECENT_COMMITS = 20;
 
 /** @param {string[]} words Returns nothing where Git fails, as outside a repository. */
 const git = (...words) => {
@@ -24,17 +24,16 @@ export const currentCommit = () => git('rev-parse', 'HEAD').trim();
 export const seedOf = (commit) => Number.parseInt(commit.slice(0, 7) || '1', 16);
 
 /**
- * The files that differ from a revision, committed or not. Without one: those of the 24 hours up to the newest commit.
+ * The files that differ from a revision, committed or not. Without one: those of the newest commits.
  *
  * @param {string | undefined} since
  */
 export function changedFiles(since) {
-  const beforeS = Number(git('log', '-1', '--format=%ct')) - RECENT_S;
-  const base =
-    since === undefined
-      ? git('rev-list', '-1', `--before=${beforeS}`, 'HEAD').trim() || 'HEAD'
-      : git('rev-parse', '--verify', '--end-of-options', `${since}^{commit}`).trim();
-  if (base === '') throw new Error(`--since: this clone has no commit ${since}.`);
+  const recent = git('rev-list', '--first-parent', `--max-count=${RECENT_COMMITS + 1}`, 'HEAD')
+    .trim()
+    .split('\n');
+  const base = git('rev-parse', '--verify', '--end-of-options', `${since ?? recent.at(-1)}^{commit}`).trim();
+  if (base === '' && since !== undefined) throw new Error(`--since: this clone has no commit ${since}.`);
   return [...pathsIn(git('diff', '-z', '--name-only', base, '--')), ...untrackedFiles()];
 }
 

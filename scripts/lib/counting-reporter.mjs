@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 /**
  * A reporter for Node's test runner that is silent about what passes, tells what fails and where, and what had not
  * ended when it was interrupted. Lines that start with `#` are for the program that called it: one for each test that
- * ended, to show that the run is not stuck, one for each that was skipped for a reason, and last `#counts ` with JSON.
+ * ended, to show that the run is not stuck, one for each that was skipped, and last `#counts ` with JSON.
  */
 export default async function* counting(source) {
   const begun = new Map();
@@ -20,7 +20,10 @@ export default async function* counting(source) {
     if (type === 'test:fail' && isOwnFailure(data)) {
       yield `✖ ${data.name} (${whereOf(data)})\n${indented(textOf(data.details.error.cause ?? data.details.error))}\n`;
     }
-    if (type === 'test:pass' && typeof data.skip === 'string') yield `#skipped ${data.name}: ${data.skip}\n`;
+    if (type === 'test:pass' && data.skip) {
+      const reason = data.skip === true ? 'this user or machine does not meet its condition' : data.skip;
+      yield `#skipped in ${whereOf(data).replace(/:\d+$/, '')}: ${reason}\n`;
+    }
     // An error that belongs to no test fails the run, and is told only so.
     if (type === 'test:diagnostic' && data.message.startsWith('Error: ')) yield `✖ ${data.message}\n`;
     if (type === 'test:stderr' && !data.message.includes('ExperimentalWarning')) yield data.message;

@@ -18,8 +18,8 @@ export function openProgress(file, key) {
     earlier: new Map(passed),
     /** @type {(name: string, result: Result) => void} */
     record: (name, result) => {
-      // A job that was skipped whole costs nothing to try again, and what it lacked may be there by then.
-      if (result.failed > 0 || result.passed === 0) return;
+      // What a skipped test lacked may be there in the next run.
+      if (result.failed + result.skipped > 0) return;
       passed.set(name, result);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(`${file}.new`, JSON.stringify({ key, passed: [...passed] }));

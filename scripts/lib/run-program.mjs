@@ -71,6 +71,10 @@ export function runProgram([program = '', ...args]) {
       keep('output', `${error.message}\n`);
       end(false);
     });
+    child.once('exit', () => {
+      // A process that it left behind may hold the pipes open for ever.
+      setTimeout(() => [child.stdout, child.stderr].map((pipe) => pipe.destroy()), GRACE_MS).unref();
+    });
     child.once('close', (code) => end(code === 0));
   });
 }

@@ -1,8 +1,8 @@
 // @ts-check
-import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { canOthersReadClone, NOBODY } from './open-clone.mjs';
 import { PROOF_RUNNER, proofNames, whySkipped } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { runProgram } from './run-program.mjs';
@@ -27,8 +27,6 @@ const PROCESS_FOR_EACH = [
 const IN_ONE_PROCESS = ['scripts/lib/run-in-one-process.mjs', String(TEST_TIMEOUT_MS)];
 /** The compiled source, kept from one test process to the next; the sticky bit lets every user keep theirs. */
 const COMPILED = join(ROOT, 'node_modules/.cache/compiled');
-/** The ordinary user of every Debian. */
-const NOBODY = 65_534;
 /** @type {Tally} */
 const NOTHING = { passed: 0, failed: 0, skipped: 0 };
 
@@ -124,23 +122,20 @@ async function runTests(suite, { job, built }, allFiles, missing) {
   chmodSync(COMPILED, 0o1777);
   const environment = ['env', `NODE_COMPILE_CACHE=${COMPILED}`];
   const result = await runProgram([...user.argv, ...environment, 'node', ...options, ...files]);
-  const { passed, failed, skipped } = countsOf(result.stdout);
-  for (const [, line] of result.stdout.matchAll(/^#(skipped .*)$/gm)) console.log(line);
-  if (!result.ok || failed > 0) printFailure(`${suite.name}: ${nameOf(files)}`, result);
-  // A runner that ended badly without saying which test failed is a failure all the same.
-  return { passed, failed: result.ok ? failed : Math.max(1, failed), skipped: skipped + notRun };
+  const { passed, failed, skipped } = tallyOf(result);
+  for (const line of new Set(result.stdout.match(/(?<=^#)skipped .*$/gm))) console.log(line);
+  if (failed > 0) printFailure(`${suite.name}: ${nameOf(files)}`, result);
+  return { passed, failed, skipped: skipped + notRun };
 }
 
 /** @type {(suite: Suite) => { argv: string[] } | { why: string }} What runs a program as the suite's user. */
 function userOf({ as }) {
   if (as === undefined) return { argv: [] };
   if (process.getuid?.() !== 0) return { why: 'only root can run programs as other users' };
+  if (!canOthersReadClone()) return { why: `other users cannot read ${ROOT}` };
   if (as === 'own-users') return { argv: ['env', 'IDUNN_E2E_USERS=own'] };
   const become = [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups', '--no-new-privs'];
   become.push('--inh-caps=-all', '--bounding-set=-all', '--');
-  if (spawnSync('setpriv', [...become, 'test', '-r', join(ROOT, 'package.json')]).status !== 0) {
-    return { why: `the user nobody cannot read ${ROOT}` };
-  }
   const home = mkdtempSync(join(tmpdir(), 'idunn-nobody-'));
   process.once('exit', () => rmSync(home, { recursive: true, force: true }));
   chownSync(home, NOBODY, NOBODY);
@@ -154,8 +149,14 @@ function printFailure(name, { stuck, output }) {
   console.log('');
 }
 
-/** @type {(stdout: string) => Tally} */
-function countsOf(stdout) {
+/**
+ * A runner that ended badly, or before it had counted, has failed even if it names no test.
+ *
+ * @type {(result: { ok: boolean, stdout: string }) => Tally}
+ */
+export function tallyOf({ ok, stdout }) {
   const line = stdout.split('\n').findLast((each) => each.startsWith('#counts '));
-  return line === undefined ? NOTHING : JSON.parse(line.slice('#counts '.length));
+  if (line === undefined) return { ...NOTHING, failed: 1 };
+  const counts = JSON.parse(line.slice('#counts '.length));
+  return ok ? counts : { ...counts, failed: Math.max(1, counts.failed) };
 }

@@ -11,7 +11,8 @@ import { openProgress } from './progress.mjs';
 import { proofNames } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { type Job, runJobs } from './run-jobs.mjs';
-import { jobsOf } from './run-suite.mjs';
+import { runProgram } from './run-program.mjs';
+import { jobsOf, tallyOf } from './run-suite.mjs';
 import { COVERED_BY, sliceOrder, topicOf } from './slice.mjs';
 import { SUITES } from './suites.mjs';
 import { declaredTests } from './test-files.mjs';
@@ -79,6 +80,20 @@ test('a file that needs a missing package does not run, and its tests count as s
   assert.deepEqual(log.mock.calls[0]?.arguments, ['skipped tests/e2e/telemetry.test.ts: it needs absent']);
 });
 
+test('a runner that exits with 0 before it has counted has failed, and so has one that ends badly after it', () => {
+  const counts = `#counts ${JSON.stringify(PASSED)}\n`;
+  assert.deepEqual(tallyOf({ ok: true, stdout: counts }), PASSED);
+  assert.equal(tallyOf({ ok: true, stdout: '#\n' }).failed, 1);
+  assert.equal(tallyOf({ ok: false, stdout: counts }).failed, 1);
+});
+
+test('a job ends although a process that it left behind holds its output open', async () => {
+  const { ok, stdout } = await runProgram(['sh', '-c', 'setsid sleep 600 & echo $!']);
+  // This throws if the process has ended.
+  process.kill(Number(stdout), 'SIGKILL');
+  assert.ok(ok);
+});
+
 test('the closing lines count what was skipped and what was left, and name what failed', () => {
   const some = ['lint: biome check .', 'proofs: page', 'proofs: wire', 'end-to-end: tests/e2e/tenants.test.ts'];
   const four = jobs.filter(({ name }) => some.includes(name));
@@ -102,7 +117,7 @@ test('a later run takes over only what passed, and only for the same sources', (
   const first = openProgress(file, 'sources');
   first.record('passed', { ...PASSED, tookS: 1 });
   first.record('failed', { passed: 3, failed: 1, skipped: 0, tookS: 1 });
-  first.record('skipped', { passed: 0, failed: 0, skipped: 1, tookS: 1 });
+  first.record('skipped', { passed: 3, failed: 0, skipped: 1, tookS: 1 });
   openProgress(file, 'sources').record('later', { ...PASSED, tookS: 2 });
   assert.deepEqual([...openProgress(file, 'sources').earlier.keys()], ['passed', 'later']);
   assert.equal(openProgress(file, 'other sources').earlier.size, 0);

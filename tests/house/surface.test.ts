@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { NO_RELEASE } from '../e2e/lib/released.ts';
 import { fieldPaths } from './lib/documented.ts';
 import { ROOT } from './lib/repository.ts';
 import { breaksOf } from './lib/surface/compare.ts';
@@ -179,6 +181,7 @@ test('what is gone, means something else or has to be given is named', () => {
     [{ types: { Options: { log: 'string' } } }, 'load (1) log may no longer be left out'],
     [{ values: { load: { '()': { Answer: { T: 'Status' } } } } }, 'load (1) is gone'],
     [{ values: { load: { '(1)?': 'Options', '()': 'null | Status' } } }, 'load () may be null now'],
+    [{ documents: { 'idunn.load/v1': { at: 'number | string' } } }, 'idunn.load/v1 at may be number now'],
     [{ exports: { '@idunn/release': 'BuildPlan | seal' } }, '@idunn/release is no longer Plan'],
     [{ documents: { 'idunn.load/v1': { 'at?': 'string' } } }, 'idunn.load/v1 at may be missing now'],
     [{ commands: { 'idunn up': { 'word 1?': 'any', '--wait?': 'flag' } } }, 'idunn up --ref is gone'],
@@ -205,4 +208,18 @@ test('whatever is taken away from a release is named', () => {
       [],
     );
   }
+});
+
+test('the product still names each environment variable of a release', { skip: NO_RELEASE }, () => {
+  const variablesAt = (...commit: string[]) => {
+    const sources = ['packages/*/src/*.ts', ':!*.test.ts', ':!*/testing/*', ':!packages/simulator'];
+    const words = ['grep', '-hoE', 'IDUNN_[A-Z_]+', ...commit, '--', ...sources];
+    return new Set(execFileSync('git', words, { cwd: ROOT, encoding: 'utf8' }).split('\n'));
+  };
+  const now = variablesAt();
+  assert.ok(now.has('IDUNN_FLEET'));
+  const gone = Object.keys(readReleases()).flatMap((commit) =>
+    [...variablesAt(commit)].filter((name) => !now.has(name)),
+  );
+  assert.deepEqual(gone, []);
 });

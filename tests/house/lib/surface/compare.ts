@@ -20,6 +20,8 @@ const WAYS: Readonly<Record<keyof Surface, Way>> = {
 };
 const TURNED: Readonly<Record<Way, Way>> = { given: 'told', told: 'given', unknown: 'unknown' };
 
+const PLAIN_TYPES = ['null', 'undefined', 'number', 'string'];
+
 const isLiteral = (tree: Tree): boolean => typeof tree === 'string' && /^(?:'[^']*'|true|false)$/.test(tree);
 
 /**
@@ -94,7 +96,12 @@ class Comparison {
         else yield* this.#inside(place, one, same, way);
       } else if (!now.includes(one) && !covers(now, one, way)) yield `${place} is no longer ${one}`;
     }
-    if (way === 'told' && now.includes('null') && !old.includes('null')) yield `${place} may be null now`;
+    if (way !== 'told') return;
+    for (const type of PLAIN_TYPES) {
+      // A list of words may become any string: a new word is an addition too.
+      const was = old.includes(type) || (type === 'string' && old.some(isLiteral));
+      if (now.includes(type) && !was) yield `${place} may be ${type} now`;
+    }
   }
 
   *#inside(place: string, before: Inside, after: Inside, way: Way): Generator<string> {
