@@ -14,17 +14,35 @@ export const DEBIAN_PACKAGES = [
   { package: 'git', program: 'git', because: 'sources are read by git plumbing' },
   { package: 'util-linux', program: 'prlimit', because: 'the store is starved of file size' },
   { package: 'acl', program: 'setfacl', because: 'a closed directory is opened to the reader alone (as root)' },
-  { package: 'bubblewrap', program: 'bwrap', because: 'steps are run in sandboxes' },
-  { package: 'python3', program: 'python3', because: 'examples and hostile steps are Python programs' },
+  {
+    package: 'bubblewrap',
+    program: 'bwrap',
+    because: 'steps are run in sandboxes',
+    neededBy:
+      /bubblewrap\/(?:checker|runner|sealing|try|egress\/egress)\.|runner\/step-cache|e2e\/sandbox|hostile-repo/,
+  },
+  {
+    package: 'python3',
+    program: 'python3',
+    because: 'examples and hostile steps are Python programs',
+    neededBy: /bubblewrap\/(?:runner|sealing|egress\/egress)\.|sealed-interpreter|notify\/signing|almanac/,
+  },
   { package: 'mount', program: 'mount', because: 'the store is put on a full disk (as root)' },
   {
     package: 'postgresql',
     program: 'pg_lsclusters',
     because: 'databases are carried down the ladder',
+    neededBy: /data\/postgres|proofs\/bundles/,
     unit: 'postgresql',
   },
   { package: 'systemd-container', program: 'systemd-nspawn', because: 'restarts are compared with a booted systemd' },
-  { package: 'redis-server', program: 'redis-server', because: 'a service depends on it', unit: 'redis-server' },
+  {
+    package: 'redis-server',
+    program: 'redis-server',
+    because: 'a service depends on it',
+    neededBy: /e2e\/dependencies/,
+    unit: 'redis-server',
+  },
   { package: 'iproute2', program: 'ip', because: 'the hosts of a region have a network of their own' },
   { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
   { package: 'nginx', program: '/usr/sbin/nginx', because: 'a guide puts it in front of a route', unit: 'nginx' },
@@ -55,10 +73,16 @@ export const DEBIAN_PACKAGES = [
     package: 'prometheus',
     program: 'promtool',
     because: 'it reads the metrics, the alert rules and the queries of the dashboard',
+    neededBy: /e2e\/telemetry/,
     unit: 'prometheus',
   },
   { package: 'strace', program: 'strace', because: 'the forks and syncs of a deployment are counted' },
-  { package: 'zstd', program: 'zstd', because: 'bundles are read by other programs' },
+  {
+    package: 'zstd',
+    program: 'zstd',
+    because: 'bundles are read by other programs',
+    neededBy: /bundle\/bundle|proofs\/bundles/,
+  },
 ];
 
 /** @type {readonly DebianPackage[]} For the proofs under Wine. `verify` does not install them. */

@@ -7,8 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 
-const REHEARSER = new URL('rehearser.ts', import.meta.url).pathname;
+const REHEARSER = fileURLToPath(new URL('rehearser.ts', import.meta.url));
 const SERVER = `require('node:http').createServer((_, answer) => answer.end())
   .listen(Number(process.argv[1]), '127.0.0.1');`;
 

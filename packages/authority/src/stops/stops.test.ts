@@ -115,8 +115,8 @@ test('I8, I10: a directory that may not be searched holds', async (t) => {
     return assert.equal(read.kind, 'unknown');
   }
   await chmod(join(state, 'freezes'), 0);
-  t.after(() => chmod(join(state, 'freezes'), 0o700));
-  assert.equal((await readStop(about)).kind, 'unknown');
+  const read = await readStop(about).finally(() => chmod(join(state, 'freezes'), 0o700));
+  assert.equal(read.kind, 'unknown');
 });
 
 test('clearing replaces what could not be read', async (t) => {

@@ -175,7 +175,9 @@ test('without any fleet, the refusal says how one is made', async (t) => {
   assert.match(said.err, /fleet-not-found[^]*idunn init --fleet DIRECTORY: a fleet is made there/);
 });
 
-test('the state root is private, and a user of its own can pass through the directory above it', async (t) => {
+test('the state root is private, and a user of its own can pass through the directory above it', {
+  skip: process.getuid?.() !== 0 && 'only root gives a service a user of its own',
+}, async (t) => {
   const { fleet, init } = await yard(t, NODE);
   assert.equal((await init('--state', 'sqlite:notes.db')).code, 0);
   const modeOf = async (path: string): Promise<number> => (await stat(join(fleet, path))).mode & 0o777;

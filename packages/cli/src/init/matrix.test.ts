@@ -217,8 +217,10 @@ for (const [name, expected] of Object.entries(CASES)) {
     for (const pattern of expected.recipe) assert.match(recipe, pattern);
     for (const pattern of expected.binding) assert.match(binding, pattern);
     const doubts = expected.doubts ?? [];
-    assert.equal(report.doubts.length, doubts.length, JSON.stringify(report.doubts));
-    doubts.forEach((pattern, index) => assert.match(report.doubts[index]?.what ?? '', pattern));
+    // That doubt is about the user who runs this test, not about the repository.
+    const found = report.doubts.filter(({ what }) => !what.includes('no delegated control group'));
+    assert.equal(found.length, doubts.length, JSON.stringify(found));
+    doubts.forEach((pattern, index) => assert.match(found[index]?.what ?? '', pattern));
     assert.ok(report.guesses.every(({ because }) => because !== ''));
   });
 }

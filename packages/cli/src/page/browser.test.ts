@@ -25,7 +25,7 @@ test('a browser is started only where the person sits', () => {
 test('the browser’s arguments hold no secret, and only our own user is sent on to the link', async () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'idunn-browser-'));
   const [program, seen] = [join(directory.path, 'browser.mjs'), join(directory.path, 'seen')];
-  const script = `#!${process.execPath}
+  const script = `#!/usr/bin/env node
     import { writeFileSync } from 'node:fs';
     const { status, headers } = await fetch(process.argv[2], { redirect: 'manual' });
     writeFileSync(${JSON.stringify(seen)}, [process.argv[2], status, headers.get('location')].join(' '));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Bench } from '../process/testing/bench.ts';
+import { Bench, GROUPS } from '../process/testing/bench.ts';
 import { logged } from '../process/testing/logs.ts';
 import { redactorFor, rotateIfLarge, tailOf } from './log-file.ts';
 import { forgetOldLogs, KEPT_LOGS } from './log-retention.ts';
@@ -78,7 +78,7 @@ test('of a flood between two looks the last whole lines are kept, and nothing of
   assert.equal(readFileSync(`${log}.2`, 'utf8'), kept);
 });
 
-test('a flood of a program’s last moments does not outlive it', async (t) => {
+test('a flood of a program’s last moments does not outlive it', GROUPS, async (t) => {
   const bench = new Bench(t);
   const limits = { memoryBytes: null, processes: null, openFiles: null, logBytes: 50_000, logFiles: 3 };
   const handle = await bench.start(bench.launch('dying', { limits }));

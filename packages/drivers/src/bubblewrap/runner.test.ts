@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import type { Outcome } from '@idunn/kernel';
 import { temporary } from '../git/testing/repository.ts';
 import { createBubblewrapRunner } from './runner.ts';
@@ -200,7 +201,7 @@ if os.fork() == 0:
 while not os.path.exists("beat"): time.sleep(0.01)
 print("begun", flush=True)
 time.sleep(600)`;
-  const program = new URL('./testing/first-daemon.ts', import.meta.url).pathname;
+  const program = fileURLToPath(new URL('./testing/first-daemon.ts', import.meta.url));
   const daemon = spawn(process.execPath, ['--conditions=source', program, bench.stages, script], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

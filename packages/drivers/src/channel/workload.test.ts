@@ -6,7 +6,7 @@ import type { ChannelEvent, ProcessHandle } from '@idunn/authority';
 import { channelPortContract } from '@idunn/authority/testing';
 import { publicKeyOf, randomIds } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
-import { Bench, must } from '../process/testing/bench.ts';
+import { Bench, GROUPS, must } from '../process/testing/bench.ts';
 import { createSqliteLease } from '../sqlite-lease/driver.ts';
 import { createChannelDriver } from './driver.ts';
 
@@ -111,7 +111,7 @@ class Stage {
 
 const isOf = (handle: ProcessHandle, event: ChannelEvent): boolean => event.activation === handle.activation;
 
-test('I1: two real programs hand the lease over, and one after the other writes', async (t) => {
+test('I1: two real programs hand the lease over, and one after the other writes', GROUPS, async (t) => {
   const stage = new Stage(t);
   assert.ok((await stage.lease.prepare(stage.state)).ok);
   const incumbent = await stage.warm();

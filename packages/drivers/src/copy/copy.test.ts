@@ -22,6 +22,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { systemTimers } from '@idunn/kernel';
 import type { StateStore } from '@idunn/release';
 import type { CopyOrders } from './copy-orders.ts';
@@ -52,7 +53,7 @@ class Place {
 
   /** A program that writes until it is refused; ready when this resolves. */
   async writer(mode: string, how = 'go', locking = 'normal'): Promise<ChildProcess> {
-    const script = new URL('testing/pair-writer.ts', import.meta.url).pathname;
+    const script = fileURLToPath(new URL('testing/pair-writer.ts', import.meta.url));
     const child = spawn(process.execPath, [script, this.file, mode, how, locking], { stdio: ['pipe', 'pipe', 'pipe'] });
     this.#programs.push(child);
     const said = how === 'hold' ? 'holding' : 'ready';

@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { digestBytes } from '@idunn/kernel';
 import { Bench, codeOf, PROGRAMS, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';
 
-const NODE = process.execPath;
+// The first line of a script cannot name a path with a space, which this Node's may have.
+const links = mkdtempDisposableSync(join(tmpdir(), 'idunn-node-'));
+after(() => links.remove());
+const NODE = join(links.path, 'node');
+symlinkSync(process.execPath, NODE);
 const digestOf = (file: string): string => digestBytes(readFileSync(file));
 const packaged = (path: string) => ({ kind: 'artifact', artifact: 'app', path }) as const;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { findPrlimit, holdLimits } from './limits.ts';
-import { Bench, codeOf, must } from './testing/bench.ts';
+import { Bench, codeOf, GROUPS, must } from './testing/bench.ts';
 
 const none = { memoryBytes: null, processes: null, openFiles: null, logBytes: 1, logFiles: 1 };
 const bare = { hierarchies: [], group: null, name: 'idunn-bench/act-1', prlimit: null };
@@ -24,7 +24,7 @@ test('without limits nothing stands before the program, and open files are held 
   assert.deepEqual(wrapper, [prlimit, '--nofile=99:99', '--']);
 });
 
-test('a limit of CPU becomes the quota of the group that the program is born in', async (t) => {
+test('a limit of CPU becomes the quota of the group that the program is born in', GROUPS, async (t) => {
   const bench = new Bench(t);
   const { identity } = await bench.start(bench.sleep({ limits: { ...none, logBytes: 1_000, cpuMillis: 250 } }));
   const groups = readFileSync(`/proc/${identity.pid}/cgroup`, 'utf8');

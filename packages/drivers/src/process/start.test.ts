@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { digestBytes, digestJson, ok } from '@idunn/kernel';
 import { createPrivate, readIfThere } from '../files.ts';
 import { processFiles } from './process-files.ts';
-import { Bench, codeOf, must, RELEASE } from './testing/bench.ts';
+import { Bench, codeOf, GROUPS, must, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';
 
 for (const controlGroups of ['when-available', 'never'] as const) {
@@ -20,7 +20,7 @@ for (const controlGroups of ['when-available', 'never'] as const) {
     assert.deepEqual(third, must(first));
     await bench.driver.stop(third, 20_000);
     const again = codeOf(await bench.driver.start(request));
-    assert.equal(again, controlGroups === 'never' ? 'activation-start-unknown' : 'activation-spent');
+    assert.equal(again, controlGroups === 'never' || GROUPS.skip ? 'activation-start-unknown' : 'activation-spent');
   });
 
   test(`I1: a start that was never recorded is found, never repeated (groups: ${controlGroups})`, async (t) => {
@@ -64,23 +64,27 @@ test('I6: a ticket appears whole or not at all, and a draft that a dead daemon l
   assert.equal(existsSync(directory), false);
 });
 
-test('I10: find is absent before the start and after the end, and unknown when nothing proves it', async (t) => {
-  const bench = new Bench(t);
-  const activation = await bench.mint(bench.sleep());
-  assert.equal((await bench.driver.find('game', activation.activation)).kind, 'absent');
-  const handle = await bench.start(bench.sleep());
-  await bench.driver.stop(handle, 20_000);
-  assert.equal((await bench.driver.find('game', handle.activation)).kind, 'absent');
+test(
+  'I10: find is absent before the start and after the end, and unknown when nothing proves it',
+  GROUPS,
+  async (t) => {
+    const bench = new Bench(t);
+    const activation = await bench.mint(bench.sleep());
+    assert.equal((await bench.driver.find('game', activation.activation)).kind, 'absent');
+    const handle = await bench.start(bench.sleep());
+    await bench.driver.stop(handle, 20_000);
+    assert.equal((await bench.driver.find('game', handle.activation)).kind, 'absent');
 
-  const plain = new Bench(t, { controlGroups: 'never' });
-  const lone = await plain.start(plain.sleep({ singleProcess: true }));
-  await plain.driver.stop(lone, 20_000);
-  assert.equal((await plain.driver.find('game', lone.activation)).kind, 'absent');
-  const other = await plain.start(plain.sleep());
-  await plain.driver.stop(other, 20_000);
-  assert.equal((await plain.driver.find('game', other.activation)).kind, 'unknown');
-  assert.equal((await plain.driver.find('game', 'act-never-minted')).kind, 'unknown');
-});
+    const plain = new Bench(t, { controlGroups: 'never' });
+    const lone = await plain.start(plain.sleep({ singleProcess: true }));
+    await plain.driver.stop(lone, 20_000);
+    assert.equal((await plain.driver.find('game', lone.activation)).kind, 'absent');
+    const other = await plain.start(plain.sleep());
+    await plain.driver.stop(other, 20_000);
+    assert.equal((await plain.driver.find('game', other.activation)).kind, 'unknown');
+    assert.equal((await plain.driver.find('game', 'act-never-minted')).kind, 'unknown');
+  },
+);
 
 test('I6, I9: what was retired and seen gone stays absent for later daemons; what was not is unknown', async (t) => {
   const bench = new Bench(t, { controlGroups: 'never' });
@@ -96,7 +100,7 @@ test('I6, I9: what was retired and seen gone stays absent for later daemons; wha
   assert.equal((await later.driver.find('game', other.activation)).kind, 'unknown');
 });
 
-test('I1, I10: tickets tell what may run of a target, and what cannot be judged is among it', async (t) => {
+test('I1, I10: tickets tell what may run of a target, and what cannot be judged is among it', GROUPS, async (t) => {
   const bench = new Bench(t);
   await bench.mint(bench.sleep());
   assert.deepEqual(await bench.driver.running('game'), { kind: 'seen', value: [] });
@@ -223,7 +227,7 @@ test('what cannot be started is refused: unknown slot, missing program, no progr
   assert.equal(codeOf(await bench.driver.start(bench.launchRequest(unminted, bench.sleep()))), 'activation-not-minted');
 });
 
-test('limits are held by the kernel, or refused by name', async (t) => {
+test('limits are held by the kernel, or refused by name', GROUPS, async (t) => {
   const bench = new Bench(t);
   const limits = { memoryBytes: 300_000_000, processes: 40, openFiles: 123, logBytes: 1_000, logFiles: 2 };
   const handle = await bench.start(bench.sleep({ limits }));

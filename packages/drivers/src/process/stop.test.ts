@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { readStat } from './proc.ts';
-import { Bench, RELEASE } from './testing/bench.ts';
+import { Bench, GROUPS, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';
 
 /** A zombie that its parent did not collect yet is dead. */
@@ -13,7 +13,7 @@ function alive(pid: number): boolean {
   return stat.kind === 'seen' && stat.value.state !== 'Z';
 }
 
-test('F15: stopping ends the whole tree, and tree-empty is what was seen', async (t) => {
+test('F15: stopping ends the whole tree, and tree-empty is what was seen', GROUPS, async (t) => {
   const bench = new Bench(t);
   const handle = await bench.start(bench.launch('stubborn'));
   const text = await logged(bench.driver.logPath('game', handle.activation), /up \d+\n/);
@@ -24,7 +24,7 @@ test('F15: stopping ends the whole tree, and tree-empty is what was seen', async
   assert.deepEqual(await bench.driver.stop(handle, 20), { kind: 'gone', proof: 'tree-empty', forced: false });
 });
 
-test('F15: a descendant that outlives the program is found, and ended, by the tree', async (t) => {
+test('F15: a descendant that outlives the program is found, and ended, by the tree', GROUPS, async (t) => {
   const bench = new Bench(t);
   const handle = await bench.start(bench.launch('abandoning'));
   bench.driver.watch(handle);
@@ -45,7 +45,7 @@ for (const controlGroups of ['when-available', 'never'] as const) {
     const log = bench.driver.logPath('game', handle.activation);
     await logged(log, /up/);
     const answer = await bench.driver.stop(handle, 20_000);
-    assert.equal(answer.kind, controlGroups === 'never' ? 'parent-gone' : 'gone');
+    assert.equal(answer.kind, controlGroups === 'never' || GROUPS.skip ? 'parent-gone' : 'gone');
     assert.match(readFileSync(log, 'utf8'), /ended in order/);
   });
 }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { digestBytes } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import { identify, ownStandpoint, vital } from './identity.ts';
@@ -55,7 +56,7 @@ test('I6: a process outlives the daemon that started it, and its death reaches t
   // Another process plays the first daemon: it starts the program and is killed.
   const first = spawn(
     process.execPath,
-    ['--conditions=source', new URL('./testing/first-daemon.ts', import.meta.url).pathname],
+    ['--conditions=source', fileURLToPath(new URL('./testing/first-daemon.ts', import.meta.url))],
     { stdio: ['pipe', 'pipe', 'inherit'] },
   );
   const seed = bench.authorityKey.privateKey.export({ format: 'pem', type: 'pkcs8' });

@@ -40,7 +40,11 @@ beforeEach(() => {
   bundle = join(root, 'shop.tar.zst');
   mkdirSync(staging);
 });
-afterEach(() => rmSync(root, { recursive: true }));
+afterEach(() => {
+  // Only root can empty a directory that may not be written.
+  execFileSync('chmod', ['-R', 'u+rwX', root]);
+  rmSync(root, { recursive: true });
+});
 
 const REPORT: DumpReport = {
   parts: [part.complete('database', 41)],

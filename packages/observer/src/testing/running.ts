@@ -5,11 +5,12 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
 import { type Envelope, type SigningKey, signEnvelope } from '@idunn/kernel';
 import { LINK_SCHEMAS, type ObserverRequest } from '@idunn/readiness';
 import { audience, authorityKey, type SampleWorkload, sampleLaunch } from '@idunn/readiness/testing';
 
-const MAIN = new URL('../main.ts', import.meta.url).pathname;
+const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url));
 
 /** The directories of one fleet's observer, and a fresh activation directory for each launch. */
 export class Home {

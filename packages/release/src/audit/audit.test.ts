@@ -13,6 +13,7 @@ import {
   signingKeyFromSeed,
   systemClock,
 } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { createReleaseStore, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
@@ -53,11 +54,7 @@ interface Installed {
 /** A release of the documented example on a real disk, under an interpreter of its own. */
 async function installed(t: TestContext): Promise<Installed> {
   const root = await mkdtemp(join(tmpdir(), 'idunn-audit-'));
-  t.after(async () => {
-    await chmod(directory, 0o700);
-    await chmod(join(directory, 'server'), 0o700);
-    await rm(root, { recursive: true, force: true });
-  });
+  t.after(() => removeTree(root));
   const interpreter = join(root, 'node');
   await writeFile(interpreter, 'interpreter', { mode: 0o755 });
   const bound = binding(docsExample('binding').replaceAll('/usr/bin/node', interpreter));

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { publicKeyOf, randomIds, signingKeyFromSeed, systemClock } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { createReleaseStore, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
@@ -22,7 +23,7 @@ const plan = examplePlan();
 /** A fleet that has sealed the plan, and another that has not. */
 async function fleets(context: TestContext) {
   const root = await mkdtemp(join(tmpdir(), 'idunn-carry-'));
-  context.after(() => rm(root, { recursive: true, force: true }));
+  context.after(() => removeTree(root));
   const fleet = (name: string, seed: number) => {
     const [releases, stages] = [join(root, name, 'releases'), join(root, name, 'stages')];
     const stage = stageId(plan.target, planDigest(plan));

@@ -15,6 +15,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { codeOf } from '../testing/bench.ts';
@@ -177,7 +178,7 @@ test('I6: what a killed daemon left of a rehearsal is found and removed, wheneve
   for (const [sign, next] of kills) {
     const bench = new RehearsalBench(t);
     const request = bench.request(await bench.program(sign === 'app.db' ? 'service' : 'silent'), http('/never'));
-    const script = new URL('testing/rehearsing-daemon.ts', import.meta.url).pathname;
+    const script = fileURLToPath(new URL('testing/rehearsing-daemon.ts', import.meta.url));
     const daemon = spawn(process.execPath, ['--conditions=source', script], { stdio: ['pipe', 'inherit', 'inherit'] });
     const { roots, rehearsal } = bench.options;
     daemon.stdin.end(JSON.stringify({ roots, rehearsal, root: bench.root, request }));

@@ -24,8 +24,10 @@ export const RELEASE: Digest = digestBytes('a release');
 const INCARNATION = `game@${digestBytes('expected')}` as const;
 
 /** The options of a test that needs control groups. */
-export const GROUPS: { readonly skip: boolean } = {
-  skip: findGroupRoom(parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8')), 'bench') === null,
+export const GROUPS: { readonly skip: string | false } = {
+  skip:
+    findGroupRoom(parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8')), 'bench') === null &&
+    'this user can make no control group',
 };
 
 /** Programs for tests, each a packaged entry run by this Node. */

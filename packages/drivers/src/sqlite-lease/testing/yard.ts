@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import type { SwapRequest } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { StateContract, StateStore } from '@idunn/release';
@@ -63,7 +64,7 @@ export class Yard {
   }
 
   #spawn(file: string, args: readonly string[], wrapper: readonly string[] = []): ChildProcess {
-    const script = new URL(file, import.meta.url).pathname;
+    const script = fileURLToPath(new URL(file, import.meta.url));
     const words = [...wrapper, process.execPath, '--conditions=source', script, ...args];
     const child = spawn(words[0] ?? '', words.slice(1), { stdio: ['pipe', 'pipe', 'inherit'] });
     this.#programs.push(child);

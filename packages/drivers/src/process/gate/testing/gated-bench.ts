@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, ProcessHandle } from '@idunn/authority';
 import type { LaunchContract, StateContract } from '@idunn/release';
 import { reach } from '../../../channel/reach.ts';
@@ -41,7 +42,7 @@ export class GatedBench extends Bench {
   /** The same by a daemon of its own process, which is killed as soon as it has answered. */
   async startGatedAndDie(launch: LaunchContract): Promise<ProcessHandle> {
     const request = await this.#gatedRequest(launch);
-    const script = new URL('../../testing/first-daemon.ts', import.meta.url).pathname;
+    const script = fileURLToPath(new URL('../../testing/first-daemon.ts', import.meta.url));
     const daemon = spawn(process.execPath, ['--conditions=source', script], { stdio: ['pipe', 'pipe', 'inherit'] });
     const seed = this.authorityKey.privateKey.export({ format: 'pem', type: 'pkcs8' });
     daemon.stdin.end(JSON.stringify({ roots: this.options.roots, root: this.root, seed, request }));

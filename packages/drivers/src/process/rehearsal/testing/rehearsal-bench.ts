@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import type { RehearsalRequest } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { HealthContract, LaunchContract, Probe, StateContract } from '@idunn/release';
@@ -69,7 +70,7 @@ export class RehearsalBench extends Bench {
   readonly copies: string;
 
   constructor(t: TestContext, more: Partial<ProcessDriverOptions> = {}, sandbox?: FindSandbox) {
-    const rehearser = new URL('../../../../../attendant/src/rehearser.ts', import.meta.url).pathname;
+    const rehearser = fileURLToPath(new URL('../../../../../attendant/src/rehearser.ts', import.meta.url));
     super(t, (root) => ({
       rehearsal: {
         directory: join(root, 'copies'),
