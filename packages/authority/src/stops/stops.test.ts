@@ -115,7 +115,8 @@ test('I8, I10: a directory that may not be searched holds', async (t) => {
     return assert.equal(read.kind, 'unknown');
   }
   await chmod(join(state, 'freezes'), 0);
-  const read = await readStop(about).finally(() => chmod(join(state, 'freezes'), 0o700));
+  const read = await readStop(about);
+  await chmod(join(state, 'freezes'), 0o700);
   assert.equal(read.kind, 'unknown');
 });
 
