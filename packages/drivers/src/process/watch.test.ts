@@ -9,7 +9,7 @@ import { digestBytes } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import { identify, ownStandpoint, vital } from './identity.ts';
 import { readStat } from './proc.ts';
-import { Bench } from './testing/bench.ts';
+import { Bench, GROUPS } from './testing/bench.ts';
 import { DeathWatch } from './watch.ts';
 
 const kill = (pid: number): void => void process.kill(pid, 'SIGKILL');
@@ -49,7 +49,7 @@ test('a death while no daemon watched is told as soon as one watches', async (t)
   assert.equal((await told).activation, handle.activation);
 });
 
-test('I6: a process outlives the daemon that started it, and its death reaches the next one', async (t) => {
+test('I6: a process outlives the daemon that started it, and its death reaches the next one', GROUPS, async (t) => {
   const bench = new Bench(t);
   const launch = bench.sleep();
   const activation = await bench.mint(launch);

@@ -12,7 +12,7 @@ import { FileDigests } from '../file-digests.ts';
 import { ownStandpoint } from '../identity.ts';
 import { observeProcess } from '../observe.ts';
 import { type ProcessFiles, processFiles } from '../process-files.ts';
-import { codeOf, must, RELEASE } from '../testing/bench.ts';
+import { codeOf, GROUPS, must, RELEASE } from '../testing/bench.ts';
 import { logged } from '../testing/logs.ts';
 import { GatedBench } from './testing/gated-bench.ts';
 
@@ -183,7 +183,7 @@ test('I6: a grant whose daemon died before the answer is found open by the next 
   assert.equal(await runs(bench, handle), 1);
 });
 
-test('I1: a launcher that is stopped before its gate opens never runs the program', async (t) => {
+test('I1: a launcher that is stopped before its gate opens never runs the program', GROUPS, async (t) => {
   const { bench, handle } = await waiting(t);
   await bench.grant(handle, 1);
   const stopped = await bench.driver.stop(handle, 20_000);
@@ -247,7 +247,7 @@ test('I2: a launcher that becomes its program while it is observed is reported a
   assert.equal(settled.kind === 'seen' && settled.value.argv, handle.argv);
 });
 
-test('a limit that is too little for a launcher is refused by name, and the least is enough', async (t) => {
+test('a limit that is too little for a launcher is refused by name, and the least is enough', GROUPS, async (t) => {
   const bench = new GatedBench(t);
   const limits = { memoryBytes: null, processes: null, openFiles: null, logBytes: 1_000, logFiles: 2 };
   for (const little of [{ processes: 9 }, { memoryBytes: 100_663_295 }]) {

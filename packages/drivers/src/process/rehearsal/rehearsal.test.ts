@@ -23,6 +23,7 @@ import { createSandboxFinder, READ_ONLY_MACHINE } from './sandbox.ts';
 import { attended, http, RehearsalBench } from './testing/rehearsal-bench.ts';
 
 const SANDBOX = await createSandboxFinder(() => findBubblewrap())();
+const IN_SANDBOX = { skip: !SANDBOX.ok && 'bubblewrap is missing, or can make no sandbox' };
 
 interface Shown {
   readonly probe?: { readonly said: string; readonly status: number | null; readonly body: string | null };
@@ -64,7 +65,7 @@ test('a program whose state is still empty is rehearsed as well, by TCP and by a
   assert.deepEqual(readdirSync(bench.state.root), []);
 });
 
-test('a state root that is missing is refused by name', async (t) => {
+test('a state root that is missing is refused by name', IN_SANDBOX, async (t) => {
   const bench = new RehearsalBench(t);
   rmdirSync(bench.state.root);
   assert.equal(codeOf(await bench.rehearse(await bench.program('service'), http('/'))), 'state-root-missing');
@@ -100,25 +101,29 @@ test('F15: what a rehearsed program leaves behind is ended with it', async (t) =
   assert.deepEqual(await bench.leftovers(), []);
 });
 
-test('I7: a rehearsed program reaches no file but its own, and the network only if that is granted', async (t) => {
-  const bench = new RehearsalBench(t);
-  const server = createServer((socket) => socket.end()).listen(0, '127.0.0.1');
-  t.after(() => server.close());
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  const args = [{ slot: 'endpoint-port' }, { literal: String(port) }, { literal: '/etc/idunn-was-here' }];
-  const answer = await bench.rehearse(await bench.program('reaching', { args }), http('/', 'nothing'), {
-    rehearsal: { timeoutMs: 3_000, copyLimitBytes: 1e9 },
-  });
-  // Where no sandbox can be made the same program does reach out, which the docs say.
-  assert.equal(codeOf(answer), SANDBOX.ok ? 'ok' : 'rehearsal-failed');
-  const granted = await bench.rehearse(await bench.program('reaching', { args }), http('/', 'the network'), {
-    rehearsal: { timeoutMs: 10_000, copyLimitBytes: 1e9, network: true },
-  });
-  assert.equal(codeOf(granted), 'ok');
-});
+test(
+  'I7: a rehearsed program reaches no file but its own, and the network only if that is granted',
+  IN_SANDBOX,
+  async (t) => {
+    const bench = new RehearsalBench(t);
+    const server = createServer((socket) => socket.end()).listen(0, '127.0.0.1');
+    t.after(() => server.close());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const args = [{ slot: 'endpoint-port' }, { literal: String(port) }, { literal: '/etc/idunn-was-here' }];
+    const answer = await bench.rehearse(await bench.program('reaching', { args }), http('/', 'nothing'), {
+      rehearsal: { timeoutMs: 3_000, copyLimitBytes: 1e9 },
+    });
+    // Where no sandbox can be made the same program does reach out, which the docs say.
+    assert.equal(codeOf(answer), SANDBOX.ok ? 'ok' : 'rehearsal-failed');
+    const granted = await bench.rehearse(await bench.program('reaching', { args }), http('/', 'the network'), {
+      rehearsal: { timeoutMs: 10_000, copyLimitBytes: 1e9, network: true },
+    });
+    assert.equal(codeOf(granted), 'ok');
+  },
+);
 
-test('every user can make shared memory in the sandbox, as PostgreSQL does', { skip: !SANDBOX.ok }, () => {
+test('every user can make shared memory in the sandbox, as PostgreSQL does', IN_SANDBOX, () => {
   assert.ok(SANDBOX.ok);
   const words = [...READ_ONLY_MACHINE, 'stat', '--format=%a', '/dev/shm'];
   assert.equal(execFileSync(SANDBOX.value, words, { encoding: 'utf8' }), '1777\n');
