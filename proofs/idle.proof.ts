@@ -11,7 +11,7 @@ const CALM_MS = { quick: 2_000, whole: 30_000 };
 const SPAN_MS = { quick: 6_000, whole: 240_000 };
 const MOST_PERCENT = 1;
 const TRACED_MS = 6_000;
-/** For each target and second; about a quarter of these is usual. One timer or one read a second for each breaks them. */
+/** For each target and second, about four times the usual. A timer or a read of a file for each breaks them. */
 const MOST = { wakeUps: 0.5, syscalls: 3 };
 
 export const proof: Proof = {
