@@ -1,5 +1,6 @@
 // @ts-check
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -12,14 +13,16 @@ const SILENCE_MS = 10 * 60_000;
 /** How long a stuck program may take to end by itself. */
 const GRACE_MS = 5_000;
 
-/** @type {Map<import('node:child_process').ChildProcess, Promise<unknown>>} The programs that run, and their ends. */
-const running = new Map();
+/** @typedef {{ group: number | undefined, mark: string, exited: Promise<unknown> }} Running */
+
+/** @type {Set<Running>} */
+const running = new Set();
 let isEnding = false;
 
 /** Ends everything that was started here. From then on no program starts, and none returns a result. */
 export async function endAll() {
   isEnding = true;
-  await Promise.all([...running.keys()].map(endWithDescendants));
+  await Promise.all([...running].map(endWithDescendants));
 }
 
 /**
@@ -31,12 +34,14 @@ export async function endAll() {
 export function runProgram([program = '', ...args]) {
   return new Promise((resolve) => {
     if (isEnding) return;
+    // A directory that does not exist. A detached daemon keeps PATH, and few other variables.
+    const mark = `/verify-job-${randomUUID()}`;
     const child = spawn(program, args, {
       cwd: ROOT,
       detached: true,
       env: {
         ...process.env,
-        PATH: `${join(ROOT, 'node_modules/.bin')}${delimiter}${process.env['PATH']}`,
+        PATH: [join(ROOT, 'node_modules/.bin'), process.env['PATH'], mark].join(delimiter),
         NODE_OPTIONS: '',
       },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -54,17 +59,18 @@ export function runProgram([program = '', ...args]) {
     child.stderr.setEncoding('utf8').on('data', (chunk) => keep('output', chunk));
 
     let stuck = false;
-    running.set(child, new Promise((exited) => child.once('exit', exited)));
+    const own = { group: child.pid, mark, exited: new Promise((exited) => child.once('exit', exited)) };
+    running.add(own);
     const silence = setTimeout(() => {
       stuck = true;
-      void endWithDescendants(child);
+      void endWithDescendants(own);
     }, SILENCE_MS);
     /** @param {boolean} ok */
     const end = (ok) => {
       clearTimeout(silence);
       // What the program left behind would disturb the next one.
       if (child.pid !== undefined) signal(-child.pid, 'SIGKILL');
-      running.delete(child);
+      running.delete(own);
       if (!isEnding) resolve({ ok: ok && !stuck, stuck, ...kept });
     };
     child.once('error', (error) => {
@@ -80,25 +86,26 @@ export function runProgram([program = '', ...args]) {
 }
 
 /**
- * The daemons of a test leave its process group, and would keep their ports. So they are found by their parents,
- * while those live.
+ * The daemons of a test leave its process group, and would keep their ports. So they are found by the job's mark in
+ * their environment, and the programs that they start by their parents.
  *
- * @param {import('node:child_process').ChildProcess} child
+ * @param {Running} job
  */
-async function endWithDescendants(child) {
-  if (child.pid === undefined) return;
-  const family = new Map(processes().flatMap(({ pid, startTime }) => (pid === child.pid ? [[pid, startTime]] : [])));
+async function endWithDescendants({ group, mark, exited }) {
+  if (group === undefined) return;
+  /** @type {Map<number, string | undefined>} */
+  const family = new Map();
   const addDescendants = () => {
     const now = processes();
-    const found = now.filter(({ pid, startTime }) => family.get(pid) === startTime);
+    const found = now.filter((one) => family.get(one.pid) === one.startTime || one.environment.includes(mark));
     // What is added meanwhile is walked too.
     for (const { pid } of found) found.push(...now.filter((one) => one.parent === pid && !found.includes(one)));
     for (const { pid, startTime } of found) family.set(pid, startTime);
     return found;
   };
   addDescendants();
-  signal(-child.pid, 'SIGTERM');
-  await Promise.race([running.get(child), pause(GRACE_MS, null, { ref: false })]);
+  signal(-group, 'SIGTERM');
+  await Promise.race([exited, pause(GRACE_MS, null, { ref: false })]);
   for (const { pid } of addDescendants()) signal(pid, 'SIGKILL');
 }
 
@@ -109,10 +116,11 @@ const processes = () =>
     .flatMap((name) => {
       try {
         const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
+        const environment = readFileSync(`/proc/${name}/environ`, 'latin1');
         const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-        return { pid: Number(name), parent: Number(fields[1]), startTime: fields[19] };
+        return { pid: Number(name), parent: Number(fields[1]), startTime: fields[19], environment };
       } catch {
-        return []; // It has ended.
+        return []; // It has ended, or it belongs to another user.
       }
     });
 
