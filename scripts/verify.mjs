@@ -32,8 +32,8 @@ const USAGE = `usage: npm run verify [-- OPTION | SUITE…]
 const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
 const SLOWEST_SHOWN = 10;
 const BUDGETS_S = { verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
-/** CI starts no job of its slice after this time, except for the first few. The slowest take about five minutes. */
-const SLICE = { untilS: 22 * 60, leastJobs: 6 };
+/** CI starts no job of its slice after this time, except for the first few. The slowest takes nine minutes. */
+const SLICE = { untilS: 21 * 60, leastJobs: 6 };
 const PROGRESS_FILE = join(ROOT, 'node_modules/.cache/verify-progress.json');
 
 const begun = performance.now();

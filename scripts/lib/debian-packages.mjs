@@ -9,6 +9,14 @@
  * @property {RegExp} [neededBy] Test files and proofs that `verify` skips without it. Others check for themselves.
  */
 
+const NEED_PYTHON = new RegExp(
+  [
+    'bubblewrap/(?:runner|sealing|egress/egress)[.]|sealed-interpreter|notify/signing|almanac',
+    'e2e/(?:attended|guides|init|init-site|new-service|relocate|your-service)[.]',
+    'tests/package/(?:everywhere|install)|proofs/(?:hostile-repo|wrapped-app)',
+  ].join('|'),
+);
+
 /** @type {readonly DebianPackage[]} */
 export const DEBIAN_PACKAGES = [
   { package: 'git', program: 'git', because: 'sources are read by git plumbing' },
@@ -25,7 +33,7 @@ export const DEBIAN_PACKAGES = [
     package: 'python3',
     program: 'python3',
     because: 'examples and hostile steps are Python programs',
-    neededBy: /bubblewrap\/(?:runner|sealing|egress\/egress)\.|sealed-interpreter|notify\/signing|almanac/,
+    neededBy: NEED_PYTHON,
   },
   { package: 'mount', program: 'mount', because: 'the store is put on a full disk (as root)' },
   {
@@ -61,7 +69,7 @@ export const DEBIAN_PACKAGES = [
     unit: ['podman.service', 'podman.socket', 'podman-restart', 'podman-auto-update', 'podman-auto-update.timer'],
   },
   { package: 'runc', program: 'runc', because: 'Podman starts containers with it' },
-  { package: 'curl', program: 'curl', because: 'the guides ask their apps with it' },
+  { package: 'curl', program: 'curl', because: 'the guides ask their apps with it', neededBy: /e2e\/guides/ },
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
   { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh', unit: 'ssh' },
   { package: 'sudo', program: 'sudo', because: 'an ordinary user sets a server up' },
