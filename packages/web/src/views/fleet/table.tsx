@@ -4,6 +4,7 @@ import { useVirtualizer } from '@tanstack/react-virtual';
 import { memo, useDeferredValue, useRef } from 'react';
 import { Link } from 'wouter';
 import { Ago, Digest, Health } from '../../parts/index.ts';
+import { useEndKey } from './end-key.ts';
 import { notesOf } from './notes.tsx';
 import { type Ahead, OBSERVER } from './order.ts';
 
@@ -38,8 +39,15 @@ export function ServiceTable({ targets, ahead }: { readonly targets: readonly Ta
   });
   // The first layout of a view loads its fonts and styles. With the rows in it, that is too much for one task.
   const items = useDeferredValue(true, false) ? list.getVirtualItems() : [];
+  const endKey = useEndKey(list);
   return (
-    <section ref={scroller} className="services" aria-label={`${targets.length} services, trouble first`} tabIndex={0}>
+    <section
+      ref={scroller}
+      className="services"
+      aria-label={`${targets.length} services, trouble first`}
+      tabIndex={0}
+      {...endKey}
+    >
       <table>
         <thead>
           <tr>
