@@ -5,7 +5,6 @@ import {
   type AnyProposal,
   type BindingResources,
   bindingText,
-  DJANGO_MIGRATION,
   type Facts,
   type Guess,
   propose,
@@ -14,6 +13,7 @@ import {
   recipeText,
   type Store,
   type Wishes,
+  withoutMigrations,
 } from '@idunn/client/init';
 import { type CommonOptions, refuse } from '../context.ts';
 import { controlGroups } from '../doctor/programs.ts';
@@ -125,7 +125,7 @@ export async function writeProposal(
   // Users that are only proposed cannot be looked up.
   const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
   // Without them, a migration would be refused as root's.
-  const asked = written.value || users.length === 0 ? recipe : recipe.replace(DJANGO_MIGRATION, '');
+  const asked = written.value || users.length === 0 ? recipe : withoutMigrations(recipe);
   const { faults, start, lacksAuthority } = await checkFiles({
     fleet: { directory: fleet.directory, text: fleet.text },
     recipe: { file: recipeFile, text: asked },
@@ -175,6 +175,7 @@ const wishesOf = (
   stores: state ?? [],
   embedded: embedded ?? false,
   stripped: route.stripPrefix === true ? (route.prefix ?? []) : [],
+  domains: route.domain ?? [],
   start: words,
 });
 

@@ -12,6 +12,7 @@ export interface Manifest {
   readonly bin?: unknown;
   readonly scripts?: Readonly<Record<string, unknown>>;
   readonly workspaces?: unknown;
+  readonly packageManager?: unknown;
   readonly engines?: Readonly<Record<string, unknown>>;
   readonly dependencies?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: Readonly<Record<string, unknown>>;
@@ -81,7 +82,7 @@ export const sources = ({ texts }: Facts): readonly SourceText[] =>
 export const isShell = ({ path, text }: SourceText): boolean =>
   path.endsWith('.sh') || /^#!.*[/ ](?:ba|da|k|z)?sh\b/.test(text);
 
-const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|sh)$/;
+export const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|rs|sh)$/;
 const TESTS =
   /(?:^|\/)(?:tests?|__tests__|testing|spec|deployment)\/|[._-](?:test|spec)\.|(?:^|\/)test_|_test\.(?:py|go)$/;
 

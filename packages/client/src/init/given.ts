@@ -84,7 +84,7 @@ export function unreached(
       remedy: 'Let it read PORT from the environment, or pass it: idunn init -- node server.js {port}.',
     });
   }
-  if (stores.length > 0 && !filled.includes('{state-')) {
+  if (stores.some(({ mount }) => mount === undefined) && !filled.includes('{state-')) {
     doubts.push({
       what: 'nothing tells the program where its state is; a path of its own would be inside the sealed release',
       remedy:

@@ -22,5 +22,5 @@ export { readSources } from './read-sources.ts';
 export { findWorkspace } from './workspace.ts';
 export { type BindingResources, bindingText } from './write/binding.ts';
 export { fleetText } from './write/fleet.ts';
-export { DJANGO_MIGRATION, RECIPE, recipeText } from './write/recipe.ts';
+export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
 export { comment, listOf, paragraphs, quoted } from './write/toml.ts';

@@ -30,6 +30,8 @@ export interface Store {
   readonly kind: 'sqlite' | 'files';
   /** From the state's directory. */
   readonly path: string;
+  /** Where it appears in the app's directory. */
+  readonly mount?: string;
 }
 
 export interface ProposedCapability {
@@ -54,6 +56,8 @@ export interface Variable {
   readonly why: string;
   /** The binding names the stored secret of this name in place of the value. */
   readonly isSecret?: boolean;
+  /** The secret gets a random value, unless it has one. */
+  readonly isGenerated?: boolean;
 }
 
 /** A packaged file, and who runs it. */
@@ -75,6 +79,8 @@ export interface ProposedService extends Packaged {
   readonly interpreterArgs?: readonly string[];
   /** What a start script turns into. */
   readonly becomes?: Packaged;
+  /** Directories of the artifact that are writable, and vanish with the process. */
+  readonly scratch?: readonly string[];
 }
 
 /** `[[process]]` of a recipe. */
@@ -89,6 +95,10 @@ export interface ProposedLaunch {
   readonly kind: 'node' | 'python' | 'go' | 'words';
   readonly name: string;
   readonly steps: readonly BuildStep[];
+  /** Variables of the steps. */
+  readonly buildVariables?: Readonly<Record<string, string>>;
+  /** The hosts that the steps download from. */
+  readonly registries?: readonly string[];
   readonly artifacts: readonly { readonly id: string; readonly path: string; readonly kind: 'file' | 'directory' }[];
   readonly service: ProposedService;
   readonly args: readonly ProposedArgument[];
@@ -105,6 +115,8 @@ export interface ProposedLaunch {
 export interface Proposal extends ProposedLaunch {
   readonly target: string;
   readonly processes: readonly ProposedProcess[];
+  /** Runs in every deployment. */
+  readonly releaseCommand?: Omit<ProposedProcess, 'id'>;
   readonly health: ProposedHealth;
   readonly stores: readonly Store[];
   readonly schema: string;
@@ -118,7 +130,8 @@ export interface Proposal extends ProposedLaunch {
 }
 
 /** The same for a static release. */
-export interface ProposedSite extends Pick<Proposal, 'target' | 'steps' | 'artifacts' | 'guesses' | 'doubts'> {
+export interface ProposedSite
+  extends Pick<Proposal, 'target' | 'steps' | 'buildVariables' | 'registries' | 'artifacts' | 'guesses' | 'doubts'> {
   readonly kind: 'static';
   readonly fallback: string | null;
 }
@@ -134,6 +147,8 @@ export interface Wishes {
   readonly embedded: boolean;
   /** The path prefixes that the route takes off. */
   readonly stripped?: readonly string[];
+  /** The host names under which it is served. */
+  readonly domains?: readonly string[];
   /** A running service moves in, and gets no migration. */
   readonly asItIs?: boolean;
   /** The words after `--`. */

@@ -1,49 +1,58 @@
-import { type Answer, answered, declined } from '../answer.ts';
+import { type Answer, answered } from '../answer.ts';
 import type { Facts } from './facts.ts';
+import { frameworksOf, type MergedSettings, settingsOf } from './frameworks/index.ts';
 import { give, unreached, usuallyRead } from './given.ts';
-import { guessContract } from './guess/embedded.ts';
-import { readVariables } from './guess/environment.ts';
-import { startedBy } from './guess/follow.ts';
-import { guessGo } from './guess/go.ts';
+import { embedsWorkload, guessContract } from './guess/embedded.ts';
+import { type ReadVariable, readVariables } from './guess/environment.ts';
 import { forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
-import { guessJava, guessProcfile } from './guess/java.ts';
 import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
 import { guessMigrations } from './guess/migrations.ts';
-import { embedsWorkload, guessNode } from './guess/node.ts';
-import { withoutVariables } from './guess/plain-words.ts';
-import { guessProcesses } from './guess/processes.ts';
-import { guessPython } from './guess/python.ts';
-import { astroAdapter } from './guess/site-builders.ts';
+import { findReleaseCommand, guessProcesses, guessReleaseCommand } from './guess/processes.ts';
+import { procfileEntry } from './guess/procfile.ts';
+import { CORRECT, findStart } from './guess/start.ts';
+import type { Started } from './guess/started.ts';
 import { guessStores } from './guess/state.ts';
-import { guessAstroServer, guessSite } from './guess/static.ts';
+import { guessSite } from './guess/static.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
-import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Wishes } from './model.ts';
+import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Variable, Wishes } from './model.ts';
+import { stackOf } from './stacks/index.ts';
 
 /** A static release where the repository is a site of files and nothing was asked that only a service has. */
 export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const service = propose(facts, wishes);
   const { start, stores, health, tcp, embedded } = wishes;
   if (start.length + stores.length > 0 || health !== null || tcp || embedded) return service;
-  const site = manifestFault(facts) === null ? guessSite(facts, service.ok ? service.value : null, wishes) : null;
+  const isServer = frameworksOf(facts).some(({ starts }) => starts !== undefined);
+  const site =
+    manifestFault(facts) === null && !isServer ? guessSite(facts, service.ok ? service.value : null, wishes) : null;
   return site === null ? service : answered({ ...site, target: wishes.target ?? targetName(nameOf(facts), facts) });
 }
 
 /** What the recipe and the binding should say of a service. Pure; every guess comes with its reason. */
 export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
-  const launched = launchOf(facts, wishes);
-  if (!launched.ok) return launched;
-  const launch = launched.value;
+  const found = findStart(facts, wishes.start);
+  if (!found.ok) return found;
+  const { started, because } = found.value;
+  const settings = frameworkSettings(facts, started, wishes);
+  const further = guessProcesses(facts, started);
+  const release = wishes.asItIs === true ? null : findReleaseCommand(facts, settings.releaseCommand);
+  const commands = [started, ...further.commands, ...(release === null ? [] : [release.started])] as const;
+  const launch: ProposedLaunch = {
+    kind: wishes.start.length > 0 ? 'words' : (KINDS.find((one) => one === started.language) ?? 'words'),
+    name: wishes.start.length > 0 ? '' : (stackOf(facts, started.language)?.nameOf(facts) ?? nameOf(facts)),
+    ...launched(facts, commands, settings, because),
+  };
   const guesses: Guess[] = [...launch.guesses];
   const doubts: Doubt[] = [...launch.doubts];
   const broken = manifestFault(facts);
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
   const variables = [...readVariables(facts), ...usuallyRead(launch)];
-  const health = withHost(facts, healthOf(facts, wishes));
+  const health = withHost(facts, settings, healthOf(facts, settings, wishes));
   const told = health.value.kind === 'idunn';
   const contract = told ? guessContract(facts) : null;
-  const kept = contract ?? guessStores(facts, variables, target);
+  const kept = contract ?? storesOf(facts, settings, variables, target);
   const stores = wishes.stores.length > 0 ? wishes.stores : kept.stores;
   if (wishes.stores.length === 0) {
     guesses.push(...kept.guesses);
@@ -52,12 +61,17 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   // A program that embeds the workload package is told port and state by it.
   const given = give(told ? variables.filter(({ purpose }) => !PLACES.test(purpose)) : variables, launch, stores);
   guesses.push(...given.guesses);
-  doubts.push(...given.doubts, ...(told ? [] : unreached(launch, given.variables, stores)));
+  const all = [...launch.variables, ...given.variables];
+  const port = told || wishes.asItIs === true || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
+  // A Procfile promises that its program reads PORT, and so does a framework.
+  const readsPort = settings.serves || procfileEntry(facts, 'web') !== null;
+  const reached = [...given.variables, ...(readsPort ? port : [])];
+  doubts.push(...given.doubts, ...(told ? [] : unreached(launch, reached, stores)));
   guesses.push(...health.guesses);
   doubts.push(...health.doubts);
-  const further = guessProcesses(facts, launch);
-  guesses.push(...further.guesses);
-  doubts.push(...further.doubts);
+  const { releaseCommand, ...released } = guessReleaseCommand(facts, release, stores.length > 0);
+  guesses.push(...further.guesses, ...released.guesses);
+  doubts.push(...further.doubts, ...released.doubts);
   const forking = forks(facts);
   const several = launch.several ?? (forking === null ? null : `${forking} may start others`);
   const singleProcess = !facts.controlGroups && several === null;
@@ -74,18 +88,20 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
       });
     }
   }
-  const migrates = stores.length === 0 || wishes.asItIs === true ? null : guessMigrations(facts, launch);
+  const mayMigrate = stores.length > 0 && wishes.asItIs !== true && releaseCommand === undefined;
+  const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push({ what: migrates.what, because: migrates.because });
   const proposal: Proposal = {
     ...launch,
     ...(migrates === null ? {} : { migrations: migrates.migrations }),
+    ...(releaseCommand === undefined ? {} : { releaseCommand }),
     target,
     processes: further.processes,
     health: health.value,
     stores,
     schema: contract?.schema ?? `${target}/1`,
     capabilities: contract?.capabilities ?? [],
-    variables: [...launch.variables, ...given.variables],
+    variables: [...all, ...port],
     open: given.open,
     singleProcess,
     guesses,
@@ -94,57 +110,38 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   return answered(withWholeWorkspace(facts, proposal));
 }
 
-const CORRECT = 'Correct the file, commit it, and run idunn init again.';
 const PLACES = /^(?:port|host|state-)/;
+const KINDS = ['node', 'python', 'go'] as const;
+const PORT: Variable = { name: 'PORT', value: { slot: 'endpoint-port' }, why: 'where it must listen' };
 
-function launchOf(facts: Facts, { start }: Wishes): Answer<ProposedLaunch> {
-  if (start.length === 0) {
-    const guesses = [guessAstroServer, guessNode, guessPython, guessGo, guessProcfile, guessJava];
-    const found = guesses.reduce<ProposedLaunch | null>((one, guess) => one ?? guess(facts), null);
-    if (found !== null) return answered(found);
-    const broken = manifestFault(facts);
-    if (broken !== null) return declined('init-unrecognised', broken, CORRECT);
-    const adapter = astroAdapter(facts);
-    if (adapter !== null) {
-      const remedy = 'Use the adapter @astrojs/node in standalone mode, or none for a site of files.';
-      return declined('init-unrecognised', `Astro has the adapter ${adapter}, which builds for another host`, remedy);
-    }
-    const below = programsBelow(facts);
-    if (below.length > 0) {
-      return declined(
-        'init-unrecognised',
-        `nothing here shows how a program is started, but there are programs in ${below.slice(0, 10).join(', ')}`,
-        `Run init once for each: idunn init --repository ${below[0]}.`,
-      );
-    }
-    return declined(
-      'init-unrecognised',
-      'nothing in the repository shows how its program is started',
-      'Give the command: idunn init -- PROGRAM FILE ARGUMENT…, for example idunn init -- python3 app.py {port}.',
-    );
-  }
-  const line = withoutVariables(start);
-  const started = line === null ? null : startedBy(facts, line);
-  if (started !== null) {
-    const because = `you start it with ${start.join(' ')}`;
-    return answered({ kind: 'words', name: '', ...launched(facts, started, because) });
-  }
-  return declined(
-    'init-unrecognised',
-    `${start.join(' ')} leads to no file that Git tracks here, and to no program that its packages bring`,
-    'Name a committed program, or an interpreter and a committed file: idunn init -- node server.js {port}. ' +
-      'Where a build makes the program, write the recipe by hand: docs/recipe.md.',
-  );
+function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes): MergedSettings {
+  const frameworks = frameworksOf(facts).filter((one) => one.language === language);
+  const settings = settingsOf(frameworks, facts, wishes);
+  // A running service that moves in brings its own variables, secrets and state.
+  if (wishes.asItIs === true) return { ...settings, variables: [], generatedSecrets: [], stores: [] };
+  if (wishes.stores.length === 0) return settings;
+  // The user's stores replace the framework's, so its variables must not name those.
+  const isLost = ({ value }: Variable): boolean => {
+    const id = /state-path:([a-z0-9-]+)/.exec(typeof value === 'string' ? value : value.slot)?.[1];
+    return id !== undefined && !wishes.stores.some((store) => store.id === id);
+  };
+  return { ...settings, variables: settings.variables.filter((one) => !isLost(one)) };
 }
 
-/** The directories of a monorepo that have a manifest of their own; a package without a start script is a library. */
-function programsBelow({ texts }: Facts): readonly string[] {
-  const directories = texts.flatMap(({ path, text }) => {
-    const [, directory, name] =
-      /^(.+)\/(package\.json|requirements\.txt|pyproject\.toml|go\.mod|Procfile)$/.exec(path) ?? [];
-    return directory === undefined || (name === 'package.json' && !/"start"\s*:/.test(text)) ? [] : [directory];
-  });
-  return [...new Set(directories)];
+/** A framework knows its own stores. The program may be told of further directories. */
+function storesOf(
+  facts: Facts,
+  { stores, variables: known }: MergedSettings,
+  variables: readonly ReadVariable[],
+  target: string,
+): ReturnType<typeof guessStores> {
+  if (stores.length === 0) return guessStores(facts, variables, target);
+  const others = variables.filter(({ name }) => known.every((one) => one.name !== name));
+  const directories = guessStores(facts, others, target).stores.filter(
+    ({ id, kind, path }) => kind === 'files' && stores.every((one) => one.id !== id && one.path !== path),
+  );
+  const guesses = directories.map(({ path }) => ({ what: `${path}/ is state too`, because: 'a variable names it' }));
+  return { stores: [...stores, ...directories], guesses, doubts: [] };
 }
 
 function targetName(name: string, { repository, prefix }: Facts): string {
@@ -165,15 +162,16 @@ interface HealthGuess {
   readonly doubts: readonly Doubt[];
 }
 
-function withHost(facts: Facts, health: HealthGuess): HealthGuess {
+function withHost(facts: Facts, { health: known }: MergedSettings, health: HealthGuess): HealthGuess {
   const found = guessHost(facts);
-  if (found === null || health.value.kind !== 'http') return health;
-  const { host, where } = found;
-  const guess: Guess = { what: `probes use the host name ${host}`, because: `${where} allows no other host` };
+  const host = known?.host ?? found?.host;
+  if (host === undefined || health.value.kind !== 'http') return health;
+  const because = known?.host === undefined ? `${found?.where} allows no other host` : known.because;
+  const guess: Guess = { what: `probes use the host name ${host}`, because };
   return { ...health, value: { ...health.value, host }, guesses: [...health.guesses, guess] };
 }
 
-function healthOf(facts: Facts, wishes: Wishes): HealthGuess {
+function healthOf(facts: Facts, { health: known, serves }: MergedSettings, wishes: Wishes): HealthGuess {
   if (wishes.tcp) {
     const speaks = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
     return { value: { kind: 'tcp' }, guesses: [speaks], doubts: [] };
@@ -189,16 +187,17 @@ function healthOf(facts: Facts, wishes: Wishes): HealthGuess {
         };
   if (wishes.health !== null) return { value: { kind, path: wishes.health }, guesses: [speaks], doubts: [] };
   const found = guessHealthPath(facts);
-  if (found !== null) {
-    const path: Guess = { what: `${found.path} answers 200 while it is healthy`, because: `${found.where} names it` };
-    return { value: { kind, path: found.path }, guesses: [speaks, path], doubts: [] };
+  const path = known?.path ?? found?.path;
+  if (path !== undefined) {
+    const because = known?.path === undefined ? `${found?.where} names it` : known.because;
+    const guess: Guess = { what: `${path} answers 200 while it is healthy`, because };
+    return { value: { kind, path }, guesses: [speaks, guess], doubts: [] };
   }
-  const listening = listens(facts) ?? astroAdapter(facts);
   return {
     value: { kind, path: '/' },
     guesses: [speaks],
     doubts: [
-      listening === null
+      !serves && listens(facts) === null
         ? {
             what: 'nothing shows that it answers HTTP at all',
             remedy:

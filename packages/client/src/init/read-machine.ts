@@ -1,33 +1,19 @@
 import { execFile } from 'node:child_process';
 import { access, constants, readdir, realpath } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { delimiter, isAbsolute, join } from 'node:path';
+import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { NETWORK_VARIABLES, readTextFile } from '@idunn/kernel';
 import type { Facts } from './facts.ts';
+import { STACKS } from './stacks/index.ts';
 
 const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const PORTS = { from: 8_080, to: 8_279 };
 /** What steps and start scripts of common kinds are run by. */
 const PROGRAMS = [
-  'node',
-  'npm',
-  'pnpm',
-  'yarn',
-  'python3',
-  'go',
-  'java',
-  'mvn',
-  'gradle',
-  'ruby',
-  'perl',
-  'php',
-  'hugo',
-  'deno',
-  'bun',
-  'sh',
-  'bash',
+  ...STACKS.flatMap(({ programs }) => programs),
+  ...['ruby', 'perl', 'php', 'hugo', 'deno', 'sh', 'bash'],
 ];
 
 /** The programs of this machine, and how they reach the network. */
@@ -48,6 +34,8 @@ export async function readMachine(
 /** How an interpreter says which file it really is: one on the path may be a shim that a version manager put there. */
 const OWN_FILE: Readonly<Record<string, readonly string[]>> = {
   node: ['-p', 'process.execPath'],
+  // The proxy of rustup finds its toolchains in HOME, and a step has an empty one.
+  cargo: ['which', 'cargo'],
   python3: ['-c', 'import os, sys; print(os.path.realpath(sys.executable))'],
 };
 
@@ -59,7 +47,9 @@ async function findPrograms(
     const file = await onPath(name, path);
     const ask = OWN_FILE[name];
     if (file === null || ask === undefined) return [name, file];
-    const said = await run(file, [...ask], { timeout: ANSWER_MS }).then(
+    const said = await run(name === 'cargo' ? join(dirname(file), 'rustup') : file, [...ask], {
+      timeout: ANSWER_MS,
+    }).then(
       ({ stdout }) => stdout.trim(),
       () => '',
     );

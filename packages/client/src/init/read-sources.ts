@@ -1,15 +1,16 @@
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
-import type { Facts, SourceText, Workspace } from './facts.ts';
-import { LOCKFILES } from './guess/package-manager.ts';
+import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
+import { FRAMEWORKS } from './frameworks/index.ts';
+import { STACKS } from './stacks/index.ts';
+import { LOCKFILES } from './stacks/node/managers.ts';
 import { findWorkspace, WORKSPACE_FILES } from './workspace.ts';
 
 /** Limits of what is read: enough to see how a program is started, never a whole monorepo. */
 const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
-const MANIFESTS =
-  /(?:^|\/)(?:package\.json|pyproject\.toml|requirements\.txt|go\.mod|pom\.xml|build\.gradle(?:\.kts)?|Procfile)$/;
+const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
-const CODE = /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|sh)$/;
+const FURTHER = [SITE_SETTINGS, CODE, ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? [])];
 const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;
 
 /** A work tree or a commit, seen from the program's directory. */
@@ -31,7 +32,7 @@ export async function readSources(tree: ProgramTree): Promise<Pick<Facts, 'texts
   const workspace = findWorkspace(prefix, everything, manifests);
   const executables = new Set(tree.executable);
   const isTelling = (file: string): boolean =>
-    MANIFESTS.test(file) || SITE_SETTINGS.test(file) || CODE.test(file) || executables.has(file);
+    MANIFESTS.has(posix.basename(file)) || FURTHER.some((one) => one.test(file)) || executables.has(file);
   // The code that opens the database or reads a variable may be in a package of the workspace.
   const shared = workspace === null ? [] : sharedFiles(workspace, prefix, everything);
   const read: ProgramTree['read'] = (file, limitBytes) => tree.read(posix.join(prefix, file), limitBytes);

@@ -3,7 +3,6 @@ import { type Answer, answered, type DeepReadonly, type ServiceDraft, type Servi
 import {
   type AnyProposal,
   bindingText,
-  DJANGO_MIGRATION,
   type Facts,
   proposeAny,
   quoted,
@@ -11,6 +10,7 @@ import {
   recipeText,
   stateRootOf,
   uniqueUser,
+  withoutMigrations,
 } from '@idunn/client/init';
 import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
@@ -77,7 +77,7 @@ export function examine(asked: Examination): Answer<Examined> {
     recipe: { path, text: recipe, committed: committed !== null },
     binding: committed === null ? text + fallbackText(recipe, path) : text,
     checked: {
-      recipe: users.length === 0 ? recipe : recipe.replace(DJANGO_MIGRATION, ''),
+      recipe: users.length === 0 ? recipe : withoutMigrations(recipe),
       binding: bindingText(proposal, facts, { stateRoot, port }).text,
     },
     guesses: proposal.guesses.map(({ what, because }) => ({ what: withoutSlots(what), because })),

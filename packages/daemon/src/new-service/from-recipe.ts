@@ -14,7 +14,11 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     timeoutMs,
   }));
   const guesses = [{ what: `${target} is built and started as its recipe says`, because: 'the commit has one' }];
-  const common = { target, steps, artifacts: [], guesses, doubts: [] };
+  const asked = Object.values(recipe.runner).flatMap(({ environment }) => environment);
+  const buildVariables = Object.fromEntries(
+    Object.entries(guessed?.buildVariables ?? {}).filter(([name]) => asked.includes(name)),
+  );
+  const common = { target, steps, buildVariables, artifacts: [], guesses, doubts: [] };
   if (service === undefined) return { ...common, kind: 'static', fallback: null };
   const programOf = (one: { interpreter?: string | undefined }) => ({
     artifact: '',

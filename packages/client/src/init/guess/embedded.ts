@@ -15,6 +15,10 @@ const SCHEMA = /\bstateSchema:\s*["']([\w./-]+)["']/;
 const CAPABILITIES = /\bcapabilities:\s*\[([^\]]*)\]/;
 const CAPABILITY = /name:\s*["']([\w./-]+)["'],\s*schema:\s*["']([\w./-]+)["']/g;
 
+/** Whether the program signs its own presence: it imports the workload package. */
+export const embedsWorkload = (facts: Facts): string | null =>
+  evidence(sources(facts), /["'](?:@idunn\/workload|#workload)["']/)?.where ?? null;
+
 /** Stores by the ids under which they are opened, the state schema, and the capabilities that it will claim. */
 export function guessContract(facts: Facts): Contract {
   const texts = sources(facts);

@@ -19,6 +19,8 @@ const READS: readonly RegExp[] = [
     'g',
   ),
   new RegExp(`\\bos\\.(?:Getenv|LookupEnv)\\("${NAME}"\\)`, 'g'),
+  new RegExp(`\\benv::var(?:_os)?\\("${NAME}"\\)`, 'g'),
+  new RegExp(`\\bBun\\.env\\.${NAME}${FALLBACK}`, 'g'),
   new RegExp(`\\bSystem\\.getenv\\("${NAME}"\\)`, 'g'),
   new RegExp(`\\bENV(?:\\.fetch\\(|\\[)["']${NAME}["'](?:\\s*,\\s*["']([^"'\\n]*)["'])?`, 'g'),
 ];

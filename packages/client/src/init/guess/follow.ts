@@ -1,8 +1,12 @@
+import { posix } from 'node:path';
 import { type Facts, isTracked, textOf } from '../facts.ts';
+import { stacksOf } from '../stacks/index.ts';
+import type { Follow } from '../stacks/stack.ts';
 import { interpreted, isInterpreter } from './interpreted.ts';
 import { manifestOf } from './manifest.ts';
-import type { CommandLine } from './plain-words.ts';
+import { type CommandLine, plainWords } from './plain-words.ts';
 import { needed } from './requirements.ts';
+import { shellLine } from './shell-line.ts';
 import { startScript } from './start-script.ts';
 import { ALONE, preforks, relative, type Started } from './started.ts';
 import { unwrapped } from './unwrap.ts';
@@ -12,25 +16,44 @@ const DEPTH = 8;
 
 /** Follows a command through scripts of npm and of the shell to the program; `null` where it cannot be followed. */
 export function startedBy(facts: Facts, { argv, variables }: CommandLine, depth = 0): Started | null {
-  const [program = '', ...rest] = argv;
-  if (program === '' || depth > DEPTH) return null;
+  if (!argv[0] || depth > DEPTH) return null;
   const deeper = (line: CommandLine): Started | null => startedBy(facts, line, depth + 1);
+  const found = resolved(facts, argv, deeper);
+  return found === null ? null : { ...found, variables: [...variables, ...found.variables] };
+}
+
+/** The same for a line of `file` that a shell would run. */
+export const startedByLine = (facts: Facts, command: string, file: string): Started | null =>
+  lineOf(command, file, (line) => startedBy(facts, line));
+
+function lineOf(command: string, file: string, follow: Follow): Started | null {
+  const line = plainWords(command);
+  return line === null ? shellLine(command, file, follow) : follow(line);
+}
+
+function resolved(facts: Facts, argv: readonly string[], follow: Follow): Started | null {
   const inner = unwrapped(facts, argv);
-  if (inner === 'shell') return null;
-  const found = inner === null ? programOf(facts, program, rest) : deeper(inner);
-  if (found === null) return null;
-  const whole = inner === null ? startScript(facts, found, deeper) : found;
-  return { ...whole, variables: [...variables, ...whole.variables] };
+  if (inner === 'unknown') return null;
+  if (typeof inner === 'object' && inner !== null) {
+    return 'script' in inner ? shellLine(inner.script, 'package.json', follow) : follow(inner);
+  }
+  for (const stack of stacksOf(facts)) {
+    const own = stack.resolve?.(facts, argv, follow) ?? null;
+    if (own !== null) return own;
+  }
+  const [program = '', ...rest] = argv;
+  const found = programOf(facts, program, rest);
+  return found === null ? null : startScript(facts, found, follow);
 }
 
 function programOf(facts: Facts, program: string, rest: readonly string[]): Started | null {
   const path = relative(program);
   if (isTracked(facts, path)) return executed(facts, path, rest);
   if (isInterpreter(program)) return interpreted(facts, program, rest);
-  if (path.startsWith(LINKS)) return fromNpm(path.slice(LINKS.length), rest);
+  if (path.startsWith(LINKS)) return fromNpm(facts, path.slice(LINKS.length), rest);
   if (program.includes('/')) return program.startsWith('/') ? null : binary(path, rest);
   if (needed(facts).includes(PACKAGES[program] ?? program)) return fromPip(program, rest);
-  if (Object.keys(manifestOf(facts)?.dependencies ?? {}).length > 0) return fromNpm(program, rest);
+  if (mayComeFromNpm(facts, program)) return fromNpm(facts, program, rest);
   return interpreted(facts, program, rest);
 }
 
@@ -55,9 +78,23 @@ const binary = (path: string, args: readonly string[]): Started => ({
 /** Where npm links to the programs of dependencies, which are files of Node's. */
 const LINKS = 'node_modules/.bin/';
 
-const fromNpm = (name: string, args: readonly string[]): Started => ({
+/** The names of a package's programs are not known before it is installed. */
+function mayComeFromNpm(facts: Facts, program: string): boolean {
+  const { dependencies = {}, devDependencies = {} } = manifestOf(facts) ?? {};
+  return Object.keys(dependencies).length > 0 || Object.hasOwn(devDependencies, program);
+}
+
+/** The file of a program whose package is in the repository; its link may be a script of the package manager. */
+function localProgram(facts: Facts, name: string): string | null {
+  const place = /^(?:file|link):(.+)$/.exec(String(manifestOf(facts)?.dependencies?.[name]))?.[1];
+  const bin = place === undefined ? undefined : manifestOf(facts, place)?.bin;
+  const file: unknown = typeof bin === 'object' && bin !== null ? Reflect.get(bin, name) : bin;
+  return typeof file === 'string' ? posix.join('node_modules', name, file) : null;
+}
+
+const fromNpm = (facts: Facts, name: string, args: readonly string[]): Started => ({
   ...ALONE,
-  service: { artifact: 'app', path: `${LINKS}${name}`, interpreter: 'node' },
+  service: { artifact: 'app', path: localProgram(facts, name) ?? `${LINKS}${name}`, interpreter: 'node' },
   args,
   language: 'node',
   several: `it is unknown whether ${name} starts other processes`,

@@ -15,6 +15,7 @@ const LISTENS = anyOf(
   /\.listen\(|createServer\(|\bexpress\(|fastify\(|\bHono\(/,
   /HTTPServer\(|serve_forever|make_server\(|\bFlask\(|\bFastAPI\(|uvicorn|get_wsgi_application/,
   /ListenAndServe|HttpServer\.create|SpringApplication\.run/,
+  /\bBun\.serve\(|\bElysia\(|\baxum::serve|HttpServer::new|\bwarp::serve|TcpListener::bind|Server::http/,
 );
 
 const STARTS_PROCESSES = anyOf(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Facts } from '../facts.ts';
-import { npmSteps } from './npm-steps.ts';
+import { npmSteps } from '../stacks/node/steps.ts';
 import { pipSteps } from './pip-steps.ts';
 
 const factsOf = (files: Readonly<Record<string, string>>): Facts => ({

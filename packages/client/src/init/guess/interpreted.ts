@@ -21,7 +21,8 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   const at = words.findIndex((word, index) => !word.startsWith('-') && !TAKES_NEXT.has(words[index - 1] ?? ''));
   const named = words[at];
   if (named === undefined || program.includes('/')) return null;
-  const own = words.slice(0, at);
+  // A sealed release never changes, so there is nothing to watch.
+  const own = words.slice(0, at).filter((word) => language !== 'node' || !/^--(?:watch|hot)$/.test(word));
   const args = words.slice(at + 1);
   const flags = own.length === 0 ? {} : { interpreterArgs: own };
   const several = language === 'python' ? preforks(named, args) : null;
@@ -34,18 +35,28 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   return path === null ? null : { ...common, service: { artifact: 'app', path, interpreter, ...flags } };
 }
 
-const LANGUAGES: Readonly<Record<string, Started['language']>> = { node: 'node', python3: 'python', java: 'java' };
+const LANGUAGES: Readonly<Record<string, Started['language']>> = {
+  node: 'node',
+  bun: 'node',
+  ruby: 'ruby',
+  python3: 'python',
+  java: 'java',
+};
 
 /** Node and Python take a directory, and Node a name without its ending. */
 function fileOf(facts: Facts, interpreter: string, path: string): string | null {
   const inside = (name: string): string => (path === '.' ? name : `${path}/${name}`);
   const main = manifestOf(facts)?.main;
   const meant =
-    interpreter === 'node'
+    LANGUAGES[interpreter] === 'node'
       ? [`${path}.js`, ...(path === '.' && typeof main === 'string' ? [relative(main)] : []), inside('index.js')]
       : interpreter === 'python3'
         ? [inside('__main__.py')]
         : [];
+  if (LANGUAGES[interpreter] === 'node' && /^(?:build|dist)$/.test(path)) return inside('index.js');
+  // `node dist/main` of a build that is not there yet.
+  const isBare = interpreter === 'node' && /^(?:build|dist)\/[^.]+$/.test(path);
+  if (isBare && firstTracked(facts, [path, ...meant]) === null) return `${path}.js`;
   return firstTracked(facts, [path, ...meant]) ?? (path !== '.' && isThere(facts, path) ? path : null);
 }
 

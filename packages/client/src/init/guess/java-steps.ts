@@ -1,6 +1,6 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
 import type { BuildStep } from '../model.ts';
-import type { GuessedSteps } from './npm-steps.ts';
+import type { Build } from '../stacks/stack.ts';
 
 const BUILD_MS = 900_000;
 const BUILDS: Readonly<Record<string, BuildStep['argv']>> = {
@@ -10,7 +10,7 @@ const BUILDS: Readonly<Record<string, BuildStep['argv']>> = {
 };
 
 /** The build that makes a jar which is not committed. */
-export function javaSteps(facts: Facts, jar: string | null): GuessedSteps {
+export function javaSteps(facts: Facts, jar: string | null): Build {
   const file = firstTracked(facts, Object.keys(BUILDS));
   const argv = BUILDS[file ?? ''];
   if (jar === null || isTracked(facts, jar) || argv === undefined) return { steps: [], guesses: [], doubts: [] };

@@ -1,58 +1,89 @@
 import { type Facts, sources } from '../facts.ts';
-import type { ProposedLaunch, ProposedService, Variable } from '../model.ts';
+import type { MergedSettings } from '../frameworks/index.ts';
+import type { BuildStep, ProposedLaunch, ProposedService, Variable } from '../model.ts';
 import { searchPath } from '../search-path.ts';
-import { javaSteps } from './java-steps.ts';
-import { type GuessedSteps, npmSteps } from './npm-steps.ts';
-import { pipSteps } from './pip-steps.ts';
+import { stackOf } from '../stacks/index.ts';
+import { type Build, type BuildNeeds, NO_STEPS } from '../stacks/stack.ts';
 import { isShellName, type Started } from './started.ts';
 import { wordFrom } from './words.ts';
 
-/** What a command line starts as a whole launch: its packages installed, the repository sealed with them. */
-export function launched(facts: Facts, started: Started, because: string): Omit<ProposedLaunch, 'kind' | 'name'> {
+/** What the commands start, as a whole launch: packages installed, the framework's steps run, all of it sealed. */
+export function launched(
+  facts: Facts,
+  commands: BuildNeeds['commands'],
+  settings: MergedSettings,
+  because: string,
+): Omit<ProposedLaunch, 'kind' | 'name'> {
+  const [started] = commands;
   const { service, language, several, brought } = started;
-  const built = stepsOf(facts, started);
-  const own = started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because }));
-  const usual = [...usualVariables(facts, started), ...('variables' in built ? built.variables : [])];
-  const variables = [...own, ...usual.filter(({ name }) => own.every((one) => one.name !== name))];
+  const { keepsDevelopmentPackages, scratch } = settings;
+  const built: Build = stackOf(facts, language)?.build(facts, { commands, keepsDevelopmentPackages }) ?? NO_STEPS;
+  const steps = withSteps(built.steps, settings.steps);
+  const variables = [
+    ...started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because })),
+    ...settings.variables,
+    ...settings.generatedSecrets.map(generatedSecret),
+    ...searchVariable(facts, commands, built),
+    ...(built.variables ?? []),
+  ];
   return {
-    steps: built.steps,
-    artifacts: [{ id: 'app', path: '.', kind: 'directory' }],
-    service,
+    steps,
+    buildVariables: steps.length === 0 ? {} : { ...built.buildVariables, ...settings.buildVariables },
+    registries: built.registries ?? [],
+    artifacts: built.artifacts ?? [{ id: 'app', path: '.', kind: 'directory' }],
+    service: scratch.length === 0 ? service : { ...service, scratch },
     args: started.args.map(wordFrom),
-    variables,
+    variables: variables.filter(({ name }, at) => variables.findIndex((one) => one.name === name) === at),
     several,
-    brought: language === 'node' && sources(facts).length === 0 ? brought : null,
-    guesses: [{ what: said(service), because }, ...built.guesses],
-    doubts: [...started.doubts, ...built.doubts],
+    brought: language === 'node' && sources(facts).length === 0 && !settings.serves ? brought : null,
+    guesses: [
+      { what: said(service), because },
+      ...built.guesses,
+      ...settings.guesses,
+      ...settings.generatedSecrets.map((name) => ({
+        what: `${name} gets a random value once, as a secret`,
+        because: 'its framework needs a secret key',
+      })),
+    ],
+    doubts: [...started.doubts, ...built.doubts, ...settings.doubts],
   };
 }
 
-function stepsOf(facts: Facts, { language, service }: Started): GuessedSteps | ReturnType<typeof pipSteps> {
-  switch (language) {
-    case 'node':
-      return npmSteps(facts);
-    case 'python':
-      return pipSteps(facts);
-    case 'java':
-      return javaSteps(facts, (service.becomes ?? service).path);
-    case null:
-      return { steps: [], guesses: [], doubts: [] };
-  }
+const generatedSecret = (name: string): Variable => ({
+  name,
+  value: '',
+  why: 'a random value, generated once',
+  isSecret: true,
+  isGenerated: true,
+});
+
+/** A framework's step `generate` makes code for the build; its others come before `test` and `prune`. */
+function withSteps(own: readonly BuildStep[], added: readonly BuildStep[]): readonly BuildStep[] {
+  const rank = ({ id }: BuildStep): number => ['install', 'generate', '', 'test', 'prune'].indexOf(id);
+  const placed = (step: BuildStep): number => (rank(step) === -1 ? 2 : rank(step));
+  // The stack's own steps keep their order.
+  return added.reduce((steps, step) => {
+    const installed = steps.findIndex(({ id }) => id === 'install');
+    const at = steps.findIndex((one, index) => index > installed && placed(one) > placed(step));
+    return steps.toSpliced(at === -1 ? steps.length : at, 0, step);
+  }, own);
 }
 
-function usualVariables(facts: Facts, { service, language, brought }: Started): Variable[] {
-  const { interpreter, becomes } = service;
-  const looks = isShellName(interpreter) || brought !== null;
-  const path = searchPath(facts, [becomes?.interpreter, language === 'python' ? 'python3' : language, interpreter]);
-  return [
-    ...(language === 'node' ? [{ name: 'NODE_ENV', value: 'production', why: 'usual for a server' }] : []),
-    ...(looks ? [{ name: 'PATH', value: path, why: 'where it finds the programs that it starts' }] : []),
-  ];
+/** A shell, and a package's program, look for the programs that they start. */
+function searchVariable(facts: Facts, commands: readonly Started[], built: Build): readonly Variable[] {
+  const shells = commands.filter(({ service }) => isShellName(service.interpreter));
+  if (shells.length === 0 && commands.every(({ brought }) => brought === null)) return [];
+  const runs = commands.flatMap(({ service }) => [service.becomes?.interpreter, service.interpreter]);
+  const tools = built.steps.map(({ argv }) => argv[0]);
+  const own = shells.length === 0 ? [] : (built.programDirectories ?? []).map((path) => `{artifact:app}/${path}`);
+  const machine = searchPath(facts, [...runs.filter((name) => !isShellName(name ?? null)), ...tools, ...runs]);
+  return [{ name: 'PATH', value: [...own, machine].join(':'), why: 'where it finds the programs that it starts' }];
 }
 
 /** A program in the words that start it. */
-function said({ path, interpreter, interpreterArgs = [], module, becomes }: ProposedService): string {
-  if (interpreter === null) return `${path} is executed as it is`;
+export function said({ path, interpreter, interpreterArgs = [], module, becomes }: ProposedService): string {
+  if (interpreter === null) return `${path ?? 'the built program'} is executed as it is`;
+  if (interpreterArgs[0] === '-c') return `${interpreter} runs ${interpreterArgs[1]?.replace(/\nexit$/, '')}`;
   const runs = `${[interpreter, ...interpreterArgs].join(' ')} runs ${module ?? path}`;
   return becomes === undefined
     ? runs

@@ -1,10 +1,11 @@
+import { posix } from 'node:path';
 import { decodeJson } from '@idunn/kernel';
 import { type Facts, type Manifest, textOf } from '../facts.ts';
 
 const MANIFEST = 'package.json';
 
-export function manifestOf(facts: Facts): Manifest | null {
-  const read = decodeJson(textOf(facts, MANIFEST) ?? 'null');
+export function manifestOf(facts: Facts, directory = '.'): Manifest | null {
+  const read = decodeJson(textOf(facts, posix.join(directory, MANIFEST)) ?? 'null');
   return 'value' in read && typeof read.value === 'object' ? read.value : null;
 }
 
@@ -19,4 +20,15 @@ export function manifestFault(facts: Facts): string | null {
   if (!('fault' in read)) return null;
   const { line, column, because } = read.fault;
   return `${MANIFEST}:${line}:${column} is not JSON: ${because}`;
+}
+
+export function scriptOf(facts: Facts, name: string): string | null {
+  const script = manifestOf(facts)?.scripts?.[name];
+  return typeof script === 'string' ? script : null;
+}
+
+/** The sentence that package.json depends on a package, at run time or for development; `null` if it does not. */
+export function dependsOn(facts: Facts, name: string): string | null {
+  const { dependencies, devDependencies } = manifestOf(facts) ?? {};
+  return Object.hasOwn({ ...dependencies, ...devDependencies }, name) ? `${MANIFEST} depends on ${name}` : null;
 }

@@ -1,13 +1,13 @@
 import { evidence, type Facts, type SourceText, textOf } from '../facts.ts';
 import type { BuildStep, Doubt, Guess, Variable } from '../model.ts';
+import type { Build } from '../stacks/stack.ts';
 import { pipCache } from './install-cache.ts';
-import type { GuessedSteps } from './npm-steps.ts';
 import { needed } from './requirements.ts';
 
 const INSTALL_MS = 600_000;
 
 /** pip brings the packages beside the program, and the program is told where they are. */
-export function pipSteps(facts: Facts): GuessedSteps & { readonly variables: readonly Variable[] } {
+export function pipSteps(facts: Facts): Build {
   const needs = needed(facts);
   const steps: BuildStep[] = [];
   const guesses: Guess[] = [];
@@ -47,7 +47,7 @@ export function pipSteps(facts: Facts): GuessedSteps & { readonly variables: rea
     steps.push({ id: 'test', stage: 'test', argv: ['python3', '-m', 'unittest'], timeoutMs: INSTALL_MS });
     guesses.push({ what: 'step "test" runs python3 -m unittest', because: `${unit.where} imports unittest` });
   }
-  return { steps, guesses, doubts, variables };
+  return { steps, guesses, doubts, variables, programDirectories: ['packages/bin'] };
 }
 
 const tests = ({ texts }: Facts): readonly SourceText[] =>

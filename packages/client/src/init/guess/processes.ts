@@ -1,51 +1,90 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Facts, textOf } from '../facts.ts';
-import type { Doubt, Guess, Proposal, ProposedLaunch, ProposedProcess } from '../model.ts';
-import { startedBy } from './follow.ts';
-import { plainWords } from './plain-words.ts';
+import type { Facts } from '../facts.ts';
+import type { FrameworkSettings } from '../frameworks/framework.ts';
+import type { Doubt, Guess, Proposal, ProposedProcess } from '../model.ts';
+import { startedBy, startedByLine } from './follow.ts';
+import { said } from './launched.ts';
+import { procfileEntry, procfileOf } from './procfile.ts';
+import { wholeShellLine } from './shell-line.ts';
+import type { FoundStart } from './start.ts';
+import type { Started } from './started.ts';
 import { wordFrom } from './words.ts';
 
 /** Process types that do not run all the time. */
-const ON_DEMAND = /^(?:release|console|postdeploy|migrate|shell|test)$/;
-const ENTRY = /^([\w-]+):[ \t]*(\S.*?)\s*$/gm;
+const ON_DEMAND = /^(?:console|postdeploy|migrate|shell|test|rake)$/;
+const DELEGATE = 'Run the daemon in a delegated control group (systemd: Delegate=yes), and run idunn init again.';
 
-/** The entries of a Procfile beside `web`, as further processes. */
+/** A further process has the service's environment, so only a shell can give it variables of its own. */
+function commandOf(facts: Facts, command: string): Started {
+  const started = startedByLine(facts, command, 'Procfile');
+  return started === null || started.variables.length > 0 ? wholeShellLine(command, 'Procfile') : started;
+}
+
+/** The entries of a Procfile beside `web` and `release`, as further processes. */
 export function guessProcesses(
   facts: Facts,
-  launch: ProposedLaunch,
-): Pick<Proposal, 'processes' | 'guesses' | 'doubts'> {
+  service: Started,
+): Pick<Proposal, 'processes' | 'guesses' | 'doubts'> & { readonly commands: readonly Started[] } {
   const processes: ProposedProcess[] = [];
+  const commands: Started[] = [];
   const guesses: Guess[] = [];
   const doubts: Doubt[] = [];
-  const entries = [...(textOf(facts, 'Procfile') ?? '').matchAll(ENTRY)];
   // Without `web`, one of the entries is the service itself.
-  if (!entries.some(([, name]) => name === 'web')) return { processes, guesses, doubts };
-  for (const [, name = '', command = ''] of entries) {
-    if (name === 'web') continue;
-    const because = `Procfile says "${name}: ${command}"`;
+  for (const { name, command, because } of procfileEntry(facts, 'web') === null ? [] : procfileOf(facts)) {
+    if (name === 'web' || name === 'release') continue;
     const id = name
       .toLowerCase()
       .replaceAll('_', '-')
       .replace(/^main$/, 'main-process');
-    const line = plainWords(command);
-    const started = line === null ? null : startedBy(facts, line);
-    const args = started?.args.map(wordFrom) ?? [];
+    const started = commandOf(facts, command);
     // The person chose this entry as the service.
-    if (isDeepStrictEqual([started?.service, args], [launch.service, launch.args])) continue;
-    const isWhole = launch.artifacts.some((one) => one.id === started?.service.artifact && one.path === '.');
+    if (isDeepStrictEqual([started.service, started.args], [service.service, service.args])) continue;
     if (ON_DEMAND.test(name)) {
-      doubts.push({ what: `${because}, which Idunn does not run`, remedy: 'Run it in the start script, or by hand.' });
-    } else if (!facts.controlGroups) {
-      const remedy = 'Run the daemon in a delegated control group (systemd: Delegate=yes), and add a [[process]].';
-      doubts.push({ what: `${because}, and further processes need control groups`, remedy });
-    } else if (started === null || !isWhole || started.variables.length > 0) {
-      const remedy = 'Add a [[process]] to the recipe for it (docs/processes.md).';
-      doubts.push({ what: `${because}, which cannot be followed to a program with the service's environment`, remedy });
-    } else {
-      processes.push({ id, program: started.service, args });
+      doubts.push({ what: `${because}, which Idunn does not run`, remedy: 'Run it with idunn exec when you need it.' });
+    } else if (facts.controlGroups) {
+      commands.push(started);
+      processes.push({ id, program: started.service, args: started.args.map(wordFrom) });
       guesses.push({ what: `the process ${id} runs beside the service`, because });
       doubts.push(...started.doubts);
-    }
+    } else doubts.push({ what: `${because}, and further processes need control groups`, remedy: DELEGATE });
   }
-  return { processes, guesses, doubts };
+  return { processes, commands, guesses, doubts };
+}
+
+/** The Procfile's `release:`, else the framework's command. */
+export function findReleaseCommand(facts: Facts, usual: FrameworkSettings['releaseCommand']): FoundStart | null {
+  const entry = procfileEntry(facts, 'release');
+  if (entry !== null) {
+    const started = commandOf(facts, entry.command);
+    // Nothing is verified of a program that ends by itself.
+    const { becomes: _, ...service } = started.service;
+    return { started: { ...started, service }, because: entry.because };
+  }
+  const started = usual === undefined ? null : startedBy(facts, { argv: usual.argv, variables: [] });
+  return usual === undefined || started === null ? null : { started, because: usual.because };
+}
+
+/** Proposes the release command where it can run here, and else says why not. */
+export function guessReleaseCommand(
+  facts: Facts,
+  found: FoundStart | null,
+  hasState: boolean,
+): Pick<Proposal, 'releaseCommand' | 'guesses' | 'doubts'> {
+  if (found === null) return { guesses: [], doubts: [] };
+  const { service: program, args } = found.started;
+  const because = found.because;
+  const not = (why: string, remedy: string) => ({ guesses: [], doubts: [{ what: `${because}, ${why}`, remedy }] });
+  if (!hasState) {
+    const remedy = 'Name its state with --state. For a database server, put the command before the start: A && B.';
+    return not('and Idunn runs a release command only on state that it keeps', remedy);
+  }
+  if (!facts.controlGroups) return not('and a release command needs control groups', DELEGATE);
+  if (facts.runsAsRoot === true) {
+    return not('and a release command never runs as root', 'Run idunn setup, and then idunn init again.');
+  }
+  return {
+    releaseCommand: { program, args: args.map(wordFrom) },
+    guesses: [{ what: `in every deployment, first on a copy, ${[said(program), ...args].join(' ')}`, because }],
+    doubts: [],
+  };
 }

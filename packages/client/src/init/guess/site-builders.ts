@@ -125,7 +125,7 @@ export function astroAdapter(facts: Facts): string | null {
 }
 
 /** Without the lines that are comments. */
-const configText = (facts: Facts, file: string | null): string =>
+export const configText = (facts: Facts, file: string | null): string =>
   (textOf(facts, file ?? '') ?? '').replaceAll(/^\s*(?:\/\/|#|\/?\*).*$/gm, '');
 
 /** A text that a configuration gives literally, also as `resolve(__dirname, 'text')`, or bare in Hugo's YAML. */

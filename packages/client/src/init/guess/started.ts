@@ -1,5 +1,6 @@
 import { type Facts, isTracked } from '../facts.ts';
 import type { Doubt, ProposedLaunch } from '../model.ts';
+import type { Language } from '../stacks/stack.ts';
 import type { CommandLine } from './plain-words.ts';
 
 /** What a command line starts, as a recipe declares it. */
@@ -9,7 +10,7 @@ export interface Started {
   readonly args: readonly string[];
   readonly variables: CommandLine['variables'];
   /** Whose packages have to be installed before. */
-  readonly language: 'node' | 'python' | 'java' | null;
+  readonly language: Language | null;
   /** What shows that it runs as several processes; `null`: nothing does. */
   readonly several: string | null;
   /** The package whose program it is, where the repository itself holds none. */
@@ -23,7 +24,7 @@ export const relative = (path: string): string => path.replace(/^\.\//, '');
 
 /** A file that is committed, or that by its place a build leaves. */
 export const isThere = (facts: Facts, path: string): boolean => isTracked(facts, path) || BUILT.test(path);
-const BUILT = /^(?:dist|build|out|output|target|bin|lib|\.next|\.output|\.svelte-kit)\/./;
+const BUILT = /^(?:dist|build|out|output|target|bin|lib|\.next|\.output|\.svelte-kit|node_modules)\/./;
 
 /** Servers of Python that answer in processes of their own. */
 const PREFORKING: ReadonlySet<string> = new Set(['gunicorn', 'hypercorn', 'celery']);

@@ -1,11 +1,10 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
 import type { BuildStep, Doubt, ProposedLaunch, ProposedSite, Wishes } from '../model.ts';
+import { npmSteps } from '../stacks/node/steps.ts';
+import { type Build, NO_STEPS } from '../stacks/stack.ts';
 import { listens } from './health.ts';
-import { launched } from './launched.ts';
-import { manifestOf, nameOf } from './manifest.ts';
-import { type GuessedSteps, npmSteps } from './npm-steps.ts';
+import { manifestOf } from './manifest.ts';
 import { astroAdapter, type SiteBuilder, siteBuilder } from './site-builders.ts';
-import { ALONE, type Started } from './started.ts';
 
 const BUILD_MS = 600_000;
 const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
@@ -21,11 +20,13 @@ export function guessSite(
   const index = firstTracked(facts, ['index.html', ...PLACES.map((place) => `${place}/index.html`)]);
   if (builder === null && (index === null || astroAdapter(facts) !== null)) return null;
   const path = builder?.output ?? (index?.includes('/') ? (index.split('/')[0] ?? '.') : '.');
-  const built = builder === null ? { steps: [], guesses: [], doubts: [] } : buildOf(facts, builder);
+  const built: Build = builder === null ? NO_STEPS : buildOf(facts, builder);
   const fallback = builder?.isSinglePage === true ? 'index.html' : null;
   return {
     kind: 'static',
     steps: built.steps,
+    buildVariables: built.buildVariables ?? {},
+    registries: built.registries ?? [],
     artifacts: [{ id: 'site', path, kind: 'directory' }],
     fallback,
     guesses: [
@@ -67,30 +68,15 @@ function onlyBuildsSite(facts: Facts, { kind, service }: ProposedLaunch, builder
 }
 
 /** Only the output is sealed, so nothing is pruned. A site's tests are left out: most need a browser. */
-function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): GuessedSteps {
+function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): Build {
   const packages = npmSteps(facts, 'output');
   const isBuilt = packages.steps.some(({ id }) => id === 'build');
   const own: BuildStep[] = isBuilt ? [] : [{ id: 'build', stage: 'build', argv, timeoutMs: BUILD_MS }];
   const runs = own.map(() => ({ what: `step "build" runs ${argv.join(' ')}`, because: `${name} builds the site` }));
   return {
+    ...packages,
     steps: [...packages.steps, ...own],
     guesses: [...packages.guesses, ...runs, ...guesses],
     doubts: [...packages.doubts, ...doubts],
   };
-}
-
-/** With its adapter for Node, Astro builds a server. */
-export function guessAstroServer(facts: Facts): ProposedLaunch | null {
-  if (astroAdapter(facts) !== '@astrojs/node' || listens(facts) !== null) return null;
-  const started: Started = {
-    ...ALONE,
-    service: { artifact: 'app', path: 'dist/server/entry.mjs', interpreter: 'node' },
-    args: [],
-    variables: [
-      ['HOST', '{host}'],
-      ['PORT', '{port}'],
-    ],
-    language: 'node',
-  };
-  return { kind: 'node', name: nameOf(facts), ...launched(facts, started, 'Astro has the adapter @astrojs/node') };
 }

@@ -1,5 +1,5 @@
 import { type Facts, isTracked } from '../facts.ts';
-import { manifestOf } from './manifest.ts';
+import { scriptOf } from './manifest.ts';
 import { type CommandLine, plainWords, withoutVariables } from './plain-words.ts';
 
 /** npm's own words that are short for `npm run NAME`. */
@@ -7,9 +7,12 @@ const SHORT = /^(?:start|stop|restart|test)$/;
 
 /**
  * The command behind one that only starts another: `npm start`, `npx`, `env`, `exec`. `null` where it stands for
- * itself, `shell` where a script needs one.
+ * itself, `script` for a script that needs a shell, and `unknown` where it names nothing.
  */
-export function unwrapped(facts: Facts, argv: readonly string[]): CommandLine | 'shell' | null {
+export function unwrapped(
+  facts: Facts,
+  argv: readonly string[],
+): CommandLine | { readonly script: string } | 'unknown' | null {
   const [program = '', first = '', ...rest] = argv;
   switch (program) {
     case 'exec':
@@ -19,6 +22,10 @@ export function unwrapped(facts: Facts, argv: readonly string[]): CommandLine | 
     case 'npx':
     case 'bunx':
       return withoutVariables(argv.slice(1).filter((word, index) => index > 0 || !word.startsWith('-')));
+    case 'bun':
+      // Bun runs a script of package.json if there is one of that name, and else a file.
+      if (scriptOf(facts, first === 'run' ? (rest[0] ?? '') : first) !== null) break;
+      return first === 'run' ? { argv: [program, ...rest], variables: [] } : null;
     case 'npm':
     case 'pnpm':
     case 'yarn':
@@ -29,11 +36,15 @@ export function unwrapped(facts: Facts, argv: readonly string[]): CommandLine | 
   if (first === 'exec') return withoutVariables(rest.filter((word) => word !== '--'));
   const runs = /^run(?:-script)?$/.test(first);
   const name = runs ? (rest[0] ?? '') : first;
-  if (!runs && program === 'npm' && !SHORT.test(first)) return 'shell';
+  if (!runs && program === 'npm' && !SHORT.test(first)) return 'unknown';
   const passed = (runs ? rest.slice(1) : rest).filter((word, index) => index > 0 || word !== '--');
-  const script = manifestOf(facts)?.scripts?.[name];
+  const script = scriptOf(facts, name);
   // What npm does for a package that names no start script.
   const command = script ?? (name === 'start' && isTracked(facts, 'server.js') ? 'node server.js' : null);
-  const line = typeof command === 'string' ? plainWords(command) : null;
-  return line === null ? 'shell' : { ...line, argv: [...line.argv, ...passed] };
+  // pnpm and Yarn also run the programs of packages.
+  if (command === null) return program === 'npm' || runs ? 'unknown' : withoutVariables(argv.slice(1));
+  const before = program === 'npm' || program === 'bun' ? scriptOf(facts, `pre${name}`) : null;
+  const line = before === null ? plainWords(command) : null;
+  if (line !== null) return { ...line, argv: [...line.argv, ...passed] };
+  return { script: [...(before === null ? [] : [before, '&&']), command, ...passed].join(' ') };
 }

@@ -31,7 +31,7 @@ export function bindingText(
   facts: Facts,
   place: BindingResources,
 ): { readonly text: string; readonly missing: readonly string[] } {
-  const { target, steps } = proposal;
+  const { target, steps, registries = [] } = proposal;
   const service = proposal.kind === 'static' ? null : proposal;
   const { stores = [], variables = [], open = [], capabilities = [] }: Partial<Proposal> = service ?? {};
   const isStream = service?.health.kind === 'tcp';
@@ -43,12 +43,13 @@ export function bindingText(
     return found ?? `/usr/bin/${name}`;
   };
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))].map((name) => [name, where(name)] as const);
-  const started = service === null ? [] : [service.service, ...service.processes.map(({ program }) => program)];
+  const further = [...(service?.processes ?? []), ...(service?.releaseCommand ? [service.releaseCommand] : [])];
+  const started = service === null ? [] : [service.service, ...further.map(({ program }) => program)];
   const interpreters = [
     ...new Set(started.flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat())),
   ];
   const path = searchPath(facts, [...interpreters, 'node', ...programs.map(([name]) => name)]);
-  const environment = [['PATH', path] as const, ...facts.network];
+  const environment = [['PATH', path] as const, ...facts.network, ...Object.entries(proposal.buildVariables ?? {})];
   const text = paragraphs([
     comment(
       `What ${target} is granted on this machine: its source, its programs, its state, its ports.\nWritten by ` +
@@ -69,6 +70,9 @@ export function bindingText(
       ? null
       : [
           '# The only programs that steps may start. Steps run on this machine, never as root.',
+          ...(registries.length === 0
+            ? []
+            : [`# They download from ${registries.join(', ')}. To allow only that, see docs/runners.md.`]),
           '[runner.build]',
           'kind = "host-native"',
           `allowed_programs = { ${programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ')} }`,
@@ -132,7 +136,7 @@ const SITE_WORKLOAD = [
 ].join('\n');
 
 function migrationsText(proposal: AnyProposal): string {
-  if (!('migrations' in proposal)) return '';
+  if (proposal.kind === 'static' || (proposal.migrations ?? proposal.releaseCommand) === undefined) return '';
   const line = proposal.migrations === 'own' ? 'backup_on_deploy = true' : 'transition = "migrate"';
   return `\n# A new release starts only after a backup, which comes back if it fails: docs/migrations.md.\n${line}`;
 }

@@ -16,6 +16,7 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
   const { target, steps, artifacts } = proposal;
   const at = (path: string): string => posix.join(prefix === '' ? '.' : prefix, path);
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))];
+  const variables = Object.keys(proposal.buildVariables ?? {});
   return paragraphs([
     comment(
       `How ${target} is built and what it needs. The operator's binding must grant each need.\nWritten by idunn ` +
@@ -25,7 +26,8 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
     programs.length === 0
       ? null
       : `${comment('Programs that the steps start; the binding says where each is.')}\n` +
-        `[runner.build]\nprograms = ${listOf(programs)}`,
+        `[runner.build]\nprograms = ${listOf(programs)}` +
+        (variables.length === 0 ? '' : `\nenvironment = ${listOf(variables)}`),
     steps.length === 0 ? comment('No [[step]]: the committed files are used as they are.') : null,
     ...steps.map((step) => stepText(step, prefix)),
     comment('What is sealed and installed, read-only, after the steps.'),
@@ -76,6 +78,9 @@ function serviceText(proposal: Proposal): readonly (string | null)[] {
             '# Variables that the binding must give a value to.',
             `required_environment = ${listOf(variables.map(({ name }) => name))}`,
           ]),
+      ...(service.scratch === undefined
+        ? []
+        : ['# Writable directories; their files vanish with the process.', `scratch = ${listOf(service.scratch)}`]),
       '# A private port for each start, and one stable route that is moved from build to build.',
       `protocol = "${health.kind === 'tcp' ? 'tcp' : 'http'}"`,
       'routed = true',
@@ -98,16 +103,22 @@ function serviceText(proposal: Proposal): readonly (string | null)[] {
           '# Persistent state. Change the schema name when an older build can no longer open it.',
           '[state]',
           `schema = ${quoted(schema)}`,
-          ...stores.flatMap(({ id, kind, path }) => [
+          ...stores.flatMap(({ id, kind, path, mount }) => [
             '',
             `[[state.store]]`,
             `id = ${quoted(id)}`,
             `kind = ${quoted(kind)}`,
             '# Relative to the state root in the binding.',
             `path = ${quoted(path)}`,
+            ...(mount === undefined
+              ? []
+              : ['# Where the program finds it among its files.', `mount = ${quoted(mount)}`]),
           ]),
         ].join('\n'),
     proposal.migrations === 'django' ? DJANGO_MIGRATION : null,
+    proposal.releaseCommand === undefined
+      ? null
+      : [RELEASE_COMMAND, ...programLines(proposal.releaseCommand)].join('\n'),
     ...capabilities.map(({ name, schema: of }) => `[[capability]]\nname = ${quoted(name)}\nschema = ${quoted(of)}`),
   ];
 }
@@ -118,17 +129,34 @@ path = "manage.py"
 interpreter = "python3"
 args = ["migrate", "--noinput"]`;
 
-const processText = ({ id, program: { path, interpreter, interpreterArgs, module }, args }: ProposedProcess): string =>
+const RELEASE_COMMAND =
+  '# Runs in every deployment: first on a copy of the state, then on the state.\n[release_command]';
+
+/** A recipe of `init` without what must not run as root, for a check before the program's user exists. */
+export const withoutMigrations = (recipe: string): string =>
+  recipe
+    .split('\n\n')
+    .filter((part) => part.trimEnd() !== DJANGO_MIGRATION && !part.startsWith(RELEASE_COMMAND))
+    .join('\n\n');
+
+const processText = (process: ProposedProcess): string =>
   [
     '# Runs beside the service, with its environment and state, and is restarted when it ends.',
     '[[process]]',
-    `id = ${quoted(id)}`,
-    ...(path === null ? [] : [`path = ${quoted(path)}`]),
-    ...(interpreter === null ? [] : [`interpreter = ${quoted(interpreter)}`]),
-    ...(interpreterArgs === undefined ? [] : [`interpreter_args = ${listOf(interpreterArgs)}`]),
-    ...(module === undefined ? [] : [`module = ${quoted(module)}`]),
-    ...(args.length === 0 ? [] : [`args = ${listOf(args)}`]),
+    `id = ${quoted(process.id)}`,
+    ...programLines(process),
   ].join('\n');
+
+const programLines = ({
+  program: { path, interpreter, interpreterArgs, module },
+  args,
+}: Omit<ProposedProcess, 'id'>): readonly string[] => [
+  ...(path === null ? [] : [`path = ${quoted(path)}`]),
+  ...(interpreter === null ? [] : [`interpreter = ${quoted(interpreter)}`]),
+  ...(interpreterArgs === undefined ? [] : [`interpreter_args = ${listOf(interpreterArgs)}`]),
+  ...(module === undefined ? [] : [`module = ${quoted(module)}`]),
+  ...(args.length === 0 ? [] : [`args = ${listOf(args)}`]),
+];
 
 const becomesText = ({ path, interpreter, module }: Packaged, table: 'service' | 'process'): string =>
   [

@@ -1,10 +1,8 @@
 import { evidence, type Facts, firstTracked, isTracked, sources, textOf } from '../facts.ts';
-import type { Doubt, ProposedLaunch } from '../model.ts';
-import { startedBy } from './follow.ts';
-import { launched } from './launched.ts';
-import { plainWords } from './plain-words.ts';
-import { needed } from './requirements.ts';
-import type { Started } from './started.ts';
+import { pipSteps } from '../guess/pip-steps.ts';
+import { needed } from '../guess/requirements.ts';
+import type { Doubt } from '../model.ts';
+import type { Stack, Start } from './stack.ts';
 
 const ENTRIES = ['app.py', 'main.py', 'server.py', 'wsgi.py', 'run.py', '__main__.py', 'src/main.py', 'src/app.py'];
 
@@ -17,28 +15,19 @@ const SERVERS: readonly (readonly [name: string, serves: RegExp, ...command: str
   ['waitress', WSGI, 'waitress-serve', '--listen={host}:{port}'],
 ];
 
-/** A program of Python: what its Procfile says, an application under its server, or a file that is run. */
-export function guessPython(facts: Facts): ProposedLaunch | null {
-  const entry = entryOf(facts);
-  if (entry === null) return null;
-  const name = /^name\s*=\s*["']([^"']+)["']/m.exec(textOf(facts, 'pyproject.toml') ?? '')?.[1] ?? '';
-  return { kind: 'python', name, ...launched(facts, entry.started, entry.because) };
-}
+export const pip: Stack = {
+  language: 'python',
+  manifests: ['requirements.txt', 'pyproject.toml'],
+  programs: ['python3'],
+  isUsed: (facts) => isTracked(facts, 'requirements.txt'),
+  nameOf: (facts) => /^name\s*=\s*["']([^"']+)["']/m.exec(textOf(facts, 'pyproject.toml') ?? '')?.[1] ?? '',
+  starts,
+  build: pipSteps,
+};
 
-interface Entry {
-  readonly started: Started;
-  readonly because: string;
-}
-
-function entryOf(facts: Facts): Entry | null {
-  const run = (words: readonly string[], because: string, doubts: readonly Doubt[] = []): Entry | null => {
-    const started = startedBy(facts, { argv: words, variables: [] });
-    return started === null ? null : { started: { ...started, doubts: [...started.doubts, ...doubts] }, because };
-  };
-  const web = /^web:\s*(.+)$/m.exec(textOf(facts, 'Procfile') ?? '')?.[1];
-  const line = web === undefined ? null : plainWords(web);
-  const started = line === null ? null : startedBy(facts, line);
-  if (started?.language === 'python') return { started, because: `Procfile says "web: ${web ?? ''}"` };
+/** An application under its server, or a file that is run. */
+function starts(facts: Facts): readonly Start[] {
+  const run = (argv: readonly string[], because: string, doubts: readonly Doubt[] = []) => [{ argv, because, doubts }];
   for (const [server, serves, ...command] of SERVERS) {
     const found = evidence(facts.texts, serves);
     if (found === null || !needed(facts).includes(server)) continue;
@@ -57,7 +46,7 @@ function entryOf(facts: Facts): Entry | null {
   if (named !== null) return run(['python3', named], `${named} is there`);
   const scripts = sources(facts).filter(({ path }) => path.endsWith('.py'));
   const main = evidence(scripts, /^if __name__ == ["']__main__["']/m);
-  return main === null ? null : run(['python3', fileOf(main.where)], `${main.where} runs itself`);
+  return main === null ? [] : run(['python3', fileOf(main.where)], `${main.where} runs itself`);
 }
 
 const fileOf = (where: string): string => where.replace(/:\d+$/, '');

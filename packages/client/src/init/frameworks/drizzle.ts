@@ -1,0 +1,39 @@
+import { firstTracked } from '../facts.ts';
+import { dependsOn } from '../guess/manifest.ts';
+import { configText } from '../guess/site-builders.ts';
+import { sqliteFile } from '../guess/sqlite-file.ts';
+import type { Doubt } from '../model.ts';
+import type { Framework } from './framework.ts';
+
+const CONFIGS = ['ts', 'js', 'mjs', 'cjs'].map((ending) => `drizzle.config.${ending}`);
+const URL = /\burl\s*:\s*(?:(?:process\.)?env\.(\w+)!?(?:\s*(?:\?\?|\|\|)\s*)?)?(?:["'`]([^"'`$]+)["'`])?/;
+
+export const drizzle: Framework = {
+  name: 'Drizzle',
+  language: 'node',
+  detect: (facts) => (firstTracked(facts, CONFIGS) === null ? null : dependsOn(facts, 'drizzle-kit')),
+  settings(facts) {
+    const file = firstTracked(facts, CONFIGS) ?? '';
+    const config = configText(facts, file);
+    const dialect = /\bdialect\s*:\s*["'](\w+)["']/.exec(config)?.[1];
+    const [, variable, literal] = URL.exec(config) ?? [];
+    // libSQL takes only a URL; the other drivers take only a path.
+    const prefix = dependsOn(facts, '@libsql/client') === null ? '' : 'file:';
+    const kept = dialect === 'sqlite' ? sqliteFile({ variable, literal, prefix, where: file }) : null;
+    if (kept === null) return { doubts: [elsewhere(file, dialect)] };
+    const out = /\bout\s*:\s*["'](?:\.\/)?([^"']+?)\/?["']/.exec(config)?.[1] ?? 'drizzle';
+    if (!facts.tracked.some((path) => path.startsWith(`${out}/`))) return { ...kept, doubts: [noMigrations(out)] };
+    const argv = ['node', 'node_modules/drizzle-kit/bin.cjs', 'migrate'];
+    return { ...kept, releaseCommand: { argv, because: `${out}/ holds migrations of Drizzle` } };
+  },
+};
+
+const elsewhere = (file: string, dialect = 'unknown'): Doubt => ({
+  what: `${file} names no SQLite file (its dialect is ${dialect}), so Idunn neither keeps nor migrates that database`,
+  remedy: 'Run drizzle-kit migrate yourself, or before the server in scripts.start.',
+});
+
+const noMigrations = (out: string): Doubt => ({
+  what: `${out}/ holds no migration, so nothing creates the tables`,
+  remedy: 'Run drizzle-kit generate, commit its files, and run idunn init again.',
+});

@@ -1,0 +1,43 @@
+import type { Facts } from '../facts.ts';
+import type { Wishes } from '../model.ts';
+import { astro } from './astro.ts';
+import { drizzle } from './drizzle.ts';
+import type { Framework, FrameworkSettings } from './framework.ts';
+import { next } from './next.ts';
+import { pocketBase } from './pocketbase.ts';
+import { prisma } from './prisma.ts';
+import { svelteKit } from './sveltekit.ts';
+
+/** Where two disagree, the earlier wins. Those of other languages precede Node's, which may only build assets. */
+export const FRAMEWORKS: readonly Framework[] = [pocketBase, astro, next, svelteKit, drizzle, prisma];
+
+export const frameworksOf = (facts: Facts): readonly Framework[] =>
+  FRAMEWORKS.filter((one) => one.detect(facts) !== null);
+
+export type MergedSettings = Required<Omit<FrameworkSettings, 'health' | 'releaseCommand'>> & {
+  readonly health: FrameworkSettings['health'] | undefined;
+  readonly releaseCommand: FrameworkSettings['releaseCommand'] | undefined;
+  /** A framework serves HTTP at the port that it is given. */
+  readonly serves: boolean;
+};
+
+export function settingsOf(frameworks: readonly Framework[], facts: Facts, wishes: Wishes): MergedSettings {
+  const all = frameworks.map((one) => one.settings(facts, wishes));
+  return {
+    variables: all.flatMap((one) => one.variables ?? []),
+    generatedSecrets: all.flatMap((one) => one.generatedSecrets ?? []),
+    buildVariables: Object.fromEntries(all.toReversed().flatMap((one) => Object.entries(one.buildVariables ?? {}))),
+    steps: all.flatMap((one) => one.steps ?? []),
+    keepsDevelopmentPackages: all.some((one) => one.keepsDevelopmentPackages === true),
+    health: all.find((one) => one.health !== undefined)?.health,
+    releaseCommand: all.find((one) => one.releaseCommand !== undefined)?.releaseCommand,
+    scratch: [...new Set(all.flatMap((one) => one.scratch ?? []))],
+    stores: all.flatMap((one) => one.stores ?? []),
+    serves: frameworks.some((one) => one.starts !== undefined),
+    guesses: [
+      ...frameworks.map(({ name, detect }) => ({ what: `it uses ${name}`, because: detect(facts) ?? '' })),
+      ...all.flatMap((one) => one.guesses ?? []),
+    ],
+    doubts: all.flatMap((one) => one.doubts ?? []),
+  };
+}

@@ -1,0 +1,50 @@
+import { posix } from 'node:path';
+import { evidence, type Facts, textOf } from '../facts.ts';
+import { dependsOn, scriptOf } from '../guess/manifest.ts';
+import { sqliteFile } from '../guess/sqlite-file.ts';
+import type { Doubt } from '../model.ts';
+import type { Framework } from './framework.ts';
+
+const CLI = ['node', 'node_modules/prisma/build/index.js'] as const;
+const PROVIDER = /^\s*datasource\s+\w+\s*\{[^}]*?\bprovider\s*=\s*"(\w+)"/m;
+/** In the schema, or since Prisma 7 in prisma.config.ts. */
+const URL = /^\s*url\s*[=:]\s*(?:(?:env\(|process\.env[.[])["']?(\w+)|["'](file:[^"']+)["'])/m;
+
+const schemaOf = (facts: Facts): ReturnType<typeof evidence> =>
+  evidence(
+    facts.texts.filter(({ path }) => path.endsWith('.prisma')),
+    PROVIDER,
+  );
+
+export const prisma: Framework = {
+  name: 'Prisma',
+  language: 'node',
+  reads: /\.prisma$/,
+  detect: (facts) => (schemaOf(facts) === null ? null : dependsOn(facts, 'prisma')),
+  settings(facts) {
+    const { where = '', match } = schemaOf(facts) ?? {};
+    const file = where.replace(/:\d+$/, '');
+    const inSchema = URL.exec(textOf(facts, file) ?? '');
+    const [, variable, url] = inSchema ?? URL.exec(textOf(facts, 'prisma.config.ts') ?? '') ?? [];
+    const literal = url?.replace(/^file:(?!\/)/, `file:${inSchema === null ? '.' : posix.dirname(file)}/`);
+    const kept = match?.[1] === 'sqlite' ? sqliteFile({ variable, literal, prefix: 'file:', where }) : null;
+    const generates = ['build', 'postinstall'].some((name) => scriptOf(facts, name)?.includes('prisma generate'));
+    const generate = { id: 'generate', stage: 'build', argv: [...CLI, 'generate'], timeoutMs: 600_000 } as const;
+    const built = { steps: generates ? [] : [generate], keepsDevelopmentPackages: true };
+    if (kept === null) return { ...built, doubts: [elsewhere(where)] };
+    const migration = facts.tracked.find((path) => path.endsWith('/migration.sql'));
+    if (migration === undefined) return { ...built, ...kept, doubts: [NO_MIGRATIONS] };
+    const releaseCommand = { argv: [...CLI, 'migrate', 'deploy'], because: `${migration} is committed` };
+    return { ...built, ...kept, releaseCommand };
+  },
+};
+
+const elsewhere = (where: string): Doubt => ({
+  what: `${where} names no SQLite file, so Idunn neither keeps nor migrates that database`,
+  remedy: 'Run prisma migrate deploy yourself, or before the server in scripts.start.',
+});
+
+const NO_MIGRATIONS: Doubt = {
+  what: 'no migration of Prisma is committed, so nothing creates the tables',
+  remedy: 'Run prisma migrate dev, commit its files, and run idunn init again.',
+};

@@ -1,0 +1,64 @@
+import type { Follow } from '../stacks/stack.ts';
+import { plainWords } from './plain-words.ts';
+import { ALONE, type Started } from './started.ts';
+
+/** Everything up to the last `&&` or `;` outside quotes, and the command after it. */
+const LAST_COMMAND = /^((?:'[^']*'|"[^"]*"|[^'"])*(?:&&|;)\s*)?([^]*)$/;
+const VARIABLE = /\$(?:\w+|\{\w+(?::?-[^}$]*)?\})/g;
+/** Such a variable stands for any number of an interpreter's flags. */
+const FLAGS = /^\$\{?\w*(?:OPTS|OPTIONS|FLAGS|ARGS)\b/;
+const MASK = /-%flags(\d+)%|%word(\d+)%/g;
+
+/** The words that start a program in a shell. Paths are from the app's directory. */
+const wordsOf = ({ service: { interpreter, interpreterArgs = [], module, path }, args }: Started): string[] => [
+  ...(interpreter === null ? [`./${path}`] : [interpreter, ...interpreterArgs, module ?? path ?? '']),
+  ...args,
+];
+
+/**
+ * A command line of `file` that needs a shell: `sh -c LINE FILE`. The shell turns into the last command by `exec`, so
+ * that Idunn can verify that program. `null` if that command leads to none.
+ */
+export function shellLine(command: string, file: string, follow: Follow): Started | null {
+  const [, before = '', last = ''] = LAST_COMMAND.exec(command.trim().replace(/;$/, '')) ?? [];
+  // Paths of the last command would start from another directory.
+  if (/(?:^|[;&]\s*)cd\s/.test(before)) return null;
+  const variables: string[] = [];
+  const masked = last.replaceAll(
+    VARIABLE,
+    (one) => `${FLAGS.test(one) ? '-%flags' : '%word'}${variables.push(one) - 1}%`,
+  );
+  const line = plainWords(masked);
+  const inner = line === null ? null : follow(line);
+  if (inner === null || inner.service.artifact !== 'app') return null;
+  const { path, interpreter, module, becomes } = inner.service;
+  if ([path, interpreter, module].some((word) => word?.includes('%word'))) return null;
+  const shown = (word: string): string =>
+    quotedWord(word)
+      .replaceAll(MASK, (_, flags, one) => (flags === undefined ? `"${variables[one]}"` : `${variables[flags]}`))
+      .replaceAll(/\{(port|host)\}/g, (_, name: string) => `"$${name.toUpperCase()}"`);
+  const own = inner.variables.map(([name, value]) => `${name}=${shown(value)} `).join('');
+  const script = `${before}${own}exec ${wordsOf(inner).map(shown).join(' ')}`;
+  const turnsInto = becomes ?? { path, interpreter, ...(module === undefined ? {} : { module }) };
+  return { ...inner, service: { ...shell(script, file), becomes: turnsInto }, args: [], variables: [] };
+}
+
+/** The line as it is. `exit` keeps the shell from turning into the last command by itself. */
+export const wholeShellLine = (command: string, file: string): Started => ({
+  ...ALONE,
+  service: shell(`${command}\nexit`, file),
+  args: [],
+  language: null,
+  several: 'a shell stays beside what it starts',
+});
+
+const shell = (script: string, path: string): Started['service'] => ({
+  artifact: 'app',
+  path,
+  interpreter: 'sh',
+  interpreterArgs: ['-c', script],
+});
+
+/** Masks and placeholders stay outside the quotes. */
+const quotedWord = (word: string): string =>
+  word === '' ? "''" : word.replaceAll(/[^\w@%+=:,./{}-]+/g, (part) => `'${part.replaceAll("'", `'\\''`)}'`);

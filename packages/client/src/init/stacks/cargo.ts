@@ -1,0 +1,72 @@
+import { posix } from 'node:path';
+import { type Facts, isTracked, textOf } from '../facts.ts';
+import { ALONE } from '../guess/started.ts';
+import type { BuildStep } from '../model.ts';
+import type { Stack } from './stack.ts';
+
+const BUILD_MS = 1_800_000;
+/** `cargo install` leaves only the program there, and keeps its gigabytes of objects out of the release. */
+const INSTALLED = 'out/bin';
+
+const nameIn = (table: string): string | undefined => /^\s*name\s*=\s*["']([^"']+)["']/m.exec(table)?.[1];
+const tablesOf = (facts: Facts, header: string): string[] =>
+  (textOf(facts, 'Cargo.toml') ?? '').split(/^(?=\[)/m).filter((table) => table.startsWith(header));
+const packageName = (facts: Facts): string => nameIn(tablesOf(facts, '[package]')[0] ?? '') ?? '';
+
+/** The programs of the package, the one that `cargo run` means first. */
+function binariesOf(facts: Facts): readonly string[] {
+  const preferred = /^\s*default-run\s*=\s*["']([^"']+)["']/m.exec(textOf(facts, 'Cargo.toml') ?? '')?.[1];
+  const tables = tablesOf(facts, '[[bin]]');
+  const hasMain = isTracked(facts, 'src/main.rs') && !tables.some((table) => table.includes('src/main.rs'));
+  const files = facts.tracked.flatMap((path) => /^src\/bin\/([^/]+?)(?:\/main)?\.rs$/.exec(path)?.[1] ?? []);
+  const all = [preferred, hasMain ? packageName(facts) : '', ...tables.map(nameIn), ...files];
+  return [...new Set(all.flatMap((name) => name || []))];
+}
+
+export const cargo: Stack = {
+  language: 'rust',
+  manifests: ['Cargo.toml'],
+  programs: ['cargo'],
+  isUsed: (facts) => isTracked(facts, 'Cargo.toml'),
+  nameOf: packageName,
+  starts(facts) {
+    const [first, ...others] = binariesOf(facts);
+    if (first === undefined) return [];
+    const several = {
+      what: `there are several programs: ${[first, ...others].join(', ')}`,
+      remedy: 'If another one serves, name it: idunn init -- cargo run --bin NAME.',
+    };
+    return [
+      { argv: ['cargo', 'run'], because: `Cargo.toml builds ${first}`, doubts: others.length > 0 ? [several] : [] },
+    ];
+  },
+  resolve(facts, [program = '', ...rest]) {
+    const binaries = binariesOf(facts);
+    const runs = program === 'cargo' && rest[0] === 'run';
+    const chosen = rest.includes('--bin') ? rest[rest.indexOf('--bin') + 1] : binaries[0];
+    const name = binaries.find((one) => one === (runs ? chosen : posix.basename(program)));
+    if (name === undefined || isTracked(facts, posix.normalize(program))) return null;
+    const args = runs ? (rest.includes('--') ? rest.slice(rest.indexOf('--') + 1) : []) : rest;
+    const service = { artifact: 'app', path: `${INSTALLED}/${name}`, interpreter: null };
+    return { ...ALONE, service, args, language: 'rust' };
+  },
+  build(facts) {
+    const isLocked = isTracked(facts, 'Cargo.lock');
+    const argv = ['cargo', 'install', ...(isLocked ? ['--locked'] : []), '--path', '.', '--root', 'out'] as const;
+    const steps: BuildStep[] = [
+      { id: 'build', stage: 'build', argv, timeoutMs: BUILD_MS },
+      { id: 'prune', stage: 'build', argv: ['cargo', 'clean'], timeoutMs: BUILD_MS },
+    ];
+    const unlocked = {
+      what: 'Cargo.lock is not committed, so each build takes the newest versions',
+      remedy: 'Run cargo generate-lockfile, commit Cargo.lock, and run idunn init again.',
+    };
+    return {
+      steps,
+      programDirectories: [INSTALLED],
+      registries: ['index.crates.io', 'static.crates.io'],
+      guesses: [{ what: `${argv.join(' ')} builds it`, because: 'Cargo.toml is there' }],
+      doubts: isLocked ? [] : [unlocked],
+    };
+  },
+};

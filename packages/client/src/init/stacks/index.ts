@@ -1,0 +1,20 @@
+import type { Facts } from '../facts.ts';
+import { cargo } from './cargo.ts';
+import { go } from './go.ts';
+import { maven } from './maven.ts';
+import { node } from './node.ts';
+import { pip } from './pip.ts';
+import type { Language, Stack } from './stack.ts';
+
+/** In the order in which they are asked how the program starts. Each language's most general stack comes last. */
+export const STACKS: readonly Stack[] = [node, pip, go, cargo, maven];
+
+/** The stack that builds the repository's code in a language. */
+export function stackOf(facts: Facts, language: Language | null): Stack | null {
+  const all = STACKS.filter((one) => one.language === language);
+  return all.find((one) => one.isUsed(facts)) ?? all.at(-1) ?? null;
+}
+
+/** One stack for each language. */
+export const stacksOf = (facts: Facts): readonly Stack[] =>
+  STACKS.filter((one) => one === stackOf(facts, one.language));

@@ -1,0 +1,101 @@
+import { whyInstallReadsSource } from '@idunn/kernel';
+import { type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
+import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
+import { manifestOf, scriptOf } from '../../guess/manifest.ts';
+import { plainWords } from '../../guess/plain-words.ts';
+import type { BuildStep, Doubt, Guess } from '../../model.ts';
+import { type Build, NO_STEPS } from '../stack.ts';
+import { commandOf, type PackageManager } from './manager.ts';
+import { packageManager } from './managers.ts';
+
+const BUILD_MS = 600_000;
+/** Test runners that need a browser, or that wait for changes. */
+const NOT_IN_A_BUILD = /no test specified|\b(?:playwright|cypress|test:e2e)\b|--watch\b/;
+
+/**
+ * Installs from the lockfile, builds, tests, and removes what only the build needs. `sealed` says what the release
+ * holds: the `packages` for run time, `all-packages`, or only the build's `output`.
+ */
+export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'output' = 'packages'): Build {
+  const manifest = manifestOf(facts);
+  if (manifest === null) return NO_STEPS;
+  const steps: BuildStep[] = [];
+  const guesses: Guess[] = [];
+  const { workspace } = facts;
+  const around = workspace === undefined ? [] : [workspace.root, ...workspace.needed];
+  const manifests = [manifest, ...around.map((one) => one.manifest)];
+  const needs = manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
+  const development = manifests.some(({ devDependencies }) => Object.keys(devDependencies ?? {}).length > 0);
+  const siblings = (workspace?.needed ?? []).filter((one) => typeof one.manifest.scripts?.['build'] === 'string');
+  const build = scriptOf(facts, 'build');
+  const test =
+    sealed === 'output' || NOT_IN_A_BUILD.test(scriptOf(facts, 'test') ?? '') ? null : scriptOf(facts, 'test');
+  // These scripts run in every installation, and commonly start a program for development.
+  const hooks = ['prepare', 'postinstall'].some((name) => scriptOf(facts, name) !== null);
+  const whole =
+    development && (sealed !== 'packages' || build !== null || test !== null || hooks || siblings.length > 0);
+  const manager = packageManager(facts);
+  const prune = whole && sealed === 'packages' && !hooks ? manager.prune : null;
+  const step = (id: string, argv: BuildStep['argv'], stage: BuildStep['stage'], cwd?: string): void =>
+    void steps.push({ id, stage, argv, ...(cwd === undefined ? {} : { cwd }), timeoutMs: BUILD_MS });
+  const installs = needs || whole;
+  if (installs) {
+    const { cache, guess } = installCache(facts, manager, prune !== null);
+    const argv = commandOf(manager, whole ? manager.whole : manager.serving);
+    const more = {
+      ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
+      ...(cache === null ? {} : { cache }),
+    };
+    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...more });
+    guesses.push({ what: `${argv.join(' ')} installs the packages`, because: 'package.json has dependencies' }, guess);
+  }
+  const script = (id: BuildStep['stage'], command: string): void => {
+    const argv = scriptCommand(facts, manager, id, command);
+    step(id, argv, id);
+    guesses.push({ what: `step "${id}" runs ${argv.join(' ')}`, because: `package.json has scripts.${id}` });
+  };
+  for (const [index, { path }] of siblings.entries()) {
+    step(`build-package-${index + 1}`, commandOf(manager, ['run', 'build']), 'build', path);
+    guesses.push({ what: `${path} is built first`, because: 'it is needed, and has scripts.build' });
+  }
+  if (build !== null) script('build', build);
+  if (test !== null) script('test', test);
+  if (prune !== null) step('prune', commandOf(manager, prune), 'build', workspace?.root.path);
+  const wanted = manifest.engines?.['node'];
+  if (typeof wanted === 'string') {
+    guesses.push({ what: `it wants Node ${wanted}`, because: 'engines.node of package.json' });
+  }
+  return {
+    steps,
+    guesses,
+    doubts: installs && !manager.locked ? [unlocked(manager)] : [],
+    buildVariables: manager.buildVariables ?? {},
+    registries: installs ? [manager.registry] : [],
+  };
+}
+
+function scriptCommand(facts: Facts, manager: PackageManager, name: string, command: string): BuildStep['argv'] {
+  const words = plainWords(command);
+  const hasHooks = ['pre', 'post'].some((when) => scriptOf(facts, `${when}${name}`) !== null);
+  // A plain `node …` needs nothing around it.
+  if (words?.argv[0] === 'node' && words.variables.length === 0 && !hasHooks) return ['node', ...words.argv.slice(1)];
+  // `bun test` is Bun's own test runner, not the script.
+  return commandOf(manager, name === 'test' && manager.program !== 'bun' ? [name] : ['run', name]);
+}
+
+const unlocked = (manager: PackageManager): Doubt => ({
+  what: `no lockfile is committed, and ${commandOf(manager, manager.whole.slice(0, 1)).join(' ')} needs one`,
+  remedy: `Run ${manager.program} install and commit ${manager.lockfiles[0]}.`,
+});
+
+function installCache(facts: Facts, manager: PackageManager, isPruned: boolean): InstallCache {
+  if (facts.workspace !== undefined) return uncached('the packages of the workspace are a part of the source');
+  const lockfile = firstTracked(facts, manager.lockfiles);
+  if (lockfile === null) return uncached('no lockfile pins the packages');
+  const why =
+    manager.whyUncached?.(facts, isPruned) ??
+    whyInstallReadsSource(textOf(facts, 'package.json') ?? '', isTracked(facts, 'binding.gyp'));
+  if (why !== null) return uncached(why);
+  const inputs = ['package.json', ...manager.lockfiles, ...manager.settings];
+  return cached(inputs, 'node_modules', `${lockfile} pins the packages`);
+}
