@@ -219,6 +219,7 @@ export const plan = z.object({
       }),
     ),
     lfsPointers: z.enum(['refuse', 'keep']),
+    outsideLinks: z.literal('omit').optional(),
     /** By whose word the commit was selected; `null` unless `selection` is `signed-authorization`. */
     authorization: z
       .object({

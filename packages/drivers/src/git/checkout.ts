@@ -16,7 +16,7 @@ const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | con
 
 /**
  * A stage's tree in the making, from one repository or, with submodules, several. Links are made last, so that no file
- * is ever written through one, and only when all of them stay inside the tree.
+ * is ever written through one.
  */
 export class Checkout {
   readonly #tree: string;
@@ -66,15 +66,15 @@ export class Checkout {
     return ok('copied');
   }
 
-  async finish(empty: readonly string[]): Promise<Outcome<'copied'>> {
+  /** Answers the links that leave the tree. The caller removes them once it has checked the tree's id. */
+  async finish(empty: readonly string[], outsideLinks?: 'omit'): Promise<Outcome<readonly string[]>> {
     if (this.#pointers.length > 0) return pointersRefused(this.#pointers);
     for (const path of empty) await this.#directory(join(this.#tree, path));
-    for (const [path, target] of this.#links) if (!staysInside(this.#links, path)) return leaves(path, target);
-    for (const [path, target] of this.#links) {
-      await this.#directory(dirname(join(this.#tree, path)));
-      await symlink(target, join(this.#tree, path));
-    }
-    return ok('copied');
+    const outside = [...this.#links].filter(([path]) => !staysInside(this.#links, path));
+    if (outside[0] !== undefined && outsideLinks !== 'omit') return leaves(...outside[0]);
+    for (const path of this.#links.keys()) await this.#directory(dirname(join(this.#tree, path)));
+    for (const [path, target] of this.#links) await symlink(target, join(this.#tree, path));
+    return ok(outside.map(([path]) => path));
   }
 
   async #directory(path: string): Promise<void> {

@@ -174,6 +174,18 @@ test('I11: a link that leaves the tree only through another link is refused', as
   assert.equal(codeOf(await stage(valueOf(await resolve()))), 'source-link-leaves-tree');
 });
 
+test('with outside_links = "omit", links that leave the tree are left out and the others stay', async (context) => {
+  const { repository, resolve, stage, paths } = await bench(context);
+  await repository.link('handbook/images', '../../pictures');
+  await repository.link('through', 'handbook/images/logo.png');
+  await repository.link('inside', 'handbook');
+  await repository.commit('links');
+  valueOf(await stage(valueOf(await resolve({ outsideLinks: 'omit' }))));
+  await assert.rejects(readlink(join(paths.tree, 'handbook/images')), { code: 'ENOENT' });
+  await assert.rejects(readlink(join(paths.tree, 'through')), { code: 'ENOENT' });
+  assert.equal(await readlink(join(paths.tree, 'inside')), 'handbook');
+});
+
 test('a link that leads nowhere inside the tree is copied as it is', async (context) => {
   const { repository, resolve, stage, paths } = await bench(context);
   await repository.link('later', 'build/output');

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { readdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -191,6 +191,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       recipeDigest: digestBytes(content),
       gitlinks: submodules.value.gitlinks,
       lfsPointers,
+      ...(request.outsideLinks !== undefined && { outsideLinks: request.outsideLinks }),
       authorization: request.authorization,
       minimumRevision,
     };
@@ -230,7 +231,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     facts: SourceFacts,
     tree: string,
     signal: AbortSignal,
-  ): Promise<Outcome<'copied'>> {
+  ): Promise<Outcome<readonly string[]>> {
     const known = lastListings?.tree === facts.tree ? ok(lastListings.listings) : await listParts(git, parts, signal);
     if (!known.ok) return known;
     const fit = await prepareTree(tree, () =>
@@ -245,7 +246,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       if (!copied.ok) return copied;
     }
     const links = facts.gitlinks.map(({ path }) => path);
-    return checkout.finish([...links, ...known.value.flatMap(({ empty }) => empty)]);
+    return checkout.finish([...links, ...known.value.flatMap(({ empty }) => empty)], facts.outsideLinks);
   }
 
   async function copyPart(
@@ -285,7 +286,10 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     if (!copied.ok) return copied;
     // I2: what counts is what is on disk, not what was meant to be written.
     const onDisk = await treeIdOf(tree, facts);
-    if (onDisk === facts.tree) return ok(verifiedTreeDigest(facts));
+    if (onDisk === facts.tree) {
+      for (const link of copied.value) await unlink(join(tree, link));
+      return ok(verifiedTreeDigest(facts));
+    }
     return refused(
       refusal('stage-mismatch', `The staged copy of ${facts.commit} has the tree ${onDisk}, the plan ${facts.tree}.`),
     );

@@ -77,6 +77,7 @@ const source = z.strictObject({
   /** The submodules that are admitted; one that is not named here is refused. */
   submodule: list(z.strictObject({ path: relativePath, origin, ref, ...accessShape })),
   lfs_pointers: z.enum(['refuse', 'keep']).default('refuse'),
+  outside_links: z.enum(['refuse', 'omit']).optional(),
   colliding_names: z.enum(['refuse', 'keep']).default('refuse'),
 });
 

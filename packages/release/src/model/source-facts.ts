@@ -19,6 +19,8 @@ export interface SourceFacts {
   readonly gitlinks: readonly Gitlink[];
   /** `keep`: the binding admits that large files are staged as their pointers. */
   readonly lfsPointers: 'refuse' | 'keep';
+  /** Links that lead outside the tree are left out of the stage. Absent: they are refused. */
+  readonly outsideLinks?: 'omit';
   /** What the commit was selected by; `null` unless `selection` is `signed-authorization`. */
   readonly authorization: FrozenAuthorization | null;
   /** The binding's minimum revision, proven to be the commit itself or an ancestor of it. */

@@ -28,7 +28,7 @@ export function planChanges(before: AnyPlan, after: AnyPlan): readonly PlanChang
 function settingsOf(plan: AnyPlan, hidden: ReadonlySet<string>): ReadonlyMap<string, string> {
   const { source, launch, signer, bindingDigest: _binding, unasked: _unasked, ...rest } = plan;
   const { environment = {}, secrets = [], companions = [], ...program }: Partial<LaunchContract> = launch ?? {};
-  const { commit, origin, ref, minimumRevision, recipePath, lfsPointers, authorization } = source;
+  const { commit, origin, ref, minimumRevision, recipePath, lfsPointers, outsideLinks, authorization } = source;
   const settings = {
     commit,
     environment: Object.fromEntries(
@@ -39,7 +39,7 @@ function settingsOf(plan: AnyPlan, hidden: ReadonlySet<string>): ReadonlyMap<str
     ...rest,
     launch: program,
     // The tree, the recipe and the submodules follow from the commit.
-    source: { origin, ref, minimumRevision, recipePath, lfsPointers, authorization: authorization?.digest },
+    source: { origin, ref, minimumRevision, recipePath, lfsPointers, outsideLinks, authorization: authorization?.digest },
     signer: signer.keyId,
   };
   return new Map(Object.entries(settings).flatMap(([name, value]) => flattened(name, value)));

@@ -20,6 +20,8 @@ export interface SourceRequest {
   readonly submodules: readonly { readonly path: string; readonly origin: string; readonly ref: string }[];
   /** Whether files that stand for others in large-file storage are staged as they are. */
   readonly lfsPointers: 'refuse' | 'keep';
+  /** Links that lead outside the tree are left out of the stage. Absent: they are refused. */
+  readonly outsideLinks?: 'omit';
   /** Whether names of one directory may differ by case, composition or invisible code points alone. */
   readonly collidingNames: 'refuse' | 'keep';
 }

@@ -1,4 +1,5 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { RunnerGrant } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { RunReport } from '../ports/runner-port.ts';
@@ -40,7 +41,9 @@ export async function runSteps(
       const say = (text: string): void => progress({ step: step.id, text });
       const runIn = (where: StageId): Promise<Outcome<RunReport>> => {
         say(step.argv.join(' '));
-        return ports.runner.run({ requestId: ports.ids.fresh('step'), stage: where, step, grant }, signal, say);
+        // A cached step's result serves later commits too, so it must not depend on this one.
+        const given = step.cache === undefined ? withCommit(grant, plan.source.commit) : grant;
+        return ports.runner.run({ requestId: ports.ids.fresh('step'), stage: where, step, grant: given }, signal, say);
       };
       const { cache } = step;
       const run =
@@ -60,6 +63,12 @@ export async function runSteps(
     await ports.stepCache.evict(plan);
   }
 }
+
+/** The tree has no `.git`. `SOURCE_COMMIT` is the name that Coolify and Docker Hub use. */
+const withCommit = (grant: RunnerGrant, commit: string): RunnerGrant => ({
+  ...grant,
+  environment: { SOURCE_COMMIT: commit, ...grant.environment, IDUNN_COMMIT: commit },
+});
 
 interface Running {
   readonly runIn: (stage: StageId) => Promise<Outcome<RunReport>>;

@@ -52,5 +52,6 @@ export const sourceRequest = (
   ...(source.fallback !== undefined && { fallbackRecipe: source.fallback.recipe }),
   submodules: source.submodule,
   lfsPointers: source.lfs_pointers,
+  ...(source.outside_links === 'omit' && { outsideLinks: 'omit' }),
   collidingNames: source.colliding_names,
 });

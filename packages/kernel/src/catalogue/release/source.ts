@@ -237,7 +237,9 @@ export const sourceErrors = entries({
   },
   'source-link-leaves-tree': {
     reason: 'The selected tree holds a symbolic link that leads outside the tree.',
-    remedy: 'Replace the link by a file, or make it lead inside the repository.',
+    remedy:
+      'Replace the link by a file, or make it lead inside the repository. If the build does not need it, set ' +
+      'source.outside_links = "omit" in the binding.',
     blame: 'user',
     retry: 'final',
   },
