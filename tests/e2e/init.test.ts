@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
-import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
+import { cp, mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { verify } from '@idunn/client/schemas';
+import { endFleet, fleetProcesses } from '../../scripts/lib/end-fleet.mjs';
 import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
-import { makeFleet } from './lib/fleet.ts';
+import { IDUNN, makeFleet } from './lib/fleet.ts';
+import { IS_ROOT, removeCreatedUsers } from './lib/users.ts';
 
 const ALMANAC = fileURLToPath(new URL('../../examples/almanac/almanac.py', import.meta.url));
 
@@ -89,3 +93,31 @@ interface Page {
   readonly entries: readonly { readonly id: string }[];
   readonly next: number | null;
 }
+
+test('under root, a program that init describes runs as a user of its own, also from a fleet that only root reaches', {
+  skip: !IS_ROOT && 'only root creates users',
+}, async (t) => {
+  const work = await mkdtemp('/tmp/ie2e-');
+  const [source, fleet] = [join(work, 'almanac'), join(work, basename(work).toLowerCase())];
+  await mkdir(source);
+  await cp(ALMANAC, join(source, 'almanac.py'));
+  git(source, 'init', '--quiet', '--initial-branch=main');
+  commitAll(source, 'Almanac');
+  const idunn = async (...words: string[]): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [IDUNN, '--fleet', fleet, ...words], { cwd: source })).stdout;
+  const { state } = JSON.parse(await idunn('init', '--json')) as { state: string };
+  assert.match(state, /^\/var\/lib\/idunn-[0-9a-f]{8}\/data\/almanac$/);
+  const outside = join(state, '../..');
+  t.after(async () => {
+    await endFleet({ fleet, runtime: join(outside, 'run') });
+    for (const path of [work, outside]) await rm(path, { recursive: true, force: true });
+    await removeCreatedUsers(basename(fleet));
+  });
+  commitAll(source, 'Say how almanac is deployed');
+  await idunn('daemon', '--detach');
+  await idunn('up', 'almanac');
+  const [program] = fleetProcesses({ fleet, runtime: join(outside, 'run') }).filter(({ words }) =>
+    words.some((word) => word.endsWith('almanac.py')),
+  );
+  assert.notEqual((await stat(`/proc/${program?.pid}`)).uid, 0);
+});

@@ -8,7 +8,7 @@ import { type Client, createClient, type OutcomeEvent, type RefusalAnswer } from
 import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
 import { freePorts, writeFleet } from '../../../scripts/lib/fleet-files.mjs';
 import { commitAll, ghostlightRepository } from '../../../scripts/lib/ghostlight-source.mjs';
-import { OWN_USERS, separate } from './users.ts';
+import { OWN_USERS, removeCreatedUsers, separate } from './users.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 /** The programs as a user runs them: what was built, found through the command. */
@@ -128,6 +128,7 @@ export async function makeFleet(t: Scope, name?: string): Promise<Fleet> {
     // Sealed releases are read-only.
     await new Promise((resolve) => execFile('chmod', ['-R', 'u+w', work], resolve));
     await rm(work, { recursive: true, force: true });
+    await removeCreatedUsers(id);
   });
   return fleet;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -9,6 +9,7 @@ import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
 import { IDUNN } from './fleet.ts';
 import { type Block, blocksOf } from './page.ts';
 import { until } from './until.ts';
+import { removeCreatedUsers } from './users.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const BIN = join(ROOT, 'node_modules/.bin');
@@ -32,11 +33,13 @@ export interface Differences {
 /** Answers what makes a reader's home. All of them have one `~/fleet`, which is ended with the test. */
 export async function readerHomes(t: TestContext): Promise<() => Promise<Home>> {
   const work = await mkdtemp('/tmp/ie2e-');
+  await chmod(work, 0o755);
   const fleet = join(work, 'fleet');
   t.after(async () => {
     await endFleet({ fleet, runtime: join(fleet, 'run'), graceMs: 5_000 });
     execFileSync('chmod', ['-R', 'u+w', work]);
     await rm(work, { recursive: true, force: true });
+    await removeCreatedUsers('fleet');
   });
   return async () => {
     const home = await mkdtemp(join(work, 'home-'));

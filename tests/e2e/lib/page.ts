@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { endFleet } from '../../../scripts/lib/end-fleet.mjs';
+import { removeCreatedUsers } from './users.ts';
 
 const PAGE = fileURLToPath(new URL('../../../docs/your-service.md', import.meta.url));
 const IDENTITY = ['-c', 'user.name=Reader', '-c', 'user.email=reader@example.org'];
@@ -57,6 +58,7 @@ export function served(note?: string): Promise<string> {
  */
 export async function followPage(t: TestContext, { idunn, path }: Reader): Promise<string> {
   const work = await mkdtemp('/tmp/ie2e-');
+  await chmod(work, 0o755);
   const source = join(work, 'notes');
   const fleet = join(work, 'fleet');
   await mkdir(source);
@@ -64,6 +66,7 @@ export async function followPage(t: TestContext, { idunn, path }: Reader): Promi
     await endFleet({ fleet, runtime: join(fleet, 'run'), graceMs: 5_000 });
     execFileSync('chmod', ['-R', 'u+w', work]);
     await rm(work, { recursive: true, force: true });
+    await removeCreatedUsers('fleet');
   });
   const run = ([program, ...rest]: readonly string[]): Promise<{ code: number; said: string }> => {
     const [file = '', ...words] = program === 'idunn' ? [...idunn, ...rest] : ['git', ...IDENTITY, ...rest];

@@ -1,4 +1,5 @@
-import { readdir } from 'node:fs/promises';
+import { spawnSync } from 'node:child_process';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Fleet } from './fleet.ts';
 
@@ -25,4 +26,14 @@ export async function oneMoreUser({ directory }: Fleet): Promise<string> {
   const user = OTHERS[bound];
   if (user === undefined) throw new Error('there are not so many users');
   return `user = "${user}"\n`;
+}
+
+/** Under root, `idunn init` creates users on this machine, and records them by the fleet's id. */
+export async function removeCreatedUsers(fleetId: string): Promise<void> {
+  const file = `/var/lib/idunn/${fleetId}.setup.json`;
+  const text = await readFile(file, 'utf8').catch(() => null);
+  if (text === null) return;
+  const { accounts } = JSON.parse(text) as { accounts: { name: string }[] };
+  for (const { name } of accounts.toReversed()) spawnSync('/usr/sbin/userdel', [name]);
+  await rm(file);
 }

@@ -20,6 +20,12 @@ for program in $programs; do mknod "programs/$program" c 0 0; done
 mount -t overlay -o lowerdir=/usr/bin,upperdir=programs,workdir=programs-work overlay /usr/bin
 for program in $programs; do ! command -v "$program" || exit 70; done
 
+# Under root, idunn init creates a user.
+[ "$job" != own-service ] || for place in etc var/lib; do
+  mkdir -p "$place" "$place-work"
+  mount -t overlay -o "lowerdir=/$place,upperdir=$place,workdir=$place-work" overlay "/$place"
+done
+
 export HOME="$memory/home"
 cd "$clone"
 set -- sh -eu "$clone/tests/package/lib/$job.sh"

@@ -63,7 +63,7 @@ export async function writeFiles(
     directory,
     facts,
     fleet: place,
-    site: isDynamic ? setUp : null,
+    createsUsers: isDynamic && setUp?.unit.manager === 'system',
     isAdopted: true,
     ...(isForeign ? { owner } : {}),
   };

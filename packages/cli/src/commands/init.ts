@@ -6,7 +6,6 @@ import {
   type BindingResources,
   bindingText,
   type Facts,
-  type Guess,
   propose,
   proposeAny,
   RECIPE,
@@ -24,6 +23,7 @@ import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
 import { domainDoubts } from '../init/domains.ts';
+import { ownUserFindings } from '../init/own-user.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
 import { type InitReport, renderInit } from '../render/init.ts';
 import { printJson, printLines } from '../render/print.ts';
@@ -65,8 +65,7 @@ async function initialise(
   const site = await setUpFleet(environment, options);
   // Under systemd the daemon has control groups, though this shell may have none.
   const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
-  const runsAsRoot = environment.root && site === null;
-  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups, runsAsRoot }, wishesOf(words, options));
+  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups }, wishesOf(words, options));
   if (!proposed.ok) return proposed;
   const proposal = proposed.value;
   const { domain: domains = [] } = options;
@@ -79,7 +78,8 @@ async function initialise(
   // Whoever ran sudo in a work tree of their own has to edit and check out its new files.
   const caller = sudoCaller(environment);
   const owned = caller !== null && (await stat(directory)).uid === caller.uid ? { owner: caller } : {};
-  const place = { directory, facts: facts.value, fleet: { ...options, ...fleet.value }, site, ...owned };
+  const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
+  const place = { directory, facts: facts.value, fleet: { ...options, ...fleet.value }, createsUsers, ...owned };
   return writeProposal(environment, proposal, place, options.print === true);
 }
 
@@ -88,8 +88,8 @@ export interface ProposalPlace {
   readonly directory: string;
   readonly facts: Facts;
   readonly fleet: FleetPlacement & BindingResources;
-  /** The fleet that `idunn setup` made, if users are to be created in it. */
-  readonly site: Awaited<ReturnType<typeof setUpFleet>>;
+  /** The daemon runs as root, so the program gets users of its own. */
+  readonly createsUsers: boolean;
   /** Its stores are copied in later. */
   readonly isAdopted?: boolean;
   /** Who gets the files in the work tree, where that is not the one who writes them. */
@@ -103,12 +103,12 @@ export async function writeProposal(
   place: ProposalPlace,
   print: boolean,
 ): Promise<Answer<InitReport>> {
-  const { directory, facts, fleet, site } = place;
+  const { directory, facts, fleet, createsUsers } = place;
   const stores = proposal.kind === 'static' ? [] : proposal.stores;
   const users =
-    proposal.kind === 'static'
+    proposal.kind === 'static' || !createsUsers
       ? []
-      : await chooseUsers(site, proposal.target, proposal.health.kind === 'idunn' || stores.length === 0);
+      : await chooseUsers(fleet.directory, proposal.target, proposal.health.kind === 'idunn' || stores.length === 0);
   const { text: binding, missing } = bindingText(proposal, facts, { users, ...fleet });
   const recipe = recipeText(proposal, facts.prefix);
   const recipeFile = join(directory, RECIPE);
@@ -120,7 +120,8 @@ export async function writeProposal(
   ];
   const written = print ? answered(false) : await write(files, stores, place);
   if (!written.ok) return written;
-  const created = site !== null && written.value ? await createUsers(site, proposal.target) : written;
+  const created =
+    createsUsers && written.value ? await createUsers(environment, fleet.directory, proposal.target) : written;
   if (!created.ok) return created;
   // Users that are only proposed cannot be looked up.
   const checked = written.value ? binding : bindingText(proposal, facts, fleet).text;
@@ -135,6 +136,7 @@ export async function writeProposal(
     what: `${name} is not on the path`,
     remedy: `Install it, or correct its file in ${bindingFile}.`,
   }));
+  const ofUser = await ownUserFindings(users, proposal, facts, fleet.served);
   return answered({
     target: proposal.target,
     kind: proposal.kind,
@@ -144,9 +146,10 @@ export async function writeProposal(
     doubts: [
       ...proposal.doubts,
       ...lacking,
+      ...ofUser.doubts,
       ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
     ],
-    guesses: [...proposal.guesses, ...(users.length === 0 ? [] : [runsAs(users)])],
+    guesses: [...proposal.guesses, ...ofUser.guesses],
     faults,
     state: stores.length === 0 ? null : fleet.stateRoot,
     next: await nextWords(
@@ -159,11 +162,6 @@ export async function writeProposal(
     ),
   });
 }
-
-const runsAs = (users: readonly string[]): Guess => ({
-  what: `it runs as ${users.join(' and ')}${users.length > 1 ? ' in turns' : ''}, created for it`,
-  because: 'the daemon runs as root, and no service should',
-});
 
 const wishesOf = (
   words: readonly string[],

@@ -1,7 +1,15 @@
 import { createHash } from 'node:crypto';
-import { basename, join, resolve } from 'node:path';
-import { type Answer, answered, checkFleetTrusted, declined, FLEET_FILE, locateFleet } from '@idunn/client';
-import { fleetText, freePort, stateRootOf } from '@idunn/client/init';
+import { basename, dirname, join, resolve } from 'node:path';
+import {
+  type Answer,
+  answered,
+  checkFleetTrusted,
+  declined,
+  FLEET_FILE,
+  fleetDirectories,
+  locateFleet,
+} from '@idunn/client';
+import { closedDirectory, fleetText, freePort, stateRootOf } from '@idunn/client/init';
 import type { Environment } from '../edge/environment.ts';
 import { exists } from '../edge/write-once.ts';
 
@@ -13,6 +21,8 @@ export interface FleetPlacement {
   /** What `--fleet` must say in the next commands; `null` where the fleet is found without it. */
   readonly flag: string | null;
   readonly stateRoot: string;
+  /** The directories that a service's user must reach. */
+  readonly served: readonly string[];
   readonly port: number;
 }
 
@@ -25,7 +35,8 @@ export async function placeInFleet(
   options: { readonly fleet?: string; readonly port?: number },
   target: string,
 ): Promise<Answer<FleetPlacement>> {
-  const { directory: from, home } = environment;
+  const { directory: from, home, root } = environment;
+  const variable = (name: string): string | undefined => environment.variable(name);
   const named = options.fleet === undefined ? null : resolve(from, options.fleet);
   const fresh = named !== null && !(await exists(join(named, FLEET_FILE)));
   let directory = named;
@@ -34,7 +45,7 @@ export async function placeInFleet(
       option: options.fleet,
       directory: from,
       home,
-      variable: (name) => environment.variable(name),
+      variable,
     });
     if (!located.ok) {
       const { code, reason } = located.refusal;
@@ -50,11 +61,17 @@ export async function placeInFleet(
   const trusted = await checkFleetTrusted(directory);
   if (!trusted.ok) return trusted;
   const port = options.port ?? (await freePort(join(directory, 'bindings')));
+  // Services of a root daemon run as other users, who cannot reach a fleet below /root.
+  const isClosed = environment.root && (await closedDirectory(directory)) !== null;
+  const open = isClosed ? `/var/lib/idunn-${shortDigest(directory)}` : null;
+  const runtime = open === null ? runtimeOf(directory, environment.user.uid) : join(open, 'run');
+  const existing = fresh ? null : await fleetDirectories(directory, { root, home, variable });
   return answered({
     directory,
-    text: fresh ? fleetText(idOf(directory), runtimeOf(directory, environment.user.uid)) : null,
+    text: fresh ? fleetText(idOf(directory), runtime, open === null ? undefined : join(open, 'releases')) : null,
+    served: existing?.ok === true ? [dirname(existing.value.runtime), dirname(existing.value.releases)] : [],
     flag: options.fleet === undefined ? null : directory,
-    stateRoot: stateRootOf(directory, target),
+    stateRoot: stateRootOf(open ?? directory, target),
     port,
   });
 }
@@ -69,5 +86,7 @@ export function idOf(directory: string): string {
 
 function runtimeOf(directory: string, uid: number): string {
   if (Buffer.byteLength(join(directory, 'run')) <= LONGEST_RUNTIME_BYTES) return 'run';
-  return `/tmp/idunn-${uid}-${createHash('sha256').update(directory).digest('hex').slice(0, 8)}`;
+  return `/tmp/idunn-${uid}-${shortDigest(directory)}`;
 }
+
+const shortDigest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8);

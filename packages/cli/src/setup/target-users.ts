@@ -1,7 +1,7 @@
 import { type Answer, answered, boundNeeds, fleetIdIn } from '@idunn/client';
 import { openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { installedUnit } from '../edge/unit.ts';
+import { installedUnit, unitOf } from '../edge/unit.ts';
 import { accountsOf, createAccount, namesFor, withAccounts } from './accounts.ts';
 import { applyChanges, type SetupSite } from './apply.ts';
 import { existingAccounts, readRecord, recordFileOf } from './look.ts';
@@ -14,14 +14,8 @@ export async function setUpFleet(environment: Environment, options: { fleet?: st
   return opened.ok && unit !== null ? { ...opened.value, unit } : null;
 }
 
-/** Users for a new target that nobody else has; none unless the daemon is root. Builds that overlap get two. */
-export async function chooseUsers(
-  site: SetupSite | null,
-  target: string,
-  overlaps: boolean,
-): Promise<readonly string[]> {
-  if (site?.unit.manager !== 'system') return [];
-  const { directory } = site.located;
+/** Users for a new target of a root daemon that nobody else has. Builds that overlap get two. */
+export async function chooseUsers(directory: string, target: string, overlaps: boolean): Promise<readonly string[]> {
   const pairs = namesFor(directory, target);
   const named = (await boundNeeds(directory)).flatMap(({ users }) => users);
   const taken = new Set([...named, ...(await existingAccounts(pairs.flat()))]);
@@ -29,14 +23,21 @@ export async function chooseUsers(
   return pair.slice(0, overlaps ? 2 : 1);
 }
 
-/** Creates the missing users of one binding, as `idunn setup` does for all. */
-export async function createUsers(site: SetupSite, target: string): Promise<Answer<unknown>> {
-  const { directory } = site.located;
+/** Creates the missing users of one binding, and records them for `idunn setup --remove`. */
+export async function createUsers(
+  environment: Environment,
+  directory: string,
+  target: string,
+): Promise<Answer<unknown>> {
   const wanted = (await boundNeeds(directory)).filter((one) => one.target === target).flatMap(accountsOf);
   if (wanted.length === 0) return answered('none');
   const existing = await existingAccounts(wanted.map(({ name }) => name));
   const missing = wanted.filter(({ name }) => !existing.has(name));
-  const file = recordFileOf(site.environment, (await fleetIdIn(directory)) ?? '');
+  const opened = await openContext(environment, { fleet: directory });
+  if (!opened.ok) return opened;
+  const id = (await fleetIdIn(directory)) ?? '';
+  const site = { ...opened.value, unit: unitOf(environment, id) };
+  const file = recordFileOf(environment, id);
   const record = await readRecord(file);
   if (!record.ok) return record;
   const actions = [writeRecord(file, withAccounts(record.value ?? NOTHING_MADE, missing))];

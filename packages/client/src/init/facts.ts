@@ -58,6 +58,8 @@ export interface Facts {
   readonly workspace?: Workspace;
   /** Programs of this machine by name, shims followed, absolute; `null` for one that was not found. */
   readonly programs: Readonly<Record<string, string | null>>;
+  /** Programs that come earlier on root's path, and that other users cannot reach. */
+  readonly closedPrograms?: Readonly<Record<string, string>>;
   /** How programs of this machine reach the network, as its variables say. */
   readonly network: readonly (readonly [name: string, value: string])[];
   /** Whether the end of a whole process tree can be proven here. */

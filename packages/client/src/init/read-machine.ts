@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { NETWORK_VARIABLES, readTextFile } from '@idunn/kernel';
+import { closedDirectory } from './closed.ts';
 import type { Facts } from './facts.ts';
 import { STACKS } from './stacks/index.ts';
 
@@ -20,9 +21,9 @@ const PROGRAMS = [
 export async function readMachine(
   variable: (name: string) => string | undefined,
   interpreter?: string,
-): Promise<Pick<Facts, 'programs' | 'network'>> {
+): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'network'>> {
   return {
-    programs: await findPrograms([...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])], variable('PATH')),
+    ...(await findPrograms([...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])], variable('PATH'))),
     // What has a password in it belongs into no file of the fleet.
     network: NETWORK_VARIABLES.flatMap((name) => {
       const value = variable(name) ?? '';
@@ -39,27 +40,32 @@ const OWN_FILE: Readonly<Record<string, readonly string[]>> = {
   python3: ['-c', 'import os, sys; print(os.path.realpath(sys.executable))'],
 };
 
+/** Only steps start these, and a step is let into a closed directory. */
+const COMPILERS = ['cargo', 'go', 'hugo'];
+
+/** Under root, services run as other users. So root takes the first program on the path that those can reach. */
 async function findPrograms(
   names: readonly string[],
   path: string | undefined,
-): Promise<Record<string, string | null>> {
-  const found = names.map(async (name): Promise<[string, string | null]> => {
-    const file = await onPath(name, path);
-    const ask = OWN_FILE[name];
-    if (file === null || ask === undefined) return [name, file];
-    const said = await run(name === 'cargo' ? join(dirname(file), 'rustup') : file, [...ask], {
-      timeout: ANSWER_MS,
-    }).then(
-      ({ stdout }) => stdout.trim(),
-      () => '',
-    );
-    return [name, isAbsolute(said) ? await realpath(said).catch(() => file) : file];
-  });
-  return Object.fromEntries(await Promise.all(found));
+): Promise<Pick<Facts, 'programs' | 'closedPrograms'>> {
+  const programs: Record<string, string | null> = {};
+  const closedPrograms: Record<string, string> = {};
+  const find = async (name: string): Promise<void> => {
+    programs[name] = null;
+    for await (const file of onPath(name, path)) {
+      const first: string = programs[name] ?? file;
+      const isOpen = process.geteuid?.() !== 0 || COMPILERS.includes(name) || (await closedDirectory(file)) === null;
+      programs[name] = isOpen ? file : first;
+      if (isOpen && file !== first) closedPrograms[name] = first;
+      if (isOpen) return;
+    }
+  };
+  await Promise.all([...new Set(names)].map(find));
+  return { programs, closedPrograms };
 }
 
-async function onPath(name: string, path = '/usr/local/bin:/usr/bin:/bin'): Promise<string | null> {
-  if (name.includes('/')) return null;
+async function* onPath(name: string, path = '/usr/local/bin:/usr/bin:/bin'): AsyncGenerator<string> {
+  if (name.includes('/')) return;
   for (const directory of path.split(delimiter)) {
     if (!isAbsolute(directory)) continue;
     const file = join(directory, name);
@@ -67,9 +73,20 @@ async function onPath(name: string, path = '/usr/local/bin:/usr/bin:/bin'): Prom
       () => true,
       () => false,
     );
-    if (runs) return file;
+    if (runs) yield await ownFile(name, file);
   }
-  return null;
+}
+
+async function ownFile(name: string, file: string): Promise<string> {
+  const ask = OWN_FILE[name];
+  if (ask === undefined) return file;
+  const said = await run(name === 'cargo' ? join(dirname(file), 'rustup') : file, [...ask], {
+    timeout: ANSWER_MS,
+  }).then(
+    ({ stdout }) => stdout.trim(),
+    () => '',
+  );
+  return isAbsolute(said) ? realpath(said).catch(() => file) : file;
 }
 
 export const stateRootOf = (fleet: string, target: string): string =>

@@ -1,7 +1,7 @@
 import { comment, paragraphs, quoted } from './toml.ts';
 
-/** A fleet of one's own: everything in one directory. `runtime` is absolute where the directory's path is too long. */
-export function fleetText(id: string, runtime: string): string {
+/** A fleet of one's own: everything in one directory, unless `runtime` or `releases` is absolute. */
+export function fleetText(id: string, runtime: string, releases = 'releases'): string {
   return paragraphs([
     comment('A fleet: the targets that one daemon manages. Written by idunn init; all fields: docs/fleet.md.'),
     `schema = "idunn.fleet/v1"\n# Part of every signed message; never change it.\nid = ${quoted(id)}`,
@@ -10,7 +10,7 @@ export function fleetText(id: string, runtime: string): string {
       '[directories]',
       'state = "state"',
       `runtime = ${quoted(runtime)}`,
-      'releases = "releases"',
+      `releases = ${quoted(releases)}`,
       'logs = "logs"',
       'cache = "cache"',
     ].join('\n'),
