@@ -299,6 +299,7 @@ export const plan = z.object({
         }),
       ),
       everyRelease: z.exactOptional(z.int()),
+      releaseCommand: z.exactOptional(z.literal(true)),
       permitsIrreversible: z.boolean(),
     }),
   ),

@@ -41,16 +41,17 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
   const known = guessed?.kind === 'static' ? null : guessed;
   const values = [...give(readVariables(facts), launch, stores).variables, ...(known?.variables ?? [])];
   const variables = service.required_environment.flatMap((name) => values.find((one) => one.name === name) ?? []);
+  const migrations = [...recipe.migration, ...(recipe.release_command === undefined ? [] : [recipe.release_command])];
   const further = [service, ...(recipe.process ?? [])].flatMap((one) => [one, one.becomes ?? {}]);
   return {
     ...launch,
-    ...(recipe.migration.length > 0 && { migrations: 'django' as const }),
+    ...(migrations.length > 0 && { migrations: 'django' as const }),
     target,
     variables,
     open: service.required_environment
       .filter((name) => !variables.some((one) => one.name === name))
       .map((name) => ({ name, where: 'its recipe requires it' })),
-    processes: [...further, ...(recipe.job ?? []), ...recipe.migration].map((one) => ({
+    processes: [...further, ...(recipe.job ?? []), ...migrations].map((one) => ({
       id: '',
       program: programOf(one),
       args: [],

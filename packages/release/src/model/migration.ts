@@ -11,6 +11,8 @@ export interface TransitionContract {
   readonly migrations: readonly PlannedMigration[];
   /** The place of the migration that keeps the schema and runs at each deployment of a new release, under any kind. */
   readonly everyRelease?: number;
+  /** That migration is the recipe's `[release_command]`. It never runs without a sandbox. */
+  readonly releaseCommand?: true;
   readonly permitsIrreversible: boolean;
 }
 

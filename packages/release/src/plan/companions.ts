@@ -2,7 +2,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
-import { programsAsked } from '../recipe/schema.ts';
+import { headerOf, programsAsked } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 
 /** I1: only a control group shows that a companion or job has ended with the rest of its activation. */
@@ -21,6 +21,6 @@ export function checkCompanions(
   });
   const at = further[0]?.at;
   if (endsProvable || at === undefined) return sealed;
-  const message = `[[${at[0]}]] needs control groups, and the daemon cannot make any on this machine`;
+  const message = `${headerOf(at)} needs control groups, and the daemon cannot make any on this machine`;
   return [...sealed, faultAt(document, at, 'join-needs-control-group', message)];
 }

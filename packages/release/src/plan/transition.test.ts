@@ -58,6 +58,44 @@ test('I11: a migration gets nothing that the binding or the machine does not gra
   assert.match(faults(step(1, 2, PROGRAM), PERMIT, { uid: 0 }), /never runs as root/);
 });
 
+const COMMAND = `\n[release_command]\n${PROGRAM}`;
+
+test('a release command is the migration for every release, and comes after those between schemas', () => {
+  const { transition } = valueOf(compiled(COMMAND + step(1, 2), `${PERMIT}backup_on_deploy = true\n`));
+  const older = valueOf(compiled(`${step(1, 2)}\n[[migration]]\n${PROGRAM}`, PERMIT)).transition;
+  assert.deepEqual(transition, { ...older, releaseCommand: true });
+  assert.equal(older?.everyRelease, 1);
+});
+
+test('a state needs no schema name', () => {
+  const { state } = recipe(docsExample('recipe').replace(/^schema = "ghostlight\/2".*\n(?=accepts)/m, '')).recipe;
+  assert.equal(state?.schema, 'ghostlight/1');
+});
+
+test('I11: a release command needs its grant, a user, control groups and a sandbox', () => {
+  const faults = (...given: Parameters<typeof compiled>): string => faultLines(compiled(...given)).join();
+  assert.match(faults(COMMAND), /\[release_command\] needs transition = "migrate"/);
+  assert.match(faults(COMMAND.replace('node', 'perl'), PERMIT), /admits no interpreter "perl"/);
+  assert.match(faults(COMMAND, PERMIT, { uid: 0 }), /a release command never runs as root/);
+  assert.match(faults(COMMAND, PERMIT, { endsProvable: false }), / \[release_command\] needs control groups/);
+  const unconfined = { reason: 'Bubblewrap is not installed.', remedy: 'Install it.' };
+  assert.match(faults(COMMAND, PERMIT, { unconfined }), /only in a sandbox without a network.*Install it/);
+});
+
+test('a release command that could not reach its data is refused by name, with the way out', () => {
+  const faults = (text: string): string => faultLines(parseRecipe(text, 'recipe.toml')).join();
+  const head = 'schema = "idunn.recipe/v1"\ntarget = "shop"\n[health]\nkind = "tcp"\n[service]\nprotocol = "tcp"\n';
+  const packaged = `${head}artifact = "app"\n${PROGRAM}[[artifact]]\nid = "app"\npath = "."\nkind = "directory"\n`;
+  const store = (kind: string): string => `[[state.store]]\nid = "db"\nkind = "${kind}"\npath = "db"\n`;
+  const inServer = /\[release_command\] for data in a database server: not yet supported.*start script/;
+  assert.match(faults(packaged + COMMAND), inServer);
+  assert.match(faults(packaged + store('postgres') + COMMAND), inServer);
+  const image = `${head}image = "shop@sha256:${'0'.repeat(64)}"\n${store('files')}`;
+  assert.match(faults(image + COMMAND), /\[release_command\] in a container: not yet supported.*start script/);
+  assert.match(faults(`${packaged}${store('sqlite')}[release_command]\n`), /names no program/);
+  assert.match(faults(`${packaged}${store('sqlite')}${COMMAND}[[migration]]\n`), /keep one of them/);
+});
+
 test('from every schema there is one way, and it ends at the schema of the build', () => {
   const faults = (text: string): string => faultLines(parseRecipe(docsExample('recipe') + text, 'recipe.toml')).join();
   assert.match(faults(step(1, 2) + step(1, 2)), /another migration starts from "ghostlight\/1"/);

@@ -4,22 +4,27 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { PlannedMigration } from '../model/migration.ts';
 import type { Plan } from '../model/plan.ts';
+import { IN_START_SCRIPT } from '../recipe/check-release-command.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
-import { migrationProgram, programsAsked, type Recipe } from '../recipe/schema.ts';
+import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
 
 /** Whether a migration between two schemas is needed depends on the state, so the authority judges its permits. */
-export function checkTransition(
-  asked: RecipeDocument,
-  { binding, document }: BindingDocument,
-  host: HostFacts,
-): ConfigFault[] {
+export function checkTransition(asked: RecipeDocument, bound: BindingDocument, host: HostFacts): ConfigFault[] {
+  const { binding, document } = bound;
   const { state, workload, region } = binding;
   if (state === undefined) return [];
-  const faults: ConfigFault[] = [];
+  const where = region === undefined ? `with the driver "${workload.driver}"` : 'in a region';
+  const isSupported = region === undefined && workload.driver === 'process';
+  if (!isSupported && asked.recipe.release_command !== undefined) {
+    const message = `[release_command] ${where}: not yet supported; ${IN_START_SCRIPT}`;
+    const related = document.place(region === undefined ? ['workload', 'driver'] : ['region']);
+    return [faultAt(asked.document, ['release_command'], 'feature-not-yet-supported', message, related)];
+  }
+  const faults = checkCommandGranted(asked, bound, host);
   const place = asked.recipe.migration.findIndex(({ from }) => from === undefined);
   const not = (field: string, message: string): void =>
     void faults.push(
@@ -31,17 +36,32 @@ export function checkTransition(
   if (asked.recipe.migration[place]?.reversible === false && state.irreversible_cut !== 'permit') {
     not('irreversible_cut', 'an irreversible migration needs irreversible_cut = "permit" in [state] of the binding');
   }
-  const program = programsAsked(asked.recipe).find(({ at }) => at[0] === 'migration');
+  const program = programsAsked(asked.recipe).find(({ at }) => at[0] === 'migration' || at[0] === 'release_command');
   if (program !== undefined && state.transition === 'migrate' && host.uid === 0 && workload.user === undefined) {
-    const message = 'a migration never runs as root: name a user in [workload] of the binding';
+    const what = program.at[0] === 'migration' ? 'a migration' : 'a release command';
+    const message = `${what} never runs as root: name a user in [workload] of the binding`;
     faults.push(faultAt(asked.document, program.at, 'not-admitted', message, document.place(['workload'])));
   }
-  if (state.transition === 'none' && state.backup_on_deploy !== true) return faults;
-  if (region === undefined && workload.driver === 'process') return faults;
+  if (isSupported || (state.transition === 'none' && state.backup_on_deploy !== true)) return faults;
   const field = state.transition === 'none' ? 'backup_on_deploy' : 'transition';
-  const where = region === undefined ? `with the driver "${workload.driver}"` : 'in a region';
   const message = `state.${field} ${where}: not yet supported`;
   return [...faults, faultAt(document, ['state', field], 'feature-not-yet-supported', message)];
+}
+
+function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { unconfined }: HostFacts): ConfigFault[] {
+  if (asked.recipe.release_command === undefined) return [];
+  const faults: ConfigFault[] = [];
+  if (bound.binding.state?.transition !== 'migrate') {
+    const message = '[release_command] needs transition = "migrate" in [state] of the binding';
+    const related = bound.document.place(['state', 'transition']);
+    faults.push(faultAt(asked.document, ['release_command'], 'not-admitted', message, related));
+  }
+  if (unconfined) {
+    const { reason, remedy } = unconfined;
+    const message = `[release_command] is tried only in a sandbox without a network. ${reason} ${remedy}`;
+    faults.push(faultAt(asked.document, ['release_command'], 'rehearsal-exposed', message.replace(/\.$/, '')));
+  }
+  return faults;
 }
 
 /** Absent where neither file speaks of it, so that such a plan keeps its digest. */
@@ -49,7 +69,7 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   const { state, service } = recipe;
   if (state === undefined || service === undefined || binding.state === undefined) return {};
   const { transition: kind, irreversible_cut: cut, backup_on_deploy: backsUp = false } = binding.state;
-  const asked = [...recipe.migration];
+  const asked: Recipe['migration'] = [...migrationsAsked(recipe)];
   if (backsUp && asked.every(({ from }) => from !== undefined)) asked.push(BACKUP_ONLY);
   if (kind === 'none' && asked.length === 0) return {};
   const migrations = asked.map((one): PlannedMigration => {
@@ -67,5 +87,6 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   });
   const everyRelease = asked.findIndex(({ from }) => from === undefined);
   const standing = everyRelease === -1 ? {} : { everyRelease };
-  return { transition: { kind, migrations, ...standing, permitsIrreversible: cut === 'permit' } };
+  const command = recipe.release_command === undefined ? {} : ({ releaseCommand: true } as const);
+  return { transition: { kind, migrations, ...standing, ...command, permitsIrreversible: cut === 'permit' } };
 }

@@ -7,6 +7,7 @@ const OF_PROCESS = [
   'health',
   'state',
   'migration',
+  'release_command',
   'process',
   'job',
   'capability',

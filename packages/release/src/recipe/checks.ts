@@ -7,6 +7,7 @@ import { checkAttended } from './check-attended.ts';
 import { checkDocuments } from './check-documents.ts';
 import { checkImage } from './check-image.ts';
 import { checkMigrations } from './check-migrations.ts';
+import { checkReleaseCommand } from './check-release-command.ts';
 import { checkStatic } from './check-static.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
@@ -31,6 +32,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkSlots(document, recipe),
     ...checkAttended(document, recipe),
     ...checkMigrations(document, recipe),
+    ...checkReleaseCommand(document, recipe),
     ...checkDocuments(document, recipe),
   ];
 }

@@ -2,9 +2,9 @@ import { type Digest, digestBytes, type Outcome, ok } from '@idunn/kernel';
 import { type Document, isFault, parseDocument } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { unsupportedFaults } from '../configuration/features.ts';
-import { parseSections } from '../configuration/sections.ts';
+import { parseSections, type Sections } from '../configuration/sections.ts';
 import { checkRecipe } from './checks.ts';
-import { type Recipe, recipeShape } from './schema.ts';
+import { type Recipe, type RecipeShape, recipeShape } from './schema.ts';
 import { unsupportedInRecipe } from './unsupported.ts';
 
 /** A valid recipe, with the file it came from for faults that show up later. */
@@ -19,8 +19,15 @@ export interface RecipeDocument {
 export function parseRecipe(source: string | Uint8Array, file: string): Outcome<RecipeDocument> {
   const document = parseDocument(source, file);
   if (isFault(document)) return refusedFaults([document]);
-  const { sections, faults } = parseSections(recipeShape, document);
+  const { sections: written, faults } = parseSections(recipeShape, document);
+  const sections = withStateSchema(written);
   const all = [...faults, ...unsupportedFaults(document, unsupportedInRecipe), ...checkRecipe(document, sections)];
   if (all.length > 0) return refusedFaults(all);
   return ok({ recipe: sections as Recipe, document, digest: digestBytes(source) });
+}
+
+/** The default is numbered, so that a recipe which later needs a second schema has a name for the first. */
+function withStateSchema(sections: Sections<RecipeShape>): Sections<RecipeShape> {
+  const { state, target = 'TARGET' } = sections;
+  return state?.schema === '' ? { ...sections, state: { ...state, schema: `${target}/1` } } : sections;
 }

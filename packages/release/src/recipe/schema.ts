@@ -148,7 +148,8 @@ const health = z.discriminatedUnion('kind', [
 ]);
 
 const state = z.strictObject({
-  schema: contractName,
+  /** Empty only until `parseRecipe` has given it its default. */
+  schema: contractName.optional().transform((name) => name ?? ''),
   accepts: list(contractName),
   store: z
     .array(
@@ -173,6 +174,9 @@ const migration = job
     reversible: z.boolean().default(true),
     timeout_ms: durationMs(24 * HOUR_MS).default(600_000),
   });
+
+/** Runs before the service starts in every deployment, as a Procfile's `release:` does. */
+const releaseCommand = migration.omit({ from: true, to: true, reversible: true });
 
 const capability = z.strictObject({ name: contractName, schema: contractName, compatible: list(contractName) });
 
@@ -227,6 +231,7 @@ export const recipeShape = {
   health: health.optional(),
   state: state.optional(),
   migration: list(migration),
+  release_command: releaseCommand.optional(),
   capability: list(capability),
   contract: z.array(contract).max(DOCUMENT_LIMIT).optional(),
   compiled: z.array(compiled).max(DOCUMENT_LIMIT).optional(),
@@ -239,11 +244,11 @@ export const recipeShape = {
 export type RecipeShape = typeof recipeShape;
 export type Recipe = { readonly [K in keyof RecipeShape]: z.infer<RecipeShape[K]> };
 
-/** The program of the service, of each further process, job and migration, with where it stands in the file. */
+/** Every program that the recipe names, the service's first, with where it stands in the file. */
 export function programsAsked({
   service,
   ...lists
-}: Partial<Pick<Recipe, 'service' | 'process' | 'job' | 'migration'>>): readonly AskedAt[] {
+}: Partial<Pick<Recipe, 'service' | 'process' | 'job' | 'migration' | 'release_command'>>): readonly AskedAt[] {
   if (service === undefined) return [];
   const further = (['process', 'job'] as const).flatMap((kind) =>
     (lists[kind] ?? []).map((one, index) => ({
@@ -252,15 +257,29 @@ export function programsAsked({
       at: [kind, index],
     })),
   );
-  const migrations = (lists.migration ?? []).flatMap((one, index) => {
-    const asked = migrationProgram(one, service);
-    return asked === null ? [] : [{ ...asked, at: ['migration', index] }];
-  });
+  const migrations = migrationsAsked(lists).flatMap((one) => migrationProgram(one, service) ?? []);
   return [{ ...service, at: ['service'] }, ...further, ...migrations];
 }
 
+type MigrationAt = Recipe['migration'][number] & { readonly at: Path };
+
+/** The recipe's migrations. The release command is the last of them, and has no `from`. */
+export const migrationsAsked = ({
+  migration = [],
+  release_command: command,
+}: Partial<Pick<Recipe, 'migration' | 'release_command'>>): readonly MigrationAt[] => [
+  ...migration.map((one, index) => ({ ...one, at: ['migration', index] })),
+  ...(command === undefined ? [] : [{ ...command, reversible: true, at: ['release_command'] }]),
+];
+
+/** The header of the table at a path, as it is written. */
+export const headerOf = ([name, index]: Path): string => (index === undefined ? `[${name}]` : `[[${name}]]`);
+
 /** `null` for a migration that names no program. */
-export function migrationProgram(one: Recipe['migration'][number], { artifact }: { readonly artifact: string }) {
+export function migrationProgram<One extends Partial<Recipe['migration'][number]>>(
+  one: One,
+  { artifact }: { readonly artifact: string },
+) {
   const said = one.artifact ?? one.path ?? one.interpreter ?? one.module ?? one.interpreter_args ?? one.args;
   return said === undefined ? null : { ...one, artifact: one.artifact ?? artifact, args: one.args ?? [] };
 }

@@ -28,7 +28,8 @@ export function checkManager(inputs: ManagerInputs): readonly ConfigFault[] {
   }
   if (planning === undefined) return [];
   const own = planning.check?.(inputs) ?? [];
-  const at = programsAsked(asked.recipe)[1]?.at;
+  // `checkTransition` refuses a release command, and says what to do instead.
+  const at = programsAsked({ ...asked.recipe, release_command: undefined })[1]?.at;
   if (planning.runsFurther || at === undefined) return own;
   const message = `[[${at[0]}]] needs a further process, and the driver "${driver}" runs one for each target`;
   const grant = bound.document.place(['workload', 'driver']);

@@ -1,0 +1,31 @@
+import { type Document, faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Sections } from '../configuration/sections.ts';
+import { migrationProgram, type RecipeShape } from './schema.ts';
+
+/** The way out wherever a release command cannot run. */
+export const IN_START_SCRIPT = 'take it out, and run the command in the start script, before the server';
+
+/** A release command is rehearsed without a network, on a copy of the stores. So its data must lie in those. */
+export function checkReleaseCommand(document: Document, recipe: Sections<RecipeShape>): ConfigFault[] {
+  const { release_command: command, service, state, migration = [] } = recipe;
+  if (command === undefined || service === undefined) return [];
+  const fault = (code: ConfigFault['code'], message: string, related?: ConfigFault['related']): ConfigFault[] => [
+    faultAt(document, ['release_command'], code, `[release_command] ${message}`, related),
+  ];
+  if (service.image !== undefined) {
+    const message = `in a container: not yet supported; ${IN_START_SCRIPT}`;
+    return fault('feature-not-yet-supported', message, document.place(['service', 'image']));
+  }
+  if (!Object.hasOwn(document.value, 'state') || state?.store.some(({ kind }) => kind === 'postgres')) {
+    const message =
+      'for data in a database server: not yet supported, because it is tried on a copy of the stores, without a ' +
+      `network; ${IN_START_SCRIPT}. If the data is in files, declare them with [[state.store]]`;
+    return fault('feature-not-yet-supported', message);
+  }
+  if (migrationProgram(command, service) === null) return fault('missing-field', 'names no program: give it a path');
+  const other = migration.findIndex(({ from }) => from === undefined);
+  if (other === -1) return [];
+  const message = 'and a [[migration]] without "from" both run in every deployment; keep one of them';
+  return fault('invalid-value', message, document.place(['migration', other]));
+}
