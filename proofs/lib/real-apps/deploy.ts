@@ -1,4 +1,4 @@
-import { appendFile, rm } from 'node:fs/promises';
+import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { commitAll, git } from '../../../scripts/lib/ghostlight-source.mjs';
 import { type Fleet, makeFleet, type Scope } from '../../../tests/e2e/lib/fleet.ts';
@@ -25,7 +25,6 @@ export async function deploy(
 ): Promise<Deployed> {
   const bundle = await bundleOf(name, app);
   const fleet = await makeFleet(scope);
-  await rm(join(fleet.directory, 'bindings/ghostlight.toml'));
   const repository = join(fleet.work, name);
   git(fleet.work, 'clone', '--quiet', '--branch', 'main', bundle, repository);
   await fleet.daemon();
