@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
@@ -68,4 +68,32 @@ test('the example site is deployed by the binding of its README, from its commit
   const uploaded = await fleet.up('gazette', '--ref', commit, '--artifact', `site=${join(source, 'public')}`);
   assert.equal(uploaded.outcome.outcome, 'admitted', JSON.stringify(uploaded.outcome));
   assert.equal(await get('/'), '<p>built elsewhere');
+});
+
+test('a build step learns its commit', async (t) => {
+  const fleet = await makeFleet(t);
+  const source = join(fleet.work, 'site');
+  await mkdir(source);
+  git(source, 'init', '--quiet', '--initial-branch=main');
+  await writeFile(join(source, 'index.html'), '');
+  commitAll(source, 'The site');
+  const port = Number(new URL(fleet.url).port) + 19;
+  assert.equal((await fleet.idunn('init', '--repository', source, '--port', `${port}`)).code, 0);
+  const recipe = `schema = "idunn.recipe/v1"
+target = "site"
+runner.build.programs = ["sh"]
+step = [{ id = "build", profile = "build", argv = ["sh", "-c", "echo $IDUNN_COMMIT $SOURCE_COMMIT > out/index.html"] }]
+artifact = [{ id = "site", path = "out", kind = "directory" }]
+static_release.artifact = "site"
+`;
+  await mkdir(join(source, 'out'));
+  await writeFile(join(source, 'out/index.html'), '');
+  await writeFile(join(source, 'deployment/idunn/recipe.toml'), recipe);
+  const runner = '\n[runner.build]\nkind = "host-native"\nallowed_programs = { sh = "/bin/sh" }\n';
+  await appendFile(join(fleet.directory, 'bindings/site.toml'), runner);
+  const commit = commitAll(source, 'Build the site');
+  await fleet.daemon();
+  const { code, outcome } = await fleet.up('site');
+  assert.equal(code, 0, JSON.stringify(outcome));
+  assert.equal(await (await fetch(`http://127.0.0.1:${port}/`)).text(), `${commit} ${commit}\n`);
 });

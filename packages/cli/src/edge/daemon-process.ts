@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { type Answer, answered, declined, type Problem } from '@idunn/client';
@@ -66,6 +66,8 @@ export async function startDetached(
   logs: string,
   variable: (name: string) => string | undefined,
 ): Promise<Answer<'started'>> {
+  // The releases may lie beside the logs, and other users must pass through to them.
+  mkdirSync(dirname(logs), { recursive: true, mode: 0o755 });
   mkdirSync(logs, { recursive: true, mode: 0o700 });
   const output = join(logs, 'daemon.out');
   const descriptor = openSync(output, 'a', 0o600);
