@@ -71,6 +71,7 @@ export type * from './model/secret.ts';
 export type * from './model/site.ts';
 export { isStaticPlan } from './model/site.ts';
 export type * from './model/source-facts.ts';
+export type * from './model/writable.ts';
 export { heldPackage, type PackageDocuments } from './package/held.ts';
 export { jsonOf, OCI_MANIFEST, type OciDescriptor, ociManifest, PACKAGE_LIMITS } from './package/manifest.ts';
 export { packRelease } from './package/pack.ts';

@@ -60,6 +60,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
   return [
     ['program', programOf(launch)],
     ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
+    ...(launch.writable?.scratch ?? []).map((path): [string, string] => ['scratch', path]),
     ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
     ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
     ...(launch.compiled ?? []).map((one): [string, string] => ['compiled', `${packaged(one)}: ${one.args.join(' ')}`]),
@@ -68,6 +69,7 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...grantRows(plan),
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}`],
     ...(state?.stores ?? []).map((store): [string, string] => ['store', `${store.id}: ${store.kind} ${store.path}`]),
+    ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
     ...transitionRows(plan),
     ...stateChangeRows(plan),
     ['route', route === null ? 'none' : routeOf(route)],

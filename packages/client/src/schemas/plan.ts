@@ -90,6 +90,14 @@ const launch = z.object({
     }),
   ),
   manager: z.exactOptional(manager),
+  /** Scratch paths and mounted stores in the service's artifact. Left out: it is read-only. */
+  writable: z.exactOptional(
+    z.object({
+      artifact: z.string(),
+      scratch: z.array(z.string()),
+      mounts: z.array(z.object({ path: z.string(), store: z.string() })),
+    }),
+  ),
   singleProcess: z.boolean(),
   compiled: z.exactOptional(
     z.array(z.object({ artifact: z.string(), path: z.string(), args: z.array(z.string()), timeoutMs: z.number() })),

@@ -44,6 +44,13 @@ export interface LaunchSite {
   readonly compiled?: Readonly<Record<string, string>>;
 }
 
+const IS_ROOT = process.geteuid?.() === 0;
+/**
+ * Root writes whatever the modes say, and Python's `__pycache__` would alter the release (I2). Any script may start
+ * Python. With PYTHONPYCACHEPREFIX it would ignore the compiled files that exist, also those of its own library.
+ */
+const NO_BYTECODE = { PYTHONDONTWRITEBYTECODE: '1' } as const;
+
 /** Fills the slots of argv and environment. Pure; refuses a slot that has no value here. */
 export function launchWords(site: LaunchSite): Outcome<LaunchWords> {
   const { program, becomes } = site.launch;
@@ -60,6 +67,7 @@ export function launchWords(site: LaunchSite): Outcome<LaunchWords> {
   return ok({
     argv: [...head.value.argv, ...tail.value],
     environment: {
+      ...(IS_ROOT && site.launch.identity === undefined && NO_BYTECODE),
       ...environment,
       IDUNN_ACTIVATION: site.activation.activation,
       IDUNN_ACTIVATION_DIRECTORY: site.activationDirectory,

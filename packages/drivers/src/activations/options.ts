@@ -11,6 +11,8 @@ export interface WorkloadDriverOptions extends SecretSources {
     /** Activation directories; keep it short, a socket path has 107 bytes. */
     readonly runtime: string;
     readonly logs: string;
+    /** Private and on a disk, for the scratch paths of programs. Absent: in `runtime`. */
+    readonly scratch?: string;
   };
   readonly authorityKey: SigningKey;
   /** The service signer of a target that its Expected names, for `signer.key`. */

@@ -13,11 +13,15 @@ import { stateOf } from '../backup/restore.ts';
 import { makeDirectory, makeFifo, namesIn, placePrivate, readOwnIfThere } from '../files.ts';
 import { ALIVE_DESCRIPTOR, giveBirth } from '../process/launch.ts';
 import { executed } from '../process/launched.ts';
+import { closeOutput, openOutput } from '../process/output.ts';
 import { processFiles } from '../process/process-files.ts';
 import { keptToCopy } from '../process/rehearsal/exposure.ts';
 import type { FindSandbox } from '../process/rehearsal/sandbox.ts';
 import { clearGroups, groupOf, type ProcessSite, prepareGroups } from '../process/start.ts';
 import { stopGroup } from '../process/stop.ts';
+import { unavailable } from '../process/writable/namespace.ts';
+import { removeScratch } from '../process/writable/scratch.ts';
+import { prepareView } from '../process/writable/view.ts';
 import { gatherSecrets, variablesOf } from '../secrets/gather.ts';
 import { chooseUser } from '../user/choose.ts';
 import { giveTo, letPass } from '../user/give.ts';
@@ -71,6 +75,7 @@ export class MigrationPrograms {
     const release = await this.#means.installed(change.release);
     if (!release.ok) return release;
     const sandbox = await this.#means.sandbox();
+    if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
     const files = processFiles(options.roots.runtime, id);
     const temporary = join(directory, id, 'tmp');
     for (const made of [temporary, dirname(log)]) await makeDirectory(made);
@@ -82,6 +87,9 @@ export class MigrationPrograms {
     if (runs !== null) for (const given of [files.directory, temporary]) await giveTo(given, runs);
     await letPass(dirname(files.directory));
     const artifactFile = (artifact: string, path: string) => options.artifactFile(change.release, artifact, path);
+    const asked = { release: change.release, launch, state, activation: { activation: id }, copy };
+    const writable = await prepareView(asked, runs, options);
+    if (!writable.ok) return writable;
     const ready: Ready[] = [];
     for (const step of steps) {
       const isExposed = !sandbox.ok && copy !== undefined;
@@ -102,6 +110,7 @@ export class MigrationPrograms {
         temporary,
         activationDirectory: files.directory,
         release: artifactFile('', ''),
+        writable: writable.value,
         cwd: words.cwd,
         state: { source: copy ?? state.root, root: state.root },
         interpreter: words.argv[0].startsWith(artifactFile('', '')) ? null : words.argv[0],
@@ -124,6 +133,7 @@ export class MigrationPrograms {
       say(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);
       const left = await this.#kill(groupOf(this.#means.machine, run.id));
+      await this.#closeOutput(run.id);
       if (fault === null && left === null) continue;
       const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}`;
       const output = await this.lastWords(run);
@@ -151,10 +161,12 @@ export class MigrationPrograms {
       const left = await this.#kill(group);
       if (left !== null) return left;
       clearGroups(id, machine, group, options.fleet);
+      await this.#closeOutput(id);
       await scrubLogs(log, await this.#redactors().known(id));
       await this.#redactors().forget(id);
     }
     const files = processFiles(options.roots.runtime, id);
+    await removeScratch(options.roots, id);
     for (const path of [files.directory, files.own, join(directory, id)]) await removeTree(path);
     return null;
   }
@@ -173,7 +185,8 @@ export class MigrationPrograms {
     const { groups } = limited.value;
     const wrapper = [...limited.value.wrapper, ...step.around];
     const files = processFiles(options.roots.runtime, id);
-    const child = await giveBirth({ words, files, log, groups, wrapper, aliveAt: ALIVE_DESCRIPTOR });
+    using output = await openOutput(files, log, options);
+    const child = await giveBirth({ words, files, stdio: output.stdio, groups, wrapper, aliveAt: ALIVE_DESCRIPTOR });
     if (!child.ok) return `did not start: ${child.refusal.reason}`;
     const { promise, resolve } = Promise.withResolvers<string | null>();
     const withdrawn = (): void => resolve('was withdrawn');
@@ -201,6 +214,11 @@ export class MigrationPrograms {
     const site = { from: machine.from, timers: options.timers, killMs: KILL_MS };
     const stopped = await stopGroup(join(unified.mount, group), 0, site);
     return stopped.kind === 'unknown' ? stopped.because : null;
+  }
+
+  #closeOutput(id: string): Promise<void> {
+    const { roots, timers } = this.#means.options;
+    return closeOutput(processFiles(roots.runtime, id), timers);
   }
 
   #redactors(): Redactors {

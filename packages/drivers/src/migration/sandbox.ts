@@ -1,6 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { READ_ONLY_MACHINE } from '../process/rehearsal/sandbox.ts';
+import { type View, viewWords } from '../process/writable/mounts.ts';
 
 /** What a migration sees. All paths are absolute. */
 export interface MigrationSight {
@@ -11,6 +12,8 @@ export interface MigrationSight {
   /** On a disk, because SQLite sorts a large index there. */
   readonly temporary: string;
   readonly release: string;
+  /** The writable paths in the release. */
+  readonly writable: View | null;
   /** The machine's own interpreter, if one runs it. */
   readonly interpreter: string | null;
   /** Idunn's own directories, all states, and the files of secrets. */
@@ -38,6 +41,7 @@ export function migrationSandbox(bubblewrap: string, view: MigrationSight): read
     READ_ONLY_MACHINE,
     // The deeper mount wins, and of two at one path the later.
     ...mounts.toSorted(([a], [b]) => a.length - b.length).map(([, words]) => words),
+    namesOf(view.release).flatMap((release) => viewWords(view.writable, release)),
     ['--chdir', view.cwd, '--'],
   ].flat();
 

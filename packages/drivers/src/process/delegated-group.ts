@@ -39,13 +39,23 @@ const unifiedHierarchy = (): Hierarchy | undefined =>
  * would get no SIGTERM at shutdown.
  */
 export function moveToScope(delegated: string | null, pid: number): void {
-  const hierarchy = unifiedHierarchy();
-  if (hierarchy === undefined || delegated?.endsWith('.scope') !== true) return;
   try {
-    makeGroup(hierarchy, join(delegated, HELPERS));
-    enter(hierarchy, join(delegated, HELPERS), pid);
+    for (const { hierarchy, path } of helperGroups(delegated)) enter(hierarchy, path, pid);
   } catch {
     // It serves as well where it is.
+  }
+}
+
+/** The group of the helpers in the fleet's scope; none where there is no scope, or the group cannot be made. */
+export function helperGroups(delegated: string | null): readonly { hierarchy: Hierarchy; path: string }[] {
+  if (delegated?.endsWith('.scope') !== true) return [];
+  const hierarchy = unifiedHierarchy();
+  if (hierarchy === undefined) return [];
+  try {
+    makeGroup(hierarchy, join(delegated, HELPERS));
+    return [{ hierarchy, path: join(delegated, HELPERS) }];
+  } catch {
+    return [];
   }
 }
 

@@ -22,6 +22,7 @@ import { localProcesses } from './local-processes.ts';
 import type { ManagedSupervisor } from './managed/supervisor.ts';
 import { observeProcess } from './observe.ts';
 import type { ProcessDriverOptions } from './options.ts';
+import { closeOutput } from './output.ts';
 import { markGone, processFiles } from './process-files.ts';
 import { Rehearsals } from './rehearsal/rehearsals.ts';
 import { clearGroups, groupOf, handleOf, type ProcessSite, startProgram } from './start.ts';
@@ -29,6 +30,7 @@ import { stateUsers } from './state-users.ts';
 import { stopTree } from './stop.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 import { DeathWatch } from './watch.ts';
+import { removeScratch } from './writable/scratch.ts';
 
 const REPAIR_MS = 5_000;
 const KILL_MS = 5_000;
@@ -205,7 +207,11 @@ export function createProcessSupervisor(
     reserveUsers: async (target, { manager }) => (await managed()).reserveUsers(target, manager),
     releaseUsers: async (target, { manager }) => (await managed()).releaseUsers(target, manager),
     async collectLogs(activation, last) {
-      const contract = ticketOf(activation)?.manager;
+      const ticket = ticketOf(activation);
+      const files = filesOf(activation);
+      if (last || (ticket !== null && statusOf(ticket, files, from) === 'ended')) await closeOutput(files, timers);
+      if (last) await joins.closeOutputs(activation);
+      const contract = ticket?.manager;
       if (contract !== undefined) await (await managed()).collectLogs(activation, contract, last);
     },
     async lastExit(activation) {
@@ -227,10 +233,11 @@ export function createProcessSupervisor(
       if (usesManagers()) await (await managed()).forget(activation);
       await joins.forget(activation);
       if (ticket !== null) await cleanUp(activation, ticket.controlGroup);
+      await removeScratch(roots, activation);
       if (found === 'absent') await markGone(files);
-      const { orders, gate, opened, alive, process } = files;
+      const { orders, gate, opened, alive, output, process } = files;
       // The ticket goes last: a repeat after a crash needs it to find the rest.
-      for (const file of [orders, gate, opened, alive, process, files.ticket]) await unlinkIfThere(file);
+      for (const file of [orders, gate, opened, alive, output, process, files.ticket]) await unlinkIfThere(file);
     },
     close() {
       deaths.close();

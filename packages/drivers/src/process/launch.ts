@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { isatty } from 'node:tty';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
@@ -10,16 +10,17 @@ import { bornInside, type Hierarchy } from './control-group.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
 import type { ProcessFiles } from './process-files.ts';
 import { notStartable } from './program-file.ts';
+import type { Namespace } from './writable/namespace.ts';
 
 export interface Birth {
   readonly words: LaunchWords;
   readonly files: ProcessFiles;
-  readonly log: string;
-  /** In place of the log. */
-  readonly stdio?: readonly [StandardStream, StandardStream, StandardStream];
+  readonly stdio: readonly [StandardStream | 'ignore', StandardStream, StandardStream];
   /** Every group that the program is to be born in. */
   readonly groups: readonly { readonly hierarchy: Hierarchy; readonly path: string }[];
   readonly wrapper: readonly string[];
+  /** Entered before anything else runs. The caller closes it. */
+  readonly namespace?: Namespace | null;
   /** The fifo's write end in the child. */
   readonly aliveAt: typeof ALIVE_DESCRIPTOR | typeof ALIVE_PAST_LAUNCHER;
 }
@@ -40,13 +41,11 @@ export const ALIVE_PAST_LAUNCHER = 20;
  * The clean environment is the contract's. Nobody waits here: pid and death are known at once.
  */
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
-  const [input] = birth.stdio ?? [];
+  const [input] = birth.stdio;
   // Node cannot give a new session its terminal.
   const session = typeof input === 'number' && isatty(input) ? [SETSID, '--ctty'] : [];
-  const [program, ...args] = [...session, ...birth.wrapper, ...birth.words.argv];
-  const appending = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND;
-  const log = birth.stdio === undefined ? openSync(birth.log, appending, 0o600) : 'ignore';
-  const streams = birth.stdio ?? (['ignore', log, log] as const);
+  const entering = birth.namespace?.words(birth.aliveAt + 1) ?? [];
+  const [program, ...args] = [...session, ...entering, ...birth.wrapper, ...birth.words.argv];
   const ends = openBothEnds(birth.files.alive);
   try {
     const child = bornInside(birth.groups, () =>
@@ -54,7 +53,12 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
         cwd: birth.words.cwd,
         env: { ...birth.words.environment },
         detached: session.length === 0,
-        stdio: [...streams, ...unopened(birth.aliveAt - ALIVE_DESCRIPTOR), ends.write],
+        stdio: [
+          ...birth.stdio,
+          ...unopened(birth.aliveAt - ALIVE_DESCRIPTOR),
+          ends.write,
+          ...(birth.namespace?.descriptors ?? []),
+        ],
       }),
     );
     child.unref();
@@ -65,7 +69,6 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
     if (!isErrno(error, 'ENOENT', 'EACCES', 'E2BIG', 'ENOMEM', 'EAGAIN')) throw error;
     return notStartable(birth.words.argv[0], messageOf(error));
   } finally {
-    if (log !== 'ignore') closeSync(log);
     closeEnds(ends);
   }
 }

@@ -6,6 +6,8 @@ import { createPrivate, makeDirectory, namesIn, unlinkIfThere } from '../files.t
 export interface ProcessFiles extends ActivationFiles {
   /** A fifo whose write end the program inherits: its end of file tells the death. */
   readonly alive: string;
+  /** A fifo that takes its standard output and error. */
+  readonly output: string;
   /** Created exclusively before the one start. */
   readonly ticket: string;
   /** Identity of the started process. */
@@ -29,6 +31,7 @@ export function processFilesNamed(runtime: string, name: string): ProcessFiles {
   return {
     ...files,
     alive: `${own}/alive`,
+    output: `${own}/output`,
     ticket: `${own}/ticket.json`,
     process: `${own}/process.json`,
     orders: `${directory}/orders.json`,

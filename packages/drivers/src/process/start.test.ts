@@ -203,6 +203,7 @@ test('slots are filled and the environment is the contract’s own and nothing e
     MODE: 'test',
     IDUNN_ACTIVATION: handle.activation,
     IDUNN_ACTIVATION_DIRECTORY: processFiles(bench.options.roots.runtime, handle.activation).directory,
+    ...(process.geteuid?.() === 0 && { PYTHONDONTWRITEBYTECODE: '1' }),
   });
   assert.match(environment['PORT'] ?? '', /^2934\d$/);
 });

@@ -17,9 +17,12 @@ import { ALIVE_DESCRIPTOR, ALIVE_PAST_LAUNCHER, type Birth, giveBirth, whenExece
 import { executed } from './launched.ts';
 import { dropLimits, holdLimits, type LimitPlan } from './limits.ts';
 import type { ProcessDriverOptions } from './options.ts';
+import { openOutput } from './output.ts';
 import { type ProcessFiles } from './process-files.ts';
 import { notStartable } from './program-file.ts';
 import { readTicket, recordProcess, type Ticket, takeTicket } from './ticket.ts';
+import { NSENTER } from './writable/namespace.ts';
+import { namespaceFor } from './writable/view.ts';
 
 /** What this machine offers, found once. */
 export interface ProcessHost {
@@ -86,10 +89,14 @@ async function startFirst(
   const running = await executed(request.command, site.digests);
   if (!running.ok) return running;
   const { words, marks } = running.value;
+  const runs = await runsAs(request, files);
+  // A rehearsal has the writable paths in its sandbox.
+  const opened = site.dress === undefined ? await namespaceFor(request, runs, options) : ok(null);
+  if (!opened.ok) return opened;
+  using namespace = opened.value;
   const prepared = prepareGroups(request.launch, activation, machine, group, options.fleet);
   if (!prepared.ok) return prepared;
   const { groups, wrapper } = prepared.value;
-  const runs = await runsAs(request, files);
   const become = userWords(runs);
   const ordered = request.start === 'gated' ? await orderLauncher(request, words, wrapper, files, runs) : ok(null);
   if (!ordered.ok) {
@@ -99,10 +106,12 @@ async function startFirst(
   const launcher = ordered.value;
   const ticket = { ...ticketFor(request, words, machine.from, group, launcher, runs), ...marks };
   if (!(await takeTicket(files, ticket))) return spent(activation);
+  using output = await openOutput(files, request.log, options);
   const birth: Birth = {
     files,
-    log: request.log,
+    stdio: output.stdio,
     groups,
+    namespace,
     ...(launcher === null
       ? site.dress === undefined
         ? { words, wrapper: [...wrapper, ...become], aliveAt: ALIVE_DESCRIPTOR }
@@ -130,7 +139,7 @@ async function startFirst(
     recordProcess(files, identity.value),
     // A launcher that ends on the way to its gate is as dead as any other: its death is what is told.
     launcher === null
-      ? whenExeced(child.value.pid, [wrapper, become], timers)
+      ? whenExeced(child.value.pid, [namespace === null ? [] : [NSENTER], wrapper, become], timers)
       : whenGateStateKnown(handle, { files, from: machine.from, timers }),
   ]);
   return ok(handle);

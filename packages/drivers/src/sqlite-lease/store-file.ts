@@ -88,14 +88,18 @@ function walk(root: string, path: string): Outcome<Stats | 'missing'> {
 const notPlain = (path: string, because: string): Outcome<never> =>
   refused(refusal('store-not-plain', `The store ${path}: ${because}.`));
 
-/** Creates an empty store file, and the directories to it, for the state root's owner. */
-export function createStoreFile(root: string, path: string, owner: Owner): void {
-  using directory = pinDirectory(root, dirname(path), (name) => {
+/** Pins a directory below the state root, and makes what is missing of it for the root's owner. */
+export const makeStoreDirectory = (root: string, path: string, owner: Owner): ReturnType<typeof pinDirectory> =>
+  pinDirectory(root, path, (name) => {
     mkdirSync(name, { mode: 0o700 });
     const made = pinSync(name);
     if (isRoot() && made?.status.isDirectory() === true) chownSync(made.path, owner.uid, owner.gid);
     return made;
   });
+
+/** Creates an empty store file, and the directories to it, for the state root's owner. */
+export function createStoreFile(root: string, path: string, owner: Owner): void {
+  using directory = makeStoreDirectory(root, dirname(path), owner);
   if (directory === null) throw new Error(`the directory of ${join(root, path)} has gone`);
   const descriptor = openSync(
     `${directory.path}/${basename(path)}`,

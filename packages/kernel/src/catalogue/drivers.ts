@@ -45,6 +45,12 @@ export const driversErrors = entries({
     blame: 'system',
     retry: 'final',
   },
+  'writable-paths-unavailable': {
+    reason: 'The scratch paths and mounted stores of a program cannot be made on this machine.',
+    remedy: 'Install bubblewrap and let it make namespaces; idunn doctor says what is in the way.',
+    blame: 'user',
+    retry: 'retryable',
+  },
   'join-unsupported': {
     reason: 'The workload driver cannot run this companion, job or command.',
     remedy: 'Use a workload driver that can run further processes, or take them out of the recipe.',

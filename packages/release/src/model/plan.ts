@@ -9,6 +9,7 @@ import type { PrebuiltContract } from './prebuilt.ts';
 import type { LaunchProgram, LaunchValue } from './program.ts';
 import type { SecretGrant } from './secret.ts';
 import type { SourceFacts } from './source-facts.ts';
+import type { WritablePaths } from './writable.ts';
 
 export * from './program.ts';
 
@@ -182,6 +183,8 @@ export interface LaunchContract {
   readonly args: readonly LaunchValue[];
   /** The working directory of every program of that artifact. Absent, and for any other: its artifact's top. */
   readonly cwd?: { readonly artifact: string; readonly path: string };
+  /** Absent: the whole release is read-only. */
+  readonly writable?: WritablePaths;
   readonly environment: Readonly<Record<string, LaunchValue>>;
   /** Each becomes a 0600 file `secrets/<name>` of the activation directory, and the value of its variables (F30). */
   readonly secrets: readonly SecretGrant[];

@@ -39,6 +39,7 @@ import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 import { checkCarry, checkKind, compileSite } from './site.ts';
 import { checkTransition, compileTransition } from './transition.ts';
+import { checkWritableHere } from './writable.ts';
 
 export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
   readonly fleet: Fleet;
@@ -80,6 +81,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
     ...checkTransition(asked, bound, hostFacts),
+    ...checkWritableHere(asked, bound, hostFacts),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),
   ];
   if (faults.length > 0) return refusedFaults(faults);

@@ -107,7 +107,7 @@ test('a tag, and a field that an image cannot have, are named', () => {
     faultLines(parseRecipe(RECIPE.replace(from, to), 'recipe.toml')).join('\n');
   assert.match(faults(`@sha256:${HEX}`, ''), /service\.image: an image by digest/);
   assert.match(faults(/image = .*/, 'image = { artifact = "app" }'), /no \[\[artifact\]\] of kind "file"/);
-  assert.match(faults(/image = .*/, ''), /mount: only a service with an image[^]*service\.artifact is missing/);
+  assert.match(faults(/image = .*/, ''), /service\.artifact is missing[^]*mount: only a service with an image/);
   assert.match(faults('routed', 'interpreter = "node"\nrouted'), /service\.interpreter: an image brings its own/);
   assert.match(faults('path = "data"', 'path = "a/data"'), /mount: only a store of kind "files" without a slash/);
 });

@@ -6,6 +6,7 @@ import type { Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileIdentity } from './identity.ts';
 import { compileSecrets, withoutSecrets } from './secrets.ts';
+import { compileWritable } from './writable.ts';
 
 /** The artifact that a sealed interpreter is installed as. */
 export const INTERPRETER_ARTIFACT = 'interpreter';
@@ -65,6 +66,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     ...command(service),
     ...compileImage(service),
     ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
+    ...compileWritable(recipe),
     environment: Object.fromEntries(
       Object.entries(withoutSecrets<TemplatePart>(variables)).map(([name, word]) => [name, launchValue(word, binding)]),
     ),

@@ -4,10 +4,11 @@ import { isSecretReference } from '../binding/secrets.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { isNot, type Unsupported, unsupportedFaults } from '../configuration/features.ts';
-import type { Path } from '../configuration/path.ts';
+import { fieldName, type Path } from '../configuration/path.ts';
 import { isLoopback } from '../model/graph.ts';
 import { startKindOf } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { writableAsked } from '../recipe/check-writable.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 
@@ -70,6 +71,11 @@ export function checkPlanForAgent(
   for (const name of new Set(secrets.flatMap((one) => ('storedFor' in one ? [one.name] : [])))) {
     const message = `${name} is a stored secret, and those never leave this machine: name a file on ${node}`;
     faults.push(faultAt(document, placeOfSecret(binding, name), 'feature-not-yet-supported', message));
+  }
+  const [writable] = canGate ? [] : writableAsked(asked.recipe);
+  if (writable !== undefined) {
+    const message = `${fieldName(writable.at)} needs a mount namespace of Linux, and ${node} has none`;
+    faults.push(faultAt(asked.document, writable.at, 'feature-not-yet-supported', message));
   }
   if (!canGate && !isStaticPlan(plan) && startKindOf(plan) === 'gated') {
     const message = `an attended program with state needs a rehearsal and a gated start, and ${node} has neither`;

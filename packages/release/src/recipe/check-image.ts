@@ -16,16 +16,12 @@ export function checkImage(document: Document, recipe: Sections<RecipeShape>): r
   const { image } = service;
   state?.store.forEach(({ kind, path, mount }, index) => {
     const at = ['state', 'store', index, 'mount'];
-    if (mount === undefined) return;
-    if (image === undefined) not(at, ': only a service with an image has it');
-    else if (kind !== 'files' || path.includes('/'))
-      not(at, ': only a store of kind "files" without a slash in its path');
+    if (mount === undefined || image === undefined) return;
+    if (kind !== 'files' || path.includes('/')) not(at, ': only a store of kind "files" without a slash in its path');
   });
   if (image === undefined) {
     if (service.artifact === '') not(['service', 'artifact'], ' is missing', 'missing-field');
-    for (const field of ['entrypoint', 'scratch'] as const) {
-      if (service[field] !== undefined) not(['service', field], ': only a service with an image has it');
-    }
+    if (service.entrypoint !== undefined) not(['service', 'entrypoint'], ': only a service with an image has it');
     return faults;
   }
   for (const field of OF_PACKAGED) {

@@ -9,6 +9,7 @@ import { checkImage } from './check-image.ts';
 import { checkMigrations } from './check-migrations.ts';
 import { checkReleaseCommand } from './check-release-command.ts';
 import { checkStatic } from './check-static.ts';
+import { checkWritable } from './check-writable.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
 /** What must hold between fields. A field that is itself faulty is left out, so nothing is said twice. */
@@ -29,6 +30,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkSteps(document, recipe),
     ...checkService(document, recipe),
     ...checkImage(document, recipe),
+    ...checkWritable(document, recipe),
     ...checkSlots(document, recipe),
     ...checkAttended(document, recipe),
     ...checkMigrations(document, recipe),

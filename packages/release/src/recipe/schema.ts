@@ -71,13 +71,21 @@ const imageReference = z
   .max(512)
   .regex(/^[a-z0-9][\w.:-]*(?:\/[a-z0-9][\w.:-]*)*@sha256:[0-9a-f]{64}$/, IMAGE_FORMS);
 
+/** Absolute in an image; otherwise relative to the service's artifact. */
+const writablePath = z
+  .string()
+  .refine(
+    (path) => absolutePath.safeParse(path).success || relativePath.safeParse(path).success,
+    'a path without "..", ".", // or a slash at its end',
+  );
+
 /** The launch contract: what is started and with which words; every grant in it comes from the binding. */
 const service = z.strictObject({
   /** Empty only beside `image`. */
   artifact: id.optional().transform((name) => name ?? ''),
   image: z.union([imageReference, z.strictObject({ artifact: id })], IMAGE_FORMS).optional(),
   entrypoint: z.array(word).min(1).max(1_024).optional(),
-  scratch: z.array(absolutePath).max(64).optional(),
+  scratch: z.array(writablePath).max(64).optional(),
   ...packaged,
   /** The interpreter's own words, before the packaged file. */
   interpreter_args: z.array(launchWord).max(1_024).optional(),
@@ -157,7 +165,7 @@ const state = z.strictObject({
         id,
         kind: z.enum(['sqlite', 'files', 'postgres']),
         path: relativePath,
-        mount: absolutePath.optional(),
+        mount: writablePath.optional(),
       }),
     )
     .min(1)

@@ -40,12 +40,14 @@ export async function readOnlyWords(
   bubblewrap: string | null,
   paths: readonly string[],
   runs: RunsAs | null,
+  view: readonly string[] = [],
 ): Promise<Outcome<readonly string[]>> {
   if (bubblewrap === null) {
     return unenforceable({ reason: 'Bubblewrap is not installed.', remedy: 'Run apt-get install bubblewrap.' });
   }
   const words = [
     ['--unshare-pid', '--die-with-parent', '--dev-bind', '/', '/', '--proc', '/proc'],
+    view,
     paths.flatMap((path) => ['--ro-bind', path, path]),
     // Root could mount them writable again. Another user loses its capabilities by becoming that user.
     runs === null ? ['--cap-drop', 'ALL', '--'] : ['--'],

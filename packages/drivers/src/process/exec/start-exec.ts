@@ -14,6 +14,8 @@ import type { ProcessDriverOptions } from '../options.ts';
 import { processFiles } from '../process-files.ts';
 import { groupOf, legacyName, type ProcessHost, prepareGroups } from '../start.ts';
 import { readProcess, readTicket, type Ticket } from '../ticket.ts';
+import { viewWords } from '../writable/mounts.ts';
+import { prepareView } from '../writable/view.ts';
 import { commandWords } from './command.ts';
 import { type KeeperOrders, startKeeper } from './keeping.ts';
 import { readOnlyWords, type SpawnedCommand, spawnReadOnly, statePaths } from './read-only.ts';
@@ -95,10 +97,13 @@ export async function startCommand(
 }
 
 /** It gets the program's limits for itself, so that it cannot use up the program's (I7). */
-async function confine({ run, launch, state }: ExecOrders, site: ExecSite, directory: string, runs: RunsAs | null) {
+async function confine(request: ExecOrders, site: ExecSite, directory: string, runs: RunsAs | null) {
+  const { run, launch, state } = request;
   const { options, machine } = site;
   const bubblewrap = pathOf(options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap);
-  const sandbox = await readOnlyWords(bubblewrap, [...statePaths(state), directory], runs);
+  const view = await prepareView(request, runs, options);
+  if (!view.ok) return view;
+  const sandbox = await readOnlyWords(bubblewrap, [...statePaths(state), directory], runs, viewWords(view.value));
   if (!sandbox.ok) return sandbox;
   const limits = prepareGroups(launch, run, machine, groupOf(machine, run), options.fleet);
   return limits.ok ? ok({ sandbox: sandbox.value, limits: limits.value, runs }) : limits;

@@ -9,7 +9,7 @@ export interface GateOrders {
   readonly opened: string;
   /** The lease file; its row is read again at the gate. `null`: nothing is waited for. */
   readonly lease: string | null;
-  /** In a container: the file that takes the output. */
+  /** In a container: the fifo that takes the output. */
   readonly log?: string;
   /** The program, with what holds its limits before it. */
   readonly argv: readonly [string, ...string[]];

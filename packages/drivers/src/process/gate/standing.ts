@@ -6,6 +6,7 @@ import { SETPRIV } from '../../user/words.ts';
 import { readArgv } from '../proc.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
+import { NSENTER } from '../writable/namespace.ts';
 
 /** Who stands in the process of a gated start. */
 export type GateState = 'waiting' | 'program';
@@ -21,7 +22,7 @@ export async function gateStateOf(
   files: ProcessFiles,
 ): Promise<Evidence<{ readonly standing: GateState; readonly words: readonly string[] }>> {
   const words = await readArgv(pid);
-  if (words.length === 0 || words[0] === SETPRIV) return unknown(BECOMING);
+  if (words.length === 0 || words[0] === SETPRIV || words[0] === NSENTER) return unknown(BECOMING);
   const argv = digestJson(words);
   const { gate } = ticket;
   if (gate === undefined) return seen({ standing: 'program', words });

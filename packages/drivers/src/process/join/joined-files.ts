@@ -9,10 +9,16 @@ export const JOINED = 'joined';
 
 export const joinedDirectory = ({ own }: ProcessFiles): string => join(own, JOINED);
 
-/** The activation's files, with the ticket, identity and fifo of one joined process in place of the main one's. */
+/** The activation's files, with the ticket, identity and fifos of one joined process in place of the main one's. */
 export function joinedFiles(files: ProcessFiles, name: string): ProcessFiles {
   const stem = join(joinedDirectory(files), name);
-  return { ...files, ticket: `${stem}${TICKET}`, process: `${stem}.process.json`, alive: `${stem}.alive` };
+  return {
+    ...files,
+    ticket: `${stem}${TICKET}`,
+    process: `${stem}.process.json`,
+    alive: `${stem}.alive`,
+    output: `${stem}.output`,
+  };
 }
 
 export async function joinedNames(files: ProcessFiles): Promise<readonly string[]> {
@@ -21,8 +27,8 @@ export async function joinedNames(files: ProcessFiles): Promise<readonly string[
 }
 
 /** The ticket goes last: a repeat after a crash needs it to find the rest. */
-export async function removeJoined({ alive, process, ticket }: ProcessFiles): Promise<void> {
-  for (const file of [alive, process, ticket]) await unlinkIfThere(file);
+export async function removeJoined({ alive, output, process, ticket }: ProcessFiles): Promise<void> {
+  for (const file of [alive, output, process, ticket]) await unlinkIfThere(file);
 }
 
 export async function removeAllJoined(files: ProcessFiles): Promise<void> {

@@ -7,6 +7,7 @@ import { Turns } from '../../turns.ts';
 import { removeGroup } from '../control-group.ts';
 import { findProcess, statusOf } from '../find.ts';
 import { observeProcess } from '../observe.ts';
+import { closeOutput } from '../output.ts';
 import { ticksSinceBoot } from '../proc.ts';
 import { type ProcessFiles, processFiles } from '../process-files.ts';
 import { groupOf } from '../start.ts';
@@ -72,6 +73,12 @@ export class Joins implements Joining {
   /** What has joined the activation is about to be ended, whether or not its work is done. */
   cutOff(activation: string): void {
     for (const [key, running] of this.#running) if (key.startsWith(`${activation}/`)) running.isCutOff = true;
+  }
+
+  /** The activation's tree is gone. Resolves when the logs of all that had joined it are whole. */
+  async closeOutputs(activation: string): Promise<void> {
+    const files = this.#files(activation);
+    for (const name of await joinedNames(files)) await closeOutput(joinedFiles(files, name), this.#site.options.timers);
   }
 
   /** The activation's tree is gone. */
@@ -162,7 +169,9 @@ export class Joins implements Joining {
     if (stopped.kind === 'unknown') throw new Error(`${name} of ${activation} has not ended: ${stopped.because}`);
     const directory = this.#directory(activation, name);
     if (directory !== null) removeGroup(directory);
-    await removeJoined(joinedFiles(this.#files(activation), name));
+    const files = joinedFiles(this.#files(activation), name);
+    await closeOutput(files, this.#site.options.timers);
+    await removeJoined(files);
   }
 
   /** An empty name means all of them. */

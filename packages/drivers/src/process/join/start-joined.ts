@@ -16,10 +16,13 @@ import { executed } from '../launched.ts';
 import { legacyGroups, openFilesWords } from '../limits.ts';
 import type { ManagedSupervisor } from '../managed/supervisor.ts';
 import type { ProcessDriverOptions } from '../options.ts';
+import { openOutput } from '../output.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import { notStartable } from '../program-file.ts';
 import { legacyName, type ProcessHost, ticketFor } from '../start.ts';
 import { readTicket, recordProcess, type Ticket } from '../ticket.ts';
+import { NSENTER } from '../writable/namespace.ts';
+import { namespaceFor } from '../writable/view.ts';
 import { JOINED, joinedDirectory, joinedFiles } from './joined-files.ts';
 
 export interface JoinSite {
@@ -55,6 +58,9 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
   const { words, marks } = running.value;
   const limit = openFilesWords(request.launch.limits, machine.prlimit);
   if (!limit.ok) return limit;
+  const opened = await namespaceFor(request, main.runs ?? null, options);
+  if (!opened.ok) return opened;
+  using namespace = opened.value;
   const unleased = await withoutLease(request, options);
   if (unleased !== null) return closed(request, unleased);
 
@@ -64,6 +70,8 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
   await makeDirectory(joinedDirectory(files));
   await placePrivate(own.ticket, `${JSON.stringify(ticket)}\n`);
   await makeFifo(own.alive);
+  const { stdio } = request;
+  using output = stdio === undefined ? await openOutput(own, request.log, options) : { stdio, [Symbol.dispose]() {} };
 
   // I1: nothing is awaited from this look to the spawn. A tree that was seen empty has no main process, and whoever
   // looks at the tree later sees the new process in it.
@@ -74,10 +82,10 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
   const born = await giveBirth({
     words,
     files: own,
-    log: request.log,
-    ...(request.stdio === undefined ? {} : { stdio: request.stdio }),
+    stdio: output.stdio,
     groups: [group, ...legacyGroups(machine.hierarchies, legacyName(options.fleet, activation))],
     wrapper: [...limit.value, ...become],
+    namespace,
     aliveAt: ALIVE_DESCRIPTOR,
   });
   if (!born.ok) return born;
@@ -86,7 +94,8 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, site:
   const pipes = { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) };
   const identity = identify(child.pid, group.path, machine.from);
   if (identity.kind !== 'seen') return notStartable(program, 'it ended before it could be identified');
-  await Promise.all([recordProcess(own, identity.value), whenExeced(child.pid, [limit.value, become], options.timers)]);
+  const wrappers = [namespace === null ? [] : [NSENTER], limit.value, become];
+  await Promise.all([recordProcess(own, identity.value), whenExeced(child.pid, wrappers, options.timers)]);
   return ok({ identity: identity.value, child: { pipes, exit } });
 }
 

@@ -3,6 +3,7 @@ import type { RehearsalRequest } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { namesPath, wayToState } from '@idunn/release';
 import type { SecretValue } from '../../secrets/records.ts';
+import { unavailable } from '../writable/namespace.ts';
 
 /** I7: without a sandbox a program is tried only where everything that it is given leads to the copy. */
 export function keptToCopy(
@@ -10,6 +11,7 @@ export function keptToCopy(
   secrets: readonly SecretValue[],
   unconfined: string,
 ): Outcome<'kept'> {
+  if (launch.writable !== undefined) return unavailable(unconfined);
   const roots = [state.root, ...(existsSync(state.root) ? [realpathSync(state.root)] : [])];
   const ways = roots.map((root) => wayToState(launch, { ...state, root }));
   const naming = secrets.find(({ bytes }) => roots.some((root) => namesPath(bytes.toString(), root)));

@@ -15,8 +15,10 @@ import { carriersOf } from '../carriers.ts';
 import { findProcess } from '../find.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { endAll } from '../others.ts';
+import { closeOutput } from '../output.ts';
 import { clearGroups, groupOf, handleOf, type ProcessHost, startProgram } from '../start.ts';
 import { stopTree } from '../stop.ts';
+import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
 import { readResult } from './result.ts';
@@ -134,6 +136,7 @@ export class Rehearsals {
       sandbox,
       rehearser: this.#rehearsal.rehearser,
       prlimit: machine.prlimit,
+      options,
       artifactFile: (artifact, path) => options.artifactFile(request.release, artifact, path),
     });
     if (!staged.ok) return staged;
@@ -169,6 +172,7 @@ export class Rehearsals {
   async #verdict(request: RehearsalRequest, place: RehearsalPaths): Promise<Outcome<'passed'>> {
     const result = await readResult(place.result);
     if (result?.passed === true) return ok('passed');
+    await closeOutput(place.files, this.#site.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
     const clean = (text: string): string =>
@@ -199,6 +203,8 @@ export class Rehearsals {
     const { left } = await endAll(await carriersOf(id, from), { from, timers, killMs });
     if (left.length > 0) return `rehearsal ${id} cannot be ended: process ${left.map(({ pid }) => pid).join(', ')}`;
     clearGroups(id, machine, group, fleet);
+    await closeOutput(files, timers);
+    await removeScratch(options.roots, id);
     await removePlace(place);
     ports().forget(id);
     return null;

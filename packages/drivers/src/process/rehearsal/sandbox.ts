@@ -18,6 +18,8 @@ export interface SandboxView {
   /** Where the rehearser writes what came of it. */
   readonly ownDirectory: string;
   readonly cwd: string;
+  /** The words that make the writable paths of its artifact. */
+  readonly writable?: readonly string[];
   /** It keeps the machine's network. */
   readonly network?: boolean;
 }
@@ -34,6 +36,7 @@ export const sandboxWords = (bubblewrap: string, view: SandboxView): readonly st
     ['--bind', view.activationDirectory, view.activationDirectory],
     ['--bind', view.ownDirectory, view.ownDirectory],
     ['--bind', view.copy, view.stateRoot],
+    view.writable ?? [],
     ['--chdir', view.cwd, '--'],
   ].flat();
 

@@ -13,6 +13,8 @@ import { giveTo } from '../../user/give.ts';
 import { openWay } from '../../user/way.ts';
 import { type RunsAs, userWords } from '../../user/words.ts';
 import { openFilesWords } from '../limits.ts';
+import { viewWords } from '../writable/mounts.ts';
+import { prepareView, type ViewOptions } from '../writable/view.ts';
 import { companionWords } from './companion-words.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
@@ -30,6 +32,7 @@ export interface Staging {
   readonly sandbox: string | null;
   readonly rehearser: readonly [string, ...string[]];
   readonly prlimit: string | null;
+  readonly options: ViewOptions;
   readonly artifactFile: (artifact: string, path: string) => string;
 }
 
@@ -65,6 +68,8 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const companions = companionWords(site, [...userWords(runs), ...wrapper.value]);
   if (!companions.ok) return companions;
   await furnish(place, secrets, runs);
+  const view = await prepareView({ release, launch, state, activation, copy: place.copy }, runs, staging.options);
+  if (!view.ok) return view;
   const looking = {
     schema: 'idunn.rehearsal-orders/v1',
     companions: companions.value,
@@ -82,7 +87,11 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     launch: { requestId: place.id, target, activation, release, launch: withRoom, state, start: 'embedded' },
     looking,
     dress: ({ argv, environment, cwd }) =>
-      dressed(staging, { ...looking, argv: [...userWords(runs), ...wrapper.value, ...argv], environment, cwd }),
+      dressed(
+        staging,
+        { ...looking, argv: [...userWords(runs), ...wrapper.value, ...argv], environment, cwd },
+        viewWords(view.value),
+      ),
   });
 }
 
@@ -108,7 +117,11 @@ async function furnish(
   await placePrivate(files.launch, '{}\n');
 }
 
-async function dressed({ request, place, sandbox, rehearser }: Staging, orders: RehearsalOrders): Promise<LaunchWords> {
+async function dressed(
+  { request, place, sandbox, rehearser }: Staging,
+  orders: RehearsalOrders,
+  writable: readonly string[],
+): Promise<LaunchWords> {
   const { copy, files } = place;
   const { cwd } = orders;
   const ordersFile = join(files.own, 'orders.json');
@@ -119,6 +132,7 @@ async function dressed({ request, place, sandbox, rehearser }: Staging, orders: 
     activationDirectory: files.directory,
     ownDirectory: files.own,
     cwd,
+    writable,
     network: request.rehearsal.network === true,
   };
   const around = sandbox === null ? [] : sandboxWords(sandbox, view);

@@ -1,0 +1,40 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import { fieldName } from '../configuration/path.ts';
+import type { LaunchContract } from '../model/plan.ts';
+import { writableAsked } from '../recipe/check-writable.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+import type { HostFacts } from './host-facts.ts';
+
+/** Those of an image are in the contract of its manager. */
+export function compileWritable({ service, state }: Recipe): Pick<LaunchContract, 'writable'> {
+  if (service === undefined || service.image !== undefined) return {};
+  const { artifact, scratch = [] } = service;
+  const mounts = (state?.store ?? []).flatMap(({ id, mount }) =>
+    mount === undefined ? [] : { path: mount, store: id },
+  );
+  return scratch.length + mounts.length === 0 ? {} : { writable: { artifact, scratch, mounts } };
+}
+
+/** Writable paths need a mount namespace, which Idunn makes with bubblewrap for the processes that it starts itself. */
+export function checkWritableHere(
+  { recipe, document }: RecipeDocument,
+  bound: BindingDocument,
+  { unconfined = null }: HostFacts,
+): readonly ConfigFault[] {
+  const [first] = writableAsked(recipe);
+  if (first === undefined || recipe.service?.image !== undefined) return [];
+  const { driver } = bound.binding.workload;
+  const name = fieldName(first.at);
+  if (driver === 'systemd' || driver === 'nomad') {
+    const message =
+      `${name}: the driver "${driver}" cannot make a path of the artifact writable; use driver = "process", ` +
+      'or give the program a path by a slot such as {state-path:ID}';
+    return [faultAt(document, first.at, 'feature-not-yet-supported', message, bound.document.place(['workload']))];
+  }
+  if (unconfined === null) return [];
+  const message = `${name} needs bubblewrap. ${unconfined.reason} ${unconfined.remedy}`;
+  return [faultAt(document, first.at, 'writable-paths-unavailable', message.replace(/\.$/, ''))];
+}
