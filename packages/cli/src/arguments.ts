@@ -18,6 +18,7 @@ const matching =
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
+export const isTargetName = (text: string): boolean => NAME.test(text);
 export const targetName = matching(NAME, 'A target name has up to 63 characters: a-z, 0-9 and -.');
 export const accessName = matching(NAME, 'A key’s name has up to 63 characters: a-z, 0-9 and -.');
 export const machineName = matching(NAME, 'A machine’s name has up to 63 characters: a-z, 0-9 and -.');

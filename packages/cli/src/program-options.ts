@@ -16,6 +16,7 @@ export const timeout = new Option(
   'stop following after this many seconds; the work continues',
 ).argParser(wholeNumber);
 export const plain = new Option('--plain', 'print plain lines, even on a terminal');
+export const verbose = new Option('--verbose', 'on a terminal, show every phase instead of the stages');
 
 /** Adds the options of every command that asks for a transaction and follows it. */
 export const withTransactionOptions = (command: Command): Command =>

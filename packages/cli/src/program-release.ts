@@ -1,8 +1,9 @@
 import type { Command } from 'commander';
 import { retainedName, targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
+import { OR_HERE, targetHere } from './program-here.ts';
 import { lifeCommands } from './program-life.ts';
-import { allowBreakingOption, type Finish, withCommandOptions } from './program-options.ts';
+import { allowBreakingOption, type Finish, verbose, withCommandOptions } from './program-options.ts';
 import { packageCommands } from './program-package.ts';
 
 export function releaseCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -10,14 +11,16 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
     idunn
       .command('rollback')
       .description('go back to an earlier release and its settings, without a build')
-      .argument('<target>', 'a target', targetName)
+      .argument('[target]', `a target ${OR_HERE}`, targetName)
       .option(
         '--to <build>',
         'a build, commit or release from idunn release list (default: the previous release)',
         retainedName,
       )
-      .addOption(allowBreakingOption()),
-  ).action(async (target: string, _options, command: Command) => {
+      .addOption(allowBreakingOption())
+      .addOption(verbose),
+  ).action(async (named: string | undefined, _options, command: Command) => {
+    const target = named ?? (await targetHere(environment, command));
     const { rollback } = await import('./commands/rollback.ts');
     finish(await rollback(environment, target, command.optsWithGlobals()));
   });

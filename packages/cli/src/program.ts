@@ -17,6 +17,7 @@ import {
 } from './arguments.ts';
 import { artifactOption } from './artifact-option.ts';
 import type { Environment } from './edge/environment.ts';
+import { groupHelp } from './help.ts';
 import { noPreconditions } from './preconditions.ts';
 import { adoptCommand } from './program-adopt.ts';
 import { backupCommands } from './program-backup.ts';
@@ -24,11 +25,12 @@ import { isBatchId, isSeveral, more, onlyForOne, parallel } from './program-batc
 import { certificateCommands } from './program-certificate.ts';
 import { downCommands } from './program-down.ts';
 import { graphCommand } from './program-graph.ts';
+import { OR_HERE, targetHere } from './program-here.ts';
 import { jobCommands } from './program-job.ts';
 import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { machineCommands } from './program-machine.ts';
-import { allowBreakingOption, type Finish, reason, withCommandOptions } from './program-options.ts';
+import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './program-options.ts';
 import { pageCommands } from './program-page.ts';
 import { regionCommands } from './program-region.ts';
 import { releaseCommands } from './program-release.ts';
@@ -38,19 +40,6 @@ import { secretCommands } from './program-secret.ts';
 import { setupCommand } from './program-setup.ts';
 import { upgradeCommands } from './program-upgrade.ts';
 
-const EXAMPLES = `
-First steps:
-  idunn setup                on a server: create the fleet, and have systemd run its daemon
-  idunn init --fleet DIR     write a recipe and a binding for this directory; creates the fleet if needed
-  idunn daemon --detach      start the daemon of the fleet
-  idunn plan TARGET          preview the deployment
-  idunn up TARGET            deploy
-  idunn status               show which build serves and which process may write
-  idunn open                 see and operate the fleet in a browser
-
-The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above names, else ~/.config/idunn, else
-/etc/idunn. Exit codes: 0 done, 1 failed, 2 usage error, 3 refused, 4 in progress, 5 aborted, 6 rolled back.`;
-
 /** The whole command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. */
 export function program(environment: Environment, finish: Finish): Command {
   const idunn = new Command('idunn')
@@ -59,7 +48,6 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--json', 'print JSON: one document, or one object per line')
     .version('0.1.0', '--version', 'print the version')
     .helpOption('-h, --help', 'print this help')
-    .addHelpText('after', EXAMPLES)
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError()
     .exitOverride();
@@ -104,7 +92,11 @@ export function program(environment: Environment, finish: Finish): Command {
     idunn
       .command('up')
       .description('deploy the newest commit that the binding admits, for targets or profiles')
-      .argument('<target-or-profile>', 'a target, or profile:NAME; providers that they lack come first', subjectName)
+      .argument(
+        '[target-or-profile]',
+        `a target, or profile:NAME; providers that they lack come first ${OR_HERE}`,
+        subjectName,
+      )
       .addArgument(more)
       .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
       .addOption(artifactOption())
@@ -118,24 +110,29 @@ export function program(environment: Environment, finish: Finish): Command {
           'deploy today’s commits later: 02:00, "2027-01-31 23:30", or with an offset',
         ).conflicts('artifact'),
       )
-      .option('--time-zone <zone>', 'the zone of --at, such as Europe/Oslo (default: this machine’s)'),
-  ).action(
-    async (first: string, others: string[], { at, timeZone }: { at?: string; timeZone?: string }, command: Command) => {
-      const subjects = [first, ...others];
-      if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
-      if (isSeveral(subjects) || at !== undefined) {
-        onlyForOne(command, 'artifact', 'allowBreaking');
-        const { batchCommand } = await import('./commands/batch.ts');
-        return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
-      }
-      const { up } = await import('./commands/up.ts');
-      finish(await up(environment, first, command.optsWithGlobals()));
-    },
-  );
+      .option('--time-zone <zone>', 'the zone of --at, such as Europe/Oslo (default: this machine’s)')
+      .addOption(verbose),
+  ).action(async (named: string | undefined, others: string[], _options, command: Command) => {
+    const { at, timeZone } = command.opts<{ at?: string; timeZone?: string }>();
+    if (timeZone !== undefined && at === undefined) command.error('error: --time-zone needs --at');
+    const first = named ?? (await targetHere(environment, command));
+    const subjects = [first, ...others];
+    if (isSeveral(subjects) || at !== undefined) {
+      onlyForOne(command, 'artifact', 'allowBreaking');
+      const { batchCommand } = await import('./commands/batch.ts');
+      return finish(await batchCommand(environment, 'up', subjects, command.optsWithGlobals()));
+    }
+    const { up } = await import('./commands/up.ts');
+    finish(await up(environment, first, command.optsWithGlobals()));
+  });
   idunn
     .command('plan')
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
-    .argument('<target-or-profile>', 'a target; of several, or of profile:NAME, the order is printed', subjectName)
+    .argument(
+      '[target-or-profile]',
+      `a target; of several, or of profile:NAME, the order is printed ${OR_HERE}`,
+      subjectName,
+    )
     .addArgument(more)
     .option('--ref <ref>', 'the full id of a commit that the binding’s ref contains, or that ref itself')
     .addOption(
@@ -146,7 +143,8 @@ export function program(environment: Environment, finish: Finish): Command {
     .addOption(
       new Option('--to <build>', 'preview a rollback to this release').argParser(retainedName).conflicts('ref'),
     )
-    .action(async (first: string, others: string[], _options, command: Command) => {
+    .action(async (named: string | undefined, others: string[], _options, command: Command) => {
+      const first = named ?? (await targetHere(environment, command));
       const subjects = [first, ...others];
       if (isSeveral(subjects)) {
         onlyForOne(command, 'artifact', 'rollback', 'to');
@@ -160,9 +158,10 @@ export function program(environment: Environment, finish: Finish): Command {
   rolloutCommands(idunn, environment, finish);
   idunn
     .command('status')
-    .description('show the state of the fleet or of one target')
+    .description('show the health, commit and URL of each service, and any trouble')
     .argument('[target]', 'a target, or batch:ID', targetOrBatch)
     .option('-w, --watch', 'update the display on every change')
+    .option('--verbose', 'on a terminal, also show processes, lease, route, probes and Idunn’s own observer')
     .action(async (target: string | undefined, { watch }: { watch?: boolean }, command: Command) => {
       if (isBatchId(target)) {
         const { aboutBatch } = await import('./commands/batch.ts');
@@ -184,7 +183,7 @@ export function program(environment: Environment, finish: Finish): Command {
   idunn
     .command('logs')
     .description('show the logs of a target’s most recent launch')
-    .argument('<target>', 'a target', targetName)
+    .argument('[target]', `a target ${OR_HERE}`, targetName)
     .option('-f, --follow', 'keep printing new lines')
     .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
     .option('--since <when>', 'show every launch from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
@@ -193,7 +192,8 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--replica <number>', 'show only one replica', wholeNumber)
     .option('--previous', 'show the launch before the most recent, such as one that crashed')
     .option('--raw', 'keep colours and other control characters')
-    .action(async (target: string, _options, command: Command) => {
+    .action(async (named: string | undefined, _options, command: Command) => {
+      const target = named ?? (await targetHere(environment, command));
       const { logs } = await import('./commands/logs.ts');
       finish(await logs(environment, target, command.optsWithGlobals()));
     });
@@ -246,11 +246,13 @@ export function program(environment: Environment, finish: Finish): Command {
   withCommandOptions(
     idunn
       .command('restart')
-      .description('start a new process of the admitted release and hand over to it')
-      .argument('<target-or-profile>', 'a target, or profile:NAME; providers go first', subjectName)
+      .description('start a new process of the running release and switch to it')
+      .argument('[target-or-profile]', `a target, or profile:NAME; providers go first ${OR_HERE}`, subjectName)
       .addArgument(more)
-      .addOption(parallel),
-  ).action(async (first: string, others: string[], _options, command: Command) => {
+      .addOption(parallel)
+      .addOption(verbose),
+  ).action(async (named: string | undefined, others: string[], _options, command: Command) => {
+    const first = named ?? (await targetHere(environment, command));
     const subjects = [first, ...others];
     if (isSeveral(subjects)) {
       const { batchCommand } = await import('./commands/batch.ts');
@@ -309,6 +311,7 @@ export function program(environment: Environment, finish: Finish): Command {
   accessCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);
   completionCommands(idunn, environment, finish);
+  groupHelp(idunn);
   return idunn;
 }
 

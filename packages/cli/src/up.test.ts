@@ -217,7 +217,7 @@ test('looking away stops nothing: the answer is waiting, and says how to look ag
 
 test('the live view draws the running phase in place and leaves the done ones', async (t) => {
   const { environment, out } = await stage(t, deploying(materialized, outcome()));
-  const live = environment(['up', 'ghostlight']);
+  const live = environment(['up', 'ghostlight', '--verbose']);
   const terminal = {
     ...live,
     out: { ...live.out, terminal: true },
@@ -255,7 +255,7 @@ test('F18: a first deployment that went back is not said to serve anything', asy
 test('between two phases the live view goes on showing the one before, never that it is queued', async (t) => {
   const done = { ...where, event: 'phase', phase: 'planned', tookMs: 3, note: null };
   const { environment, out } = await stage(t, deploying(done, materialized, outcome()));
-  const live = environment(['up', 'ghostlight']);
+  const live = environment(['up', 'ghostlight', '--verbose']);
   await run({ ...live, out: { ...live.out, terminal: true }, variable: (name) => (name === 'LANG' ? 'C.UTF-8' : '1') });
   const afterFirst = out.join('').split('planned').slice(1).join('');
   assert.ok(!afterFirst.includes('queued'));

@@ -30,6 +30,7 @@ export { type BoundNeeds, boundNeeds } from './fleet/needs.ts';
 export { profileNames } from './fleet/profiles.ts';
 export { type BoundInterpreter, boundInterpreters } from './fleet/programs.ts';
 export { type BoundSource, boundSource } from './fleet/source.ts';
+export { readToml } from './fleet/toml.ts';
 export { targetHealthOf } from './health.ts';
 export type * from './schemas/index.ts';
 export { EventStreamParser, type StreamMessage } from './transport/event-stream.ts';

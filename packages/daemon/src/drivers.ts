@@ -6,6 +6,7 @@ import {
   type BackupDriver,
   type BootstrapCorrelator,
   type ChannelDriver,
+  CommitSubjects,
   checkReadable,
   connectPrograms,
   createAcmeDriver,
@@ -94,6 +95,7 @@ export interface Drivers {
   /** Reads a secret as a launch would. */
   readonly readSecret: (secret: SecretGrant) => Promise<Outcome<Buffer>>;
   readonly source: GitSource;
+  readonly subjects: CommitSubjects;
   readonly authorizations: AuthorizationBook;
   readonly builds: BuildShelf;
   readonly packages: PackageSource;
@@ -152,7 +154,9 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
   const deployKeys = join(directories.runtime, 'deploy-keys');
   // A daemon that died during a fetch left its key.
   await removeTree(deployKeys);
+  const subjects = new CommitSubjects(join(directories.cache, 'subjects'));
   const source = createGitSource({
+    subjects,
     git: git ?? 'git',
     bubblewrap,
     cache: join(directories.cache, 'git'),
@@ -367,6 +371,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     mover: () => loadReleaseMover(releaseOptions),
     readSecret: (secret: SecretGrant) => readSecret(secret, secrets),
     source,
+    subjects,
     authorizations,
     builds,
     packages,

@@ -35,6 +35,7 @@ import { whoseLog } from './logs/whose-log.ts';
 import { attendedElsewhere, plannedUser } from './machines/attended.ts';
 import { logsWhereTheyAre } from './machines/logs.ts';
 import { whyBoundElsewhere, whyOnlyHere } from './machines/refusals.ts';
+import { firstLink } from './observer/first-link.ts';
 import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
 import { packageTransfers } from './registry/transfers.ts';
@@ -61,6 +62,7 @@ export function apiParts(
   const { machine, fleet, store, keyring, directories, authority } = ground;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const { version, build } = ownInstallation();
+  const observerStarted = firstLink(drivers.link, machine);
   const helpers = async (): Promise<Pick<Version, 'helpers' | 'outdated'>> => {
     const router = await drivers.router.look();
     const observer = await engine.target(OBSERVER_TARGET);
@@ -112,6 +114,7 @@ export function apiParts(
       }
       return found;
     },
+    subjectOf: (target, commit) => drivers.subjects.of(target, commit),
     async version() {
       return {
         schema: 'idunn.version/v1',
@@ -204,7 +207,7 @@ export function apiParts(
     }),
     certificates,
     doctor: async () => [
-      ...(await doctorChecks(ground, drivers)),
+      ...(await observerStarted().then(() => doctorChecks(ground, drivers))),
       ...(await driverChecks(ground)),
       ...(await proxyChecks(ground, drivers.routes)),
       ...(await drivers.routes.allowChecks()),

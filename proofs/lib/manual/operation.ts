@@ -12,13 +12,13 @@ export const operation: Chapter = [
     begins: 'npx idunn up',
     before: 'idunn setup --yes; described ghostlight 8080',
     fill: { 'npx ': '' },
-    shows: /planned[^]*route-observed[^]*admitted: ghostlight at \w+ serves as/,
+    shows: /build[^]*switch[^]*ghostlight is live at \w+ after[^]*http:\/\/127\.0\.0\.1:8080/,
   },
   {
     page: 'README.md',
     begins: 'npx idunn status',
     fill: { 'npx ': '' },
-    shows: /lease +epoch 1[^]*Expected +Present +Ready/,
+    shows: /^ghostlight .*healthy .*http:\/\/127\.0\.0\.1:8080/m,
   },
   { page: 'docs/freezes.md', begins: 'idunn freeze engage', shows: /release day/ },
   { page: 'docs/freezes.md', begins: 'idunn history', shows: /freeze\.engaged.*reason=release day[^]*freeze\.cleared/ },
@@ -47,7 +47,7 @@ export const operation: Chapter = [
     begins: 'npx idunn up',
     before: 'cd /srv/src/ghostlight; echo 2 > VERSION; commit',
     fill: { 'npx ': '' },
-    shows: /admitted: ghostlight/,
+    shows: /ghostlight is live at/,
   },
   {
     page: 'docs/sources.md',
@@ -62,7 +62,7 @@ export const operation: Chapter = [
       under ghostlight source "authorizers = [\\"$key\\"]"
       under ghostlight source 'selection = "signed-authorization"'`,
     fill: { '4b825dc6…': '$(git -C /srv/src/ghostlight rev-parse HEAD)' },
-    shows: /admitted: ghostlight/,
+    shows: /ghostlight is live at/,
   },
   {
     page: 'docs/down.md',
@@ -97,7 +97,7 @@ export const shop: Chapter = [
       idunn init --port 8100; requires DATABASE_URL; page_block jobs.md clearsessions >> $recipe; commit
       under shop environment 'DATABASE_URL = { secret = "DATABASE_URL" }'`,
     answers: { DATABASE_URL: 'echo hunter2hunter2' },
-    shows: /^(?![^]*hunter2)[^]*admitted: shop/,
+    shows: /^(?![^]*hunter2)[^]*shop is live at/,
   },
   { page: 'docs/jobs.md', begins: 'idunn job list', shows: /nightly[^]*nothing to clear/ },
   { page: 'docs/logs.md', begins: 'idunn logs', before: 'idunn restart shop', shows: /ERROR: nothing[^]*working/ },
@@ -116,7 +116,7 @@ export const shop: Chapter = [
     directory: '/srv/src/shop',
     before: `cd /srv/src/shop; git tag v1.4.0; echo 2 > VERSION; commit
       sed -i -e 's/^origin = .*/push = true/' -e '/^ref = /d' $bindings/shop.toml`,
-    shows: /admitted: shop[^]*admitted: shop/,
+    shows: /shop is live at[^]*shop is live at/,
   },
 ];
 

@@ -15,7 +15,7 @@ export const server: Chapter = [
     directory: '/srv/src',
     before: 'repository my-service',
     answers: { 'Go on?': 'echo y' },
-    shows: /admitted: my-service/,
+    shows: /my-service is live at/,
   },
   {
     page: 'docs/your-service.md',
@@ -78,7 +78,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     begins: 'idunn --host',
     before: 'start_sshd',
     fill: { 'deploy@': 'root@' },
-    shows: /notes .*healthy[^]*unchanged[^]*GET \//,
+    shows: /notes .*healthy[^]*already; nothing was done[^]*GET \//,
   },
   {
     page: 'docs/remote.md',
@@ -100,7 +100,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
       mkdir -p dist /srv/downloads/notes; cp notes.py dist; echo 7 > /srv/downloads/VERSION
       tar -czf /srv/downloads/notes/7.tar.gz notes.py -C /srv/downloads VERSION; serve_downloads`,
     fill: { $DIGEST: '$(sha256sum < /srv/downloads/notes/7.tar.gz | cut -c-64)' },
-    shows: /admitted: notes[^]*admitted: notes/,
+    shows: /notes is live at[^]*notes is live at/,
   },
   {
     page: 'docs/upgrading.md',

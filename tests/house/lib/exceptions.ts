@@ -35,6 +35,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/prebuilt/uploads.ts`, rule: 'write', because: 'keeps uploads until they are sealed' },
   { path: `${release}/package/layers.ts`, rule: 'write', because: 'packs and unpacks the artifacts of packages' },
   { path: `${release}/package/store.ts`, rule: 'write', because: 'keeps packages' },
+  { path: `${drivers}/git/subjects.ts`, rule: 'write', because: 'keeps the subjects of commits' },
   { path: `${drivers}/registry/blobs.ts`, rule: 'write', because: 'keeps downloads, and where an upload goes on' },
   { path: `${release}/carry/archive.ts`, rule: 'write', because: 'unpacks builds that come from other machines' },
   { path: `${daemon}/region/packages/files.ts`, rule: 'write', because: 'keeps what came with packages' },

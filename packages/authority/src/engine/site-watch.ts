@@ -1,4 +1,5 @@
 import { type Evidence, unknown } from '@idunn/kernel';
+import type { StaticPlan } from '@idunn/release';
 import { whyLinkDiffers } from '../decisions/site/flips.ts';
 import type { IncidentCode } from '../model/incident-code.ts';
 import { machineFor } from '../ports/engine-ports.ts';
@@ -23,7 +24,7 @@ const observed = (read: Evidence<string>): StaticView['served'] =>
 export async function observeSite(
   { ports, library }: EngineCore,
   target: TargetRecord,
-): Promise<{ readonly view: StaticView; readonly causes: Causes } | null> {
+): Promise<{ readonly view: StaticView; readonly route: StaticPlan['route']; readonly causes: Causes } | null> {
   const flip = servedSite(target);
   if (flip === null) return null;
   const { directory, release, build, revision, carried } = flip;
@@ -55,7 +56,7 @@ export async function observeSite(
     served: served === null ? null : observed(served),
   };
   // A transaction that owns the target moves the link, and says itself what it waits on.
-  return { view, causes: target.takenBy === null ? causes : new Map() };
+  return { view, route: plan.route, causes: target.takenBy === null ? causes : new Map() };
 }
 
 /** Keeps the incidents of static releases. It only reads: the driver keeps a site served, and no continuity does. */

@@ -78,6 +78,8 @@ export interface ReplicaView {
 export interface TargetView {
   readonly target: string;
   readonly desired: 'up' | 'down';
+  /** Where clients reach it; left out while nothing is routed. */
+  readonly url?: string;
   /** Of the record of what is desired; 0 without one. */
   readonly generation?: number;
   readonly admitted: {

@@ -17,6 +17,7 @@ import type { StopView, TargetView } from './api.ts';
 import type { EngineCore } from './core.ts';
 import { candidateOf, disagreeing, incarnations } from './incarnation-views.ts';
 import { lookAtMachine } from './machines/look.ts';
+import { urlOf } from './route-url.ts';
 import { isoAt, isoAtMs, kindOf, noteOf } from './show.ts';
 import { observeSite } from './site-watch.ts';
 
@@ -138,8 +139,10 @@ export async function targetView(core: EngineCore, actor: TargetActor | null, ta
   const causes = new Map<Code, string>([...known, ...actor.causes(), ...(site?.causes ?? [])]);
   const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
   const { waiting } = actor.restarts;
+  const routed = admitted === null ? (site?.route ?? null) : contract;
   return {
     target,
+    ...(routed === null ? {} : { url: urlOf(routed) }),
     desired: desired?.value.desired ?? 'down',
     generation: desired?.generation ?? 0,
     admitted:

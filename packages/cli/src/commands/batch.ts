@@ -17,8 +17,10 @@ import { printJson, printLines } from '../render/print.ts';
 import { nearest } from '../render/words.ts';
 import type { FollowOptions } from './follow.ts';
 import { followBatch, worstExit } from './follow-batch.ts';
+import { leftOut } from './left-out.ts';
+import { offerDaemon } from './offer-daemon.ts';
 import { type PushOptions, push } from './push.ts';
-import { askUntilAnswered, leftOut, reject, run } from './submit.ts';
+import { askUntilAnswered, reject, run } from './submit.ts';
 
 export interface BatchOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
@@ -43,6 +45,8 @@ export async function batchCommand(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
+  const noDaemon = kind === 'up' ? await offerDaemon(context, options) : null;
+  if (noDaemon !== null) return refuse(environment, context.json, noDaemon);
   const names = await targetsOf(context.client, subjects);
   if (!names.ok) return refuse(environment, context.json, names.refusal);
   if (options.ifState !== undefined && names.value.length > 1) {

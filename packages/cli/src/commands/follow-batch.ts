@@ -7,6 +7,7 @@ import { printJson } from '../render/print.ts';
 import { awaitCertificates } from './certificate.ts';
 import { type FollowOptions, GIVE_UP_MS, type Leaving, reportKindOf, sentenceOf } from './follow.ts';
 import { unmeasured } from './outcome-line.ts';
+import { printUrls } from './urls.ts';
 
 const ASK_AGAIN_MS = 250;
 
@@ -32,7 +33,8 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
   const stop = new AbortController();
   const leaveFor = (because: Leaving) => (): void => stop.abort(because);
-  const reporter = batchReporter(reportKindOf(context, options), environment, first);
+  const kind = reportKindOf(context, options, first.targets[0]?.kind ?? '');
+  const reporter = batchReporter(kind, environment, first);
   const forget = environment.onInterrupt(leaveFor('interrupted'));
   const endTimeout =
     options.timeout === undefined ? null : environment.after(options.timeout * 1_000, leaveFor('timeout'));
@@ -71,6 +73,8 @@ export async function followBatch(context: Context, first: BatchAnswer, options:
     for (const one of batch.targets.filter((target) => target.kind === 'up' && exitOf(target) === EXIT.done)) {
       exits.push(await awaitCertificates(context, one.target, untilMs));
     }
+    const serving = batch.targets.filter((one) => exitOf(one) === EXIT.done).map(({ target }) => target);
+    if (kind === 'stages') await printUrls(context, serving, true);
   } else if (json) {
     for (const { target, transaction } of batch.targets.filter(({ state }) => state !== 'ended')) {
       const line = unmeasured({ target, transaction, outcome: 'waiting', refusal: null }, environment.nowMs());

@@ -17,13 +17,21 @@ export interface FollowOptions extends PreconditionOptions {
   readonly timeout?: number;
   /** Plain lines also on a terminal. */
   readonly plain?: boolean;
+  /** On a terminal, every phase instead of the stages. */
+  readonly verbose?: boolean;
 }
 
 /** How long a daemon that is gone is asked for again before we stop looking on. */
 export const GIVE_UP_MS = 60_000;
 
-export const reportKindOf = ({ json, environment }: Context, { plain }: FollowOptions): ReportKind =>
-  json ? 'json' : environment.out.terminal && plain !== true ? 'live' : 'plain';
+/** The commands that start a release. The others have only a few phases, which are shown as they are. */
+const HAS_STAGES: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
+
+export function reportKindOf({ json, environment }: Context, options: FollowOptions, command: string): ReportKind {
+  if (json) return 'json';
+  if (!environment.out.terminal || options.plain === true) return 'plain';
+  return HAS_STAGES.has(command) && options.verbose !== true ? 'stages' : 'live';
+}
 
 /** A command that was recorded, and the transaction that it began or is about. */
 export interface Taken {
@@ -55,7 +63,8 @@ export async function followTransaction(
     options.timeout === undefined
       ? () => undefined
       : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
-  const reporter = reporterFor(reportKindOf(context, options), environment, target, transaction, taken.request.kind);
+  const { kind } = taken.request;
+  const reporter = reporterFor(reportKindOf(context, options, kind), environment, target, transaction, kind);
   const endRollout = followRollout(context, reporter);
   const giveUp = (): void => leaveFor(context.server?.whyDown() ? 'server-gone' : 'daemon-gone');
   let endGiveUp: (() => void) | null = null;

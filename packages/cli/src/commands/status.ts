@@ -4,11 +4,14 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { renderStatus } from '../render/status.ts';
+import { renderBriefStatus } from '../render/status-brief.ts';
 import { fit } from '../render/table.ts';
 import { differenceNote } from '../upgrade/difference.ts';
+import { reachable } from './urls.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
+  readonly verbose?: boolean;
 }
 
 /** `idunn status [target]`: once, or drawn anew with every event. */
@@ -20,8 +23,9 @@ export async function status(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  if (options.watch === true) return watch(context, target);
-  return show(context, narrowed(context, target), (value) => render(context, value));
+  const isBrief = environment.out.terminal && options.verbose !== true;
+  const lines = (value: Status): string[] => render(context, value, target, isBrief);
+  return options.watch === true ? watch(context, target, lines) : show(context, narrowed(context, target), lines);
 }
 
 async function narrowed(
@@ -56,18 +60,25 @@ async function narrowed(
   };
 }
 
-function render(context: Context, value: Status): string[] {
+function render(context: Context, value: Status, named: string | undefined, isBrief: boolean): string[] {
   const { environment, located, style, server } = context;
   // A laptop's command need not be the server's.
   const note = server === undefined && !context.isTenant ? differenceNote(value.daemon, context) : [];
+  const nowMs = environment.nowMs();
   return [
-    ...renderStatus(value, `found by ${located.by}`, environment.nowMs(), style),
+    ...(isBrief
+      ? renderBriefStatus(value, { named, nowMs, style, reachable: (url) => reachable(url, context) })
+      : renderStatus(value, `found by ${located.by}`, nowMs, style)),
     ...(note.length === 0 ? [] : ['', ...note]),
   ];
 }
 
 /** Drawn anew when something happened, and every second on a terminal so that ages stay true. */
-async function watch(context: Context, target: string | undefined): Promise<number> {
+async function watch(
+  context: Context,
+  target: string | undefined,
+  linesOf: (value: Status) => string[],
+): Promise<number> {
   const { environment, json } = context;
   const stop = new AbortController();
   const forget = environment.onInterrupt(() => stop.abort());
@@ -80,7 +91,7 @@ async function watch(context: Context, target: string | undefined): Promise<numb
     if (!answer.ok) refuse(environment, json, answer.refusal);
     else if (json) printJson(environment, answer.value);
     else {
-      const lines = render(context, answer.value).map((line) => fit(line, environment.out.columns));
+      const lines = linesOf(answer.value).map((line) => fit(line, environment.out.columns));
       if (environment.out.terminal) environment.out.write('\u001b[H\u001b[2J');
       printLines(environment.out, lines);
     }

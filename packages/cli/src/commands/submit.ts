@@ -1,6 +1,5 @@
 import {
   type Answer,
-  boundSource,
   type CommandRequest,
   type OperationReceiptAnswer,
   type OutcomeLine,
@@ -8,14 +7,14 @@ import {
 } from '@idunn/client';
 import { pause } from '@idunn/kernel';
 import { type Context, refuse, withSuggestion } from '../context.ts';
-import { uncommitted } from '../edge/uncommitted.ts';
 import { EXIT, exitOfOutcome, exitOfRefusal } from '../exit.ts';
 import { expectOf } from '../preconditions.ts';
 import { printable, printJson } from '../render/print.ts';
-import { someFiles } from '../render/words.ts';
 import { awaitCertificates } from './certificate.ts';
-import { type FollowOptions, followTransaction } from './follow.ts';
+import { type FollowOptions, followTransaction, reportKindOf } from './follow.ts';
+import { leftOut } from './left-out.ts';
 import { unmeasured } from './outcome-line.ts';
+import { printUrls } from './urls.ts';
 
 /** Submits one command and follows its transaction; a repeat of its operation id follows the first one (F24). */
 export async function run(
@@ -37,7 +36,10 @@ export async function run(
   environment.err.write(behind(receipt.value) + (await left));
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
   const exit = exitOfOutcome(await followTransaction(context, { request: asked, target, transaction }, options));
-  return request.kind === 'up' && exit === EXIT.done ? awaitCertificates(context, target, untilMs) : exit;
+  if (exit !== EXIT.done) return exit;
+  const certified = request.kind === 'up' ? await awaitCertificates(context, target, untilMs) : exit;
+  if (reportKindOf(context, options, request.kind) === 'stages') await printUrls(context, [target]);
+  return certified;
 }
 
 /** The command ahead may wait on a freeze for days, and this one's own events say nothing of that (F2). */
@@ -46,22 +48,6 @@ function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
   const lines = ahead.map(({ transaction, actor, phase }) => `Queued behind ${transaction} of ${actor}, in ${phase}.`);
   const next = `idunn status ${target} shows what it waits on, and idunn cancel TRANSACTION withdraws it.`;
   return `${[...lines, next].map(printable).join('\n')}\n`;
-}
-
-/** Only commits are built: a change that is not committed is easily missed. Git never runs as root. */
-export async function leftOut(
-  { located, environment, server, isTenant, json }: Context,
-  targets: readonly string[],
-): Promise<string> {
-  if (json || environment.root || server !== undefined || isTenant) return '';
-  const sources = await Promise.all(targets.map((target) => boundSource(located.directory, target)));
-  const files: string[] = [];
-  for (const source of new Map(sources.map((one) => [JSON.stringify(one), one])).values()) {
-    if (source !== null) files.push(...(await uncommitted(source)));
-  }
-  return files.length === 0
-    ? ''
-    : `Not committed, so no part of this build: ${printable(someFiles([...new Set(files)]))}.\n`;
 }
 
 export function reject({ environment, json }: Context, target: string | null, why: RefusalAnswer): number {

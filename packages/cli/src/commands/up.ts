@@ -5,6 +5,7 @@ import { type CommonOptions, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { broughtArtifacts } from './artifacts.ts';
 import type { FollowOptions } from './follow.ts';
+import { offerDaemon } from './offer-daemon.ts';
 import { push } from './push.ts';
 import { reject, run } from './submit.ts';
 
@@ -23,6 +24,8 @@ export async function up(environment: Environment, target: string, options: UpOp
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
+  const noDaemon = await offerDaemon(context, options);
+  if (noDaemon !== null) return reject(context, target, noDaemon);
   const { from, artifact, operationId = environment.freshId('op') } = options;
   const pushed = from === undefined ? null : await push(context, target, { ...options, from });
   if (pushed?.ok === false) return reject(context, target, pushed.refusal);

@@ -18,6 +18,8 @@ export class SshTunnel implements DaemonTunnel {
   readonly name: string;
   /** The start of a command line that reaches the same fleet. */
   readonly idunn: string;
+  /** The server alone: a host name, an address, or an alias of the user's ssh configuration. */
+  readonly hostName: string;
   readonly #environment: Environment;
   readonly #destination: SshDestination;
   readonly #closed = new AbortController();
@@ -28,6 +30,7 @@ export class SshTunnel implements DaemonTunnel {
 
   constructor(environment: Environment, destination: SshDestination) {
     this.name = destination.host.url;
+    this.hostName = destination.host.name;
     const fleet = destination.fleet === null ? [] : ['--fleet', destination.fleet];
     this.idunn = shellLine(['idunn', '--host', this.name, ...fleet]);
     this.#environment = environment;

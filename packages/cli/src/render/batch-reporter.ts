@@ -2,13 +2,16 @@ import type { BatchAnswer, BatchTarget, Followed, RefusalAnswer } from '@idunn/c
 import { unmeasured } from '../commands/outcome-line.ts';
 import type { Environment, TextOutput } from '../edge/environment.ts';
 import { batchHead, closingSentence, isWell, renderOrder, targetRow } from './batch.ts';
+import { liveArea } from './live-area.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderWait } from './phases.ts';
 import { printJson, printLines } from './print.ts';
+import type { TransactionProgress } from './progress.ts';
 import { renderRefusal } from './refusal.ts';
 import { type Reporter, type ReportKind, reporterFor } from './reporter.ts';
+import { noteLines, stageOutcome } from './stage-outcome.ts';
 import { type Style, styleOf } from './style.ts';
-import { fit, pad, table, widthOf } from './table.ts';
+import { fit, pad, table } from './table.ts';
 
 /** Shows one batch while it runs. */
 export interface BatchReporter {
@@ -32,13 +35,14 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
   const said = new Set<string>();
   const width = Math.max(...first.targets.map(({ target }) => target.length));
   let [batch, frame] = [first, 0];
-  let drawn: readonly string[] = [];
+  const area = liveArea(out);
+  const isLive = kind === 'live' || kind === 'stages';
   let lost: RefusalAnswer | null = null;
 
   const outOf = (target: string): TextOutput => ({
     terminal: out.terminal,
     columns: out.columns - width - 3,
-    write: (text) => void (kind === 'live' || out.write(text.replaceAll(/^(?=.)/gm, `${pad(target, width)} | `))),
+    write: (text) => void (isLive || out.write(text.replaceAll(/^(?=.)/gm, `${pad(target, width)} | `))),
   });
   const reporterOf = (name: string): Reporter => {
     const known = reporters.get(name);
@@ -54,17 +58,15 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     const away = renderWait({ wait: null, lost }, style);
     const shown = fitting(batch.targets, rows - away.length - 2);
     const cells = shown.map((one) =>
-      targetRow(one, batch, { nowMs, frame, progress: reporters.get(one.target)?.progress }, style),
+      targetRow(
+        one,
+        batch,
+        { nowMs, frame, progress: reporters.get(one.target)?.progress, inStages: kind === 'stages' },
+        style,
+      ),
     );
     const whole = [...table(cells), ...others(batch.targets, shown, style), ...away];
-    const lines = whole.map((line) => fit(line.trimEnd(), out.columns - 1));
-    if (lines.join() === drawn.join()) return;
-    // A window that was narrowed has wrapped the lines.
-    const height = drawn.reduce((sum, line) => sum + Math.ceil(widthOf(line) / out.columns), 0);
-    // Ctrl-C has moved the cursor to the right. Erasing from the first column of the top row would scroll in tmux.
-    if (height > 0) out.write(`\r\u001b[${height}A \u001b[J\r`);
-    printLines(out, lines);
-    drawn = lines;
+    area.draw(whole.map((line) => fit(line.trimEnd(), out.columns - 1)));
   };
 
   if (kind !== 'json') {
@@ -75,7 +77,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     frame += 1;
     draw(out.rows ?? DEFAULT_ROWS);
   };
-  const stopFrames = kind === 'live' ? environment.every(FRAME_MS, nextFrame) : null;
+  const stopFrames = isLive ? environment.every(FRAME_MS, nextFrame) : null;
   return {
     show(next) {
       batch = next;
@@ -101,22 +103,35 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     end() {
       stopFrames?.();
       for (const reporter of reporters.values()) reporter.end();
-      if (kind === 'live') {
+      if (isLive) {
         draw(Number.POSITIVE_INFINITY);
         // What was skipped or cancelled has its whole reason in its line.
         for (const one of batch.targets.filter(({ outcome }) => !/^(?:null|skipped|cancelled)$/.test(`${outcome}`))) {
-          const outcome = reporters.get(one.target)?.progress.outcome ?? null;
-          const lines =
-            outcome === null ? [`${one.target}:`, ...why(one.refusal, style)] : renderOutcome(outcome, style, one.kind);
-          if (!isWell(one)) printLines(out, ['', ...lines]);
+          const lines = closingLines(one, reporters.get(one.target)?.progress, kind, style);
+          if (lines.length > 0) printLines(out, ['', ...lines]);
         }
       }
       if (kind === 'json' || batch.state !== 'ended') return;
+      const failedRequests = [...reporters.values()].reduce((sum, { progress }) => sum + failedIn(progress), 0);
       // Its transaction knows only that it was cancelled.
       const late = batch.targets.find((one) => one.transaction !== null && one.refusal?.code === 'schedule-missed');
-      printLines(out, [...why(late?.refusal ?? null, style), closingSentence(batch, style)]);
+      printLines(out, [
+        ...why(late?.refusal ?? null, style),
+        closingSentence(batch, style, kind === 'stages', failedRequests),
+      ]);
     },
   };
+}
+
+const failedIn = ({ outcome }: TransactionProgress): number => outcome?.requests.failed ?? 0;
+
+/** What a target's row has no room for: a failure, failed requests, or a warning. */
+function closingLines(one: BatchTarget, progress: TransactionProgress | undefined, kind: ReportKind, style: Style) {
+  if (!progress?.outcome) return isWell(one) ? [] : [`${one.target}:`, ...why(one.refusal, style)];
+  const isClean = isWell(one) && failedIn(progress) === 0;
+  if (kind !== 'stages') return isClean ? [] : renderOutcome(progress.outcome, style, one.kind);
+  const warnings = noteLines(progress, style, 'warnings');
+  return isClean && warnings.length === 0 ? [] : [...stageOutcome(progress, style), ...warnings];
 }
 
 const why = (refusal: RefusalAnswer | null, style: Style): string[] =>

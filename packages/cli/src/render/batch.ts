@@ -1,8 +1,12 @@
 import type { BatchAnswer, BatchPlan, BatchTarget } from '@idunn/client';
 import type { TransactionProgress } from './progress.ts';
+import { noteLines, seconds, shortCommit } from './stage-outcome.ts';
+import { stepText } from './stage-reporter.ts';
+import { STAGE_WIDTH } from './stages.ts';
 import { type Style, signsOf } from './style.ts';
-import { table } from './table.ts';
-import { ago, dateTimeOf, duration, plural, short } from './words.ts';
+import { pad, table } from './table.ts';
+import { ordinaryText, waitLines } from './waits.ts';
+import { ago, dateTimeOf, duration, plural, short, span } from './words.ts';
 
 export const isWell = ({ outcome }: BatchTarget): boolean =>
   outcome === 'admitted' || outcome === 'unchanged' || outcome === 'done';
@@ -75,15 +79,24 @@ export function waitingText({ after, state, ref }: BatchTarget, batch: BatchAnsw
   );
 }
 
+interface RowMoment {
+  readonly nowMs: number;
+  readonly frame?: number;
+  readonly progress?: TransactionProgress | undefined;
+  /** In a user's words, and not in those of phases and outcomes. */
+  readonly inStages?: boolean;
+}
+
+const PLAIN_OUTCOMES: Readonly<Record<string, string>> = { admitted: 'live', aborted: 'failed', rejected: 'refused' };
+
+const outcomeWord = (outcome: string | null, inStages: boolean): string =>
+  (inStages ? PLAIN_OUTCOMES[`${outcome}`] : undefined) ?? `${outcome}`;
+
 /** Sign and name, state, and what there is to say of it. */
 export function targetRow(
   one: BatchTarget,
   batch: BatchAnswer,
-  {
-    nowMs,
-    frame,
-    progress,
-  }: { readonly nowMs: number; readonly frame?: number; readonly progress?: TransactionProgress | undefined },
+  { nowMs, frame, progress, inStages = false }: RowMoment,
   style: Style,
 ): string[] {
   const signs = signsOf(style);
@@ -92,11 +105,13 @@ export function targetRow(
     const paint = isWell(one) ? style.good : one.outcome === 'skipped' ? style.note : style.bad;
     const { revision = null, durationMs } = progress?.outcome ?? {};
     const took = [
-      revision === null ? '' : `at ${short(revision)}`,
-      durationMs === undefined ? '' : `in ${duration(durationMs)}`,
+      revision === null ? '' : `at ${(inStages ? shortCommit : short)(revision)}`,
+      durationMs === undefined ? '' : `in ${(inStages ? seconds : duration)(durationMs)}`,
     ];
     const detail = one.refusal?.reason.split('\n')[0] ?? took.filter(Boolean).join(' ');
-    return row(paint(isWell(one) ? signs.yes : signs.no), paint(one.outcome), detail);
+    const isMarred = isWell(one) && (progress?.outcome?.requests.failed ?? 0) > 0;
+    const sign = isMarred ? style.note('!') : paint(isWell(one) ? signs.yes : signs.no);
+    return row(sign, paint(outcomeWord(one.outcome, inStages)), detail);
   }
   if (one.transaction === null) {
     return row(
@@ -106,13 +121,25 @@ export function targetRow(
     );
   }
   if (frame === undefined) return row(signs.arrow, 'running', one.transaction);
+  const spinner = style.bold(signs.spinner[frame % signs.spinner.length] ?? '');
+  if (inStages) return row(spinner, ...stageCells(progress, nowMs, style));
   const { phases = [], wait = null, step = null } = progress ?? {};
   const lasting = wait !== null && nowMs - Date.parse(wait.since) >= 1_000 ? `waiting on ${wait.what}` : '';
   const took = duration(Math.max(0, nowMs - (phases[0]?.atMs ?? nowMs))).padEnd(7);
   const detail = lasting === '' && step !== null ? style.dim(`${step.step}: ${step.text}`) : style.note(lasting);
-  const spinner = style.bold(signs.spinner[frame % signs.spinner.length] ?? '');
   // As wide as the longest phase, so that the columns stand still.
   return row(spinner, (phases.at(-1)?.phase ?? 'queued').padEnd(19), `${took} ${detail.replaceAll(/\s/g, ' ')}`);
+}
+
+/** The stage at work, its time, and the most telling of its wait, its step and the deployment's last note. */
+function stageCells(progress: TransactionProgress | undefined, nowMs: number, style: Style): [string, string] {
+  const stage = progress?.course.stages.at(-1);
+  if (progress === undefined || stage === undefined) return [pad('queued', STAGE_WIDTH), ''];
+  const [waiting] = waitLines(progress.wait, nowMs, style);
+  const isHeldUp = progress.wait !== null && ordinaryText(progress.wait) === null;
+  const step = stage.step && style.dim(stepText(stage.step));
+  const detail = (isHeldUp ? waiting : undefined) ?? step ?? noteLines(progress, style).at(-1)?.trim() ?? waiting;
+  return [pad(stage.name, STAGE_WIDTH), `${span(Math.max(0, nowMs - stage.atMs)).padEnd(5)} ${detail ?? ''}`];
 }
 
 /** A batch as `status` shows it. */
@@ -122,12 +149,20 @@ export const renderBatch = (batch: BatchAnswer, nowMs: number, style: Style): st
   ...table(batch.targets.map((one) => targetRow(one, batch, { nowMs }, style))).map((line) => line.trimEnd()),
 ];
 
-export function closingSentence({ title, targets, durationMs }: BatchAnswer, style: Style): string {
+export function closingSentence(
+  { title, targets, durationMs }: BatchAnswer,
+  style: Style,
+  inStages = false,
+  failedRequests = 0,
+): string {
   const counts = [...Map.groupBy(targets, ({ outcome }) => outcome)].map(([outcome, all]) => {
     const isNamed = !all.every(isWell) && all.length <= 5;
-    return `${all.length} ${outcome}${isNamed ? ` (${all.map(({ target }) => target).join(', ')})` : ''}`;
+    const names = isNamed ? ` (${all.map(({ target }) => target).join(', ')})` : '';
+    return `${all.length} ${outcomeWord(outcome, inStages)}${names}`;
   });
-  const sign = targets.every(isWell) ? style.good(signsOf(style).yes) : style.bad(signsOf(style).no);
+  const good = failedRequests > 0 ? style.note('!') : style.good(signsOf(style).yes);
+  const sign = targets.every(isWell) ? good : style.bad(signsOf(style).no);
+  const failed = failedRequests > 0 ? `; ${plural(failedRequests, 'request')} failed` : '';
   const took = durationMs ? ` after ${duration(durationMs)}` : '';
-  return `${sign} ${style.bold(title)} ended${took}: ${counts.join(', ')}.`;
+  return `${sign} ${style.bold(title)} ended${took}: ${counts.join(', ')}${failed}.`;
 }

@@ -22,10 +22,15 @@ export const jobLine = (job: JobStatus, nowMs: number, style: Style): string =>
 
 export const endedText = (run: Parameters<typeof runEnd>[0]): string => printable(runEnd(run));
 
-function lastText({ recent: [last] }: JobStatus, nowMs: number, style: Style): string {
+/** Whether its last run went wrong. */
+export const hasFailed = ({ recent: [last] }: JobStatus): boolean =>
+  last?.outcome === 'failed' || last?.outcome === 'timed-out';
+
+function lastText(job: JobStatus, nowMs: number, style: Style): string {
+  const [last] = job.recent;
   if (last === undefined) return 'no run has ended yet';
   const text = `${endedText(last)}, started ${ago(last.startedAt, nowMs)}`;
-  return last.outcome === 'failed' || last.outcome === 'timed-out' ? style.bad(text) : text;
+  return hasFailed(job) ? style.bad(text) : text;
 }
 
 function nextText({ current, nextAt }: JobStatus, nowMs: number): string {

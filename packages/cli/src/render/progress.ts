@@ -9,6 +9,7 @@ import type {
   TransactionAnswer,
   WaitNoteAnswer,
 } from '@idunn/client';
+import { advance, NO_COURSE, type StageHistory } from './stages.ts';
 
 export interface PhaseLine {
   readonly phase: string;
@@ -26,6 +27,8 @@ export interface TransactionProgress {
   readonly request?: CommandRequest['kind'];
   readonly ahead: number;
   readonly phases: readonly PhaseLine[];
+  /** The same way, in the stages that a user knows. */
+  readonly course: StageHistory;
   readonly wait: WaitNoteAnswer | null;
   /** The step at work inside the current phase, and its last word. */
   readonly step: { readonly step: string; readonly text: string } | null;
@@ -41,6 +44,7 @@ export const noProgress = (target: string, transaction: string): TransactionProg
   transaction,
   ahead: 0,
   phases: [],
+  course: NO_COURSE,
   wait: null,
   step: null,
   lost: null,
@@ -49,8 +53,22 @@ export const noProgress = (target: string, transaction: string): TransactionProg
 
 export type Reported = Followed | { readonly kind: 'rollout'; readonly rollout: StagedStatus };
 
+/** Shows one transaction while it runs. */
+export interface Reporter {
+  told(followed: Reported): void;
+  /** The newest that is known. */
+  readonly progress: TransactionProgress;
+  /** Leaves the screen as it is and stops drawing. */
+  end(): void;
+}
+
 /** The next progress. Reported twice or told late changes nothing: a phase is known by its name. */
 export function fold(progress: TransactionProgress, followed: Reported): TransactionProgress {
+  const next = withReported(progress, followed);
+  return { ...next, course: advance(progress.course, next, followed.kind === 'event' ? followed.event : null) };
+}
+
+function withReported(progress: TransactionProgress, followed: Reported): TransactionProgress {
   switch (followed.kind) {
     case 'rollout':
       return { ...progress, rollout: followed.rollout };

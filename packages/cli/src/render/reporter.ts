@@ -3,22 +3,17 @@ import type { Environment } from '../edge/environment.ts';
 import { renderOutcome } from './outcome.ts';
 import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { printable, printJson, printLines } from './print.ts';
-import { fold, noProgress, overPhases, type Reported, type TransactionProgress } from './progress.ts';
+import { fold, noProgress, overPhases, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
 import { isWindowWait, stageLines } from './rollout.ts';
+import { stageReporter } from './stage-reporter.ts';
 import { type Style, styleOf } from './style.ts';
 import { fit } from './table.ts';
 import { stageText } from './words.ts';
 
-/** Shows one transaction while it runs. */
-export interface Reporter {
-  told(followed: Reported): void;
-  /** The newest that is known. */
-  readonly progress: TransactionProgress;
-  /** Leaves the screen as it is and stops drawing. */
-  end(): void;
-}
+export type { Reporter };
 
-export type ReportKind = 'live' | 'plain' | 'json';
+/** `stages` and `live` are for a terminal: the first shows the stages, the second every phase. */
+export type ReportKind = 'stages' | 'live' | 'plain' | 'json';
 
 export function reporterFor(
   kind: ReportKind,
@@ -35,6 +30,8 @@ export function reporterFor(
       return plainReporter(environment, start);
     case 'live':
       return liveReporter(environment, start);
+    case 'stages':
+      return stageReporter(environment, start);
   }
 }
 

@@ -3,7 +3,7 @@ import { isReasonToLeave } from '../adopt/service.ts';
 import { OBSERVER } from '../observer-target.ts';
 import { renderBatch } from './batch.ts';
 import { dependencyLine } from './graph.ts';
-import { jobLine } from './jobs.ts';
+import { hasFailed, jobLine } from './jobs.ts';
 import { machineTable, silenceLines } from './machines.ts';
 import { migrationText } from './migration.ts';
 import { waitText } from './phases.ts';
@@ -20,29 +20,39 @@ import { ago, besideSilence, plural, short, stageText, timeOf } from './words.ts
  * The fleet for a person: a head line, then each target with the three truths of each incarnation side by side (I4).
  */
 export function renderStatus(status: Status, foundBy: string, nowMs: number, style: Style): string[] {
-  const { fleet, machine, directory, daemon, region, machines } = status;
-  // What has left this machine is not down: the region's lines say where it is.
-  const isAway = ({ target, admitted, transaction }: TargetStatus): boolean =>
-    (admitted ?? transaction) === null &&
-    region?.services.some(({ service, home }) => service === target && home !== region.machine) === true;
-  const targets = status.targets.filter((one) => !isAway(one));
-  const told = [status, ...status.targets].flatMap(({ incidents }) => incidents).map(({ detail }) => detail);
-  const ofAway = status.targets.filter(isAway).flatMap(({ incidents }) => incidents);
+  const { fleet, machine, directory, daemon, region } = status;
   return [
     `${style.bold(fleet)} on ${machine}  ${style.dim(`${directory} (${foundBy})`)}`,
     style.dim(
       `daemon ${daemon.version}, pid ${daemon.pid}, since ${ago(daemon.startedAt, nowMs)}${separationOf(status)}`,
     ),
+    ...fleetLines(status, nowMs, style),
+    ...targetsHere(status).flatMap((target) => ['', ...renderTarget(target, nowMs, style)]),
+    ...(status.targets.length === 0 && region === undefined
+      ? ['', 'No target yet: add a file under bindings in the fleet’s directory.']
+      : []),
+  ];
+}
+
+/** What has left this machine is not down: the region's lines say where it is. */
+const isAway = ({ target, admitted, transaction }: TargetStatus, { region }: Status): boolean =>
+  (admitted ?? transaction) === null &&
+  region?.services.some(({ service, home }) => service === target && home !== region.machine) === true;
+
+export const targetsHere = (status: Status): TargetStatus[] => status.targets.filter((one) => !isAway(one, status));
+
+/** All that is not about one target of this machine. */
+export function fleetLines(status: Status, nowMs: number, style: Style): string[] {
+  const { region, machines } = status;
+  const told = [status, ...status.targets].flatMap(({ incidents }) => incidents).map(({ detail }) => detail);
+  const ofAway = status.targets.filter((one) => isAway(one, status)).flatMap(({ incidents }) => incidents);
+  return [
     ...faultLines(status, style),
     ...fleetIncidentLines(status, nowMs, style),
     ...(region === undefined ? [] : ['', ...renderRegion(region, told, nowMs, style)]),
     ...(machines === undefined ? [] : ['', ...machineTable(machines, nowMs, style)]),
     ...ofAway.map((one) => `${style.bad(signsOf(style).no)} ${one.subject}  ${incidentText(one, nowMs, style)}`),
     ...(status.batches ?? []).flatMap((batch) => ['', ...renderBatch(batch, nowMs, style)]),
-    ...targets.flatMap((target) => ['', ...renderTarget(target, nowMs, style)]),
-    ...(status.targets.length === 0 && region === undefined
-      ? ['', 'No target yet: add a file under bindings in the fleet’s directory.']
-      : []),
   ];
 }
 
@@ -87,7 +97,7 @@ const separationOf = ({ separation, targets }: Status): string =>
 
 export function renderTarget(target: TargetStatus, nowMs: number, style: Style): string[] {
   const signs = signsOf(style);
-  const { admitted, adoption } = target;
+  const { admitted } = target;
   const head = [
     style.bold(target.target),
     isStopping(target) ? style.bold('stopping') : healthMark(target.health, style),
@@ -101,30 +111,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
         ]),
     ...(target.machine === undefined ? [] : [`on ${target.machine.name}`]),
   ].join('  ');
-  const branches = [
-    ...silenceLines(target, nowMs, style),
-    ...(adoption === undefined
-      ? []
-      : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
-    ...downLines(target, nowMs),
-    ...askedLines(target, nowMs),
-    ...transactionLines(target, style),
-    ...stagedLines(target, style),
-    ...target.queued.map(({ transaction, actor, since }) => `queued  ${transaction} by ${actor}, ${ago(since, nowMs)}`),
-    ...target.freezes.map((freeze) => `${style.note('frozen')}  ${stopText(freeze, nowMs)}`),
-    ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
-    ...siteLines(target.static, style),
-    ...authorityLines(target, signs),
-    ...replicaLines(target, style),
-    ...(target.dependencies ?? []).map((need) => dependencyLine(need, style)),
-    ...driverLines(target),
-    ...(target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : []),
-    ...attendedLines(target, nowMs, style),
-    ...companionLines(target, style),
-    ...(target.jobs ?? []).map((job) => jobLine(job, nowMs, style)),
-    ...continuityLines(target, nowMs, style),
-    ...besideSilence(target).map((one) => incidentText(one, nowMs, style)),
-  ];
+  const branches = branchLines(target, nowMs, style, 'all');
   const truths = truthTable(target.incarnations, nowMs, style);
   const last = truths.length === 0 ? branches.length - 1 : branches.length;
   return [
@@ -134,11 +121,53 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
   ];
 }
 
+/** What there is to say of a target. With `trouble`, a detail is left out unless it shows what is amiss. */
+export function branchLines(target: TargetStatus, nowMs: number, style: Style, shown: 'all' | 'trouble'): string[] {
+  const { admitted, adoption, attended } = target;
+  const detail = (lines: string[], isAmiss = false): string[] => (shown === 'all' || isAmiss ? lines : []);
+  const certificates = target.route?.certificates ?? [];
+  // The probe of a program that is still starting fails as a matter of course.
+  const hasBadProbe = attended.some(
+    ({ reading, state }) => reading?.good === false && state !== 'warming' && state !== null,
+  );
+  return [
+    ...silenceLines(target, nowMs, style),
+    ...(adoption === undefined
+      ? []
+      : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
+    ...downLines(target, nowMs),
+    ...detail(askedLines(target, nowMs)),
+    ...detail(transactionLines(target, style)),
+    ...stagedLines(target, style),
+    ...target.queued.map(({ transaction, actor, since }) => `queued  ${transaction} by ${actor}, ${ago(since, nowMs)}`),
+    ...target.freezes.map((freeze) => `${style.note('frozen')}  ${stopText(freeze, nowMs)}`),
+    ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
+    ...detail(siteLines(target.static, style), target.health !== 'healthy' && target.transaction === null),
+    ...detail(authorityLines(target, signsOf(style))),
+    ...routeTroubleLines(target),
+    ...certificates.flatMap((one) => detail([certificateLine(one)], one.expiresAt === null)),
+    ...detail(replicaLines(target, style), target.health !== 'healthy'),
+    ...(target.dependencies ?? []).flatMap((need) => detail([dependencyLine(need, style)], !need.ready)),
+    ...detail(driverLines(target)),
+    ...detail(
+      target.rollout?.strategy === 'stop-then-start' ? [`rollout stop-then-start: ${target.rollout.reason}`] : [],
+    ),
+    ...detail(attendedLines(target, nowMs, style), hasBadProbe),
+    ...detail(
+      companionLines(target, style),
+      admitted?.companions?.some(({ state }) => state !== 'running'),
+    ),
+    ...(target.jobs ?? []).flatMap((job) => detail([jobLine(job, nowMs, style)], hasFailed(job))),
+    ...continuityLines(target, nowMs, style),
+    ...besideSilence(target).map((one) => incidentText(one, nowMs, style)),
+  ];
+}
+
 const stopText = ({ by, reason, since, clearedBy }: TargetStatus['freezes'][number], nowMs: number): string =>
   printable(`by ${by}, ${ago(since, nowMs)}: ${reason}; to clear it: ${clearedBy}`);
 
 /** The released `health` calls every transaction `deploying`. */
-const isStopping = ({ health, transaction }: TargetStatus): boolean =>
+export const isStopping = ({ health, transaction }: TargetStatus): boolean =>
   health === 'deploying' && ['down', 'remove', 'leave'].includes(transaction?.kind ?? '');
 
 function downLines({ target, down, away, adoption }: TargetStatus, nowMs: number): string[] {
@@ -191,18 +220,24 @@ function authorityLines({ lease, route }: TargetStatus, signs: Signs): string[] 
     const members = route.members.map(({ incarnation, backend }) => `${backend} (${short(incarnation)})`);
     const where = route.prefixes?.map((prefix) => route.endpoint + prefix).join(', ') ?? route.endpoint;
     lines.push(`route   ${where} ${signs.arrow} ${members.length === 0 ? 'nobody' : members.join(', ')}`);
-    for (const { backend, because } of route.absent ?? []) {
-      const then = route.members.length === 0 ? 'requests are held, then refused' : 'the others get its requests';
-      lines.push(`route   ${backend} has left: ${because}; ${then}`);
-    }
-    for (const { file, names, expiresAt } of route.certificates) {
-      // Only a name of ACME is known before its certificate is.
-      const lacking = names.length === 0 ? 'cannot be read' : 'has no certificate yet';
-      const until = expiresAt === null ? lacking : `until ${expiresAt.slice(0, 10)}`;
-      lines.push(`tls     ${names.length === 0 ? file : names.join(', ')} ${until}`);
-    }
   }
   return lines;
+}
+
+function routeTroubleLines({ route }: TargetStatus): string[] {
+  const then = route?.members.length === 0 ? 'requests are held, then refused' : 'the others get its requests';
+  return (route?.absent ?? []).map(({ backend, because }) => `route   ${backend} has left: ${because}; ${then}`);
+}
+
+function certificateLine({
+  file,
+  names,
+  expiresAt,
+}: NonNullable<TargetStatus['route']>['certificates'][number]): string {
+  // Only a name of ACME is known before its certificate is.
+  const lacking = names.length === 0 ? 'cannot be read' : 'has no certificate yet';
+  const until = expiresAt === null ? lacking : `until ${expiresAt.slice(0, 10)}`;
+  return `tls     ${names.length === 0 ? file : names.join(', ')} ${until}`;
 }
 
 function driverLines({ drivers }: TargetStatus): string[] {

@@ -102,6 +102,10 @@ const replica = z.object({
 export const targetStatus = z.object({
   target: z.string(),
   health: targetHealth,
+  /** Where clients reach it; left out while nothing is routed. Its host is `0.0.0.0` or `[::]` for every address. */
+  url: z.exactOptional(z.string()),
+  /** The first line of the message of the commit that serves, or served last; left out where it is not known. */
+  commitSubject: z.exactOptional(z.string()),
   /** Left out for a target of the daemon's own machine. */
   machine: z.exactOptional(targetMachine),
   /** While `idunn adopt` is neither finished nor taken back. `next` names the command to type. */

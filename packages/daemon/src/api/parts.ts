@@ -72,6 +72,8 @@ export interface ApiParts {
   batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
   /** By target, whom its admitted process runs as where that is not the daemon's own user. */
   runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
+  /** The first line of a commit's message, where it is known. */
+  subjectOf?(target: string, commit: string): string | undefined;
   version(): Promise<Version>;
   /** The fleet as its files stand now. Asking `about` one target is cheaper, and the answer is as whole. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;

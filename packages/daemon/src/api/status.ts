@@ -51,7 +51,13 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
     .map((view) => {
       const adoption = adoptions?.get(view.target);
       const dependencies = needs?.get(view.target);
-      const more = { ...(adoption && { adoption }), ...(dependencies && { dependencies }) };
+      const commit = (view.admitted ?? view.static ?? view.down)?.revision ?? null;
+      const commitSubject = commit === null ? undefined : parts.subjectOf?.(view.target, commit);
+      const more = {
+        ...(adoption && { adoption }),
+        ...(dependencies && { dependencies }),
+        ...(commitSubject && { commitSubject }),
+      };
       const machine = parts.machines?.of(view.target);
       return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine), ...more };
     });

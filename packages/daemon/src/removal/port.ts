@@ -18,6 +18,7 @@ interface RemovalDrivers extends StateDrivers {
   readonly workload: Pick<Drivers['workload'], 'retire' | 'clearManagers' | 'releaseUsers'>;
   readonly acme: Pick<Drivers['acme'], 'names' | 'remove'>;
   readonly runner: Pick<Drivers['runner'], 'endAll'>;
+  readonly subjects?: Pick<Drivers['subjects'], 'forget'>;
 }
 
 /** Deletes what any machine keeps of a target. What throws is shown to the operator, and is tried again. */
@@ -51,6 +52,7 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       const stops = [stopFile(directories.state, 'freeze', target), stopFile(directories.state, 'hold', target)];
       const caches = await gitCachesOf(join(directories.cache, 'git'), target);
       for (const path of [join(directories.logs, target), ...stops, ...caches]) await removeTree(path);
+      drivers.subjects?.forget(target);
       await removeCertificates(store, drivers.acme, target);
       await removeTree(join(directories.state, 'pushes', target));
       await removeTree(grantFile(join(directories.state, 'migrations'), target));

@@ -2,3 +2,4 @@ export type { CommitView } from './look.ts';
 export type { Push } from './pushes.ts';
 export type { Reader, ReaderAccount, Reading } from './reader.ts';
 export * from './source.ts';
+export { CommitSubjects } from './subjects.ts';

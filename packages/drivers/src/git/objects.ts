@@ -2,6 +2,7 @@ import { type ObjectFormat, objectId } from '@idunn/release';
 import { type BatchHeader, BatchReader, parseHeader } from './batch.ts';
 import { Feed } from './feed.ts';
 import type { Git } from './process.ts';
+import { subjectIn } from './subjects.ts';
 
 export interface Repository {
   readonly git: Git;
@@ -22,6 +23,8 @@ export interface CommitObjects {
   readonly tip: string | null;
   /** `tree` is `null` when the commit's bytes are not those of a proper commit with this id. */
   readonly commit: { readonly id: string; readonly tree: string | null; readonly parents: readonly string[] } | null;
+  /** The first line of the commit's message. */
+  readonly subject?: string;
   readonly minimum: string | null;
   /** `content` is `null` when it is too large to be one. */
   readonly recipe: { readonly id: string; readonly content: Buffer | null } | null;
@@ -66,7 +69,8 @@ export async function inspectCommit<T = null>(
       const { tree, parents } = wordsOf(commit);
       const minimum = asked.minimumRevision === null ? null : await ask(`${asked.minimumRevision}^{commit}`);
       found = { ...found, commit: { id: commit.id, tree, parents }, minimum: minimum?.id ?? null };
-      if (tree === null) return;
+      if (tree === null || commit.content === null) return;
+      found = { ...found, subject: subjectIn(commit.content) };
       if (asked.recipePath !== null) {
         const recipe = await ask(`${tree}:${asked.recipePath}`, RECIPE_LIMIT_BYTES);
         if (recipe?.type === 'blob') found = { ...found, recipe };

@@ -31,6 +31,7 @@ import { type Git, GitOutputTooLarge } from './process.ts';
 import { createPushes, notPushed, type PushPort } from './push-port.ts';
 import { type Reader, type Reading, readerFor } from './reader.ts';
 import { chooseRecipe } from './recipe.ts';
+import type { CommitSubjects } from './subjects.ts';
 import { resolveSubmodules } from './submodules.ts';
 
 /** A listing of more entries is not kept in memory from plan to stage. */
@@ -57,6 +58,8 @@ export interface GitSourceOptions {
   readonly privateOrigins?: PrivateOrigins;
   /** Where pushed commits are kept, in a directory for each target. It is no cache. Without it none are taken. */
   readonly pushes?: string;
+  /** Is told the subject of each commit that is resolved. */
+  readonly subjects?: Pick<CommitSubjects, 'keep'>;
 }
 
 export interface GitSource extends SourcePort, PushPort {
@@ -141,7 +144,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     if (!fetched.ok) return fetched;
     const repository = { git, directory: pushed?.directory ?? directoryOf(target), signal };
     const asked = { head: pushed?.head ?? HEAD, commit: request.commit, minimumRevision, recipePath };
-    const { tip, commit, recipe, further } = await inspectCommit(repository, asked, (found, tree, contents) =>
+    const { tip, commit, subject, recipe, further } = await inspectCommit(repository, asked, (found, tree, contents) =>
       Promise.all([
         found.commit !== null && found.tip !== null && isAncestor(repository, found.commit.id, found.tip),
         descent.proves(repository, minimumRevision, found),
@@ -195,6 +198,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       authorization: request.authorization,
       minimumRevision,
     };
+    options.subjects?.keep(target, commit.id, subject ?? '');
     return ok({ facts, recipe: content.toString('base64'), fetchMs });
   }
 

@@ -1,0 +1,12 @@
+import type { RouteContract } from '@idunn/release';
+
+type Reached = Pick<RouteContract, 'listen' | 'names' | 'prefixes' | 'protocol' | 'tls'>;
+
+/** Where clients reach a route: under its first name without a wildcard, else at the address that it listens on. */
+export function urlOf({ listen, names, prefixes, protocol, tls }: Reached): string {
+  const scheme = protocol === 'tcp' ? 'tcp' : tls === null ? 'http' : 'https';
+  const address = listen.host.includes(':') ? `[${listen.host}]` : listen.host;
+  const host = names.find((name) => !name.startsWith('*')) ?? names[0] ?? address;
+  const isDefault = (scheme === 'http' && listen.port === 80) || (scheme === 'https' && listen.port === 443);
+  return `${scheme}://${host}${isDefault ? '' : `:${listen.port}`}${prefixes?.[0] ?? ''}`;
+}

@@ -1,0 +1,37 @@
+import { stat } from 'node:fs/promises';
+import { boundSource } from '@idunn/client';
+import type { Context } from '../context.ts';
+import { recipesHere } from '../edge/recipes.ts';
+import { uncommitted, type WorkTree } from '../edge/uncommitted.ts';
+import { printable } from '../render/print.ts';
+import { someFiles } from '../render/words.ts';
+
+/** Only commits are built: a change that is not committed is easily missed. */
+export async function leftOut(context: Context, targets: readonly string[]): Promise<string> {
+  if (context.json || targets.length === 0) return '';
+  const trees = [...(await origins(context, targets)), ...(await ownTree(context, targets))];
+  const files: string[] = [];
+  for (const tree of new Map(trees.map((one) => [JSON.stringify(one), one])).values()) {
+    files.push(...(await uncommitted(tree)));
+  }
+  return files.length === 0
+    ? ''
+    : `Not committed, so no part of this build: ${printable(someFiles([...new Set(files)]))}.\n`;
+}
+
+/** Root runs no Git in a directory that only a binding names. */
+async function origins({ located, environment, server, isTenant }: Context, targets: readonly string[]) {
+  if (environment.root || server !== undefined || isTenant) return [];
+  const sources = await Promise.all(targets.map((target) => boundSource(located.directory, target)));
+  return sources.filter((source) => source !== null);
+}
+
+/** The repository in which a person types the command, wherever its origin is. For root, Git runs as its owner. */
+async function ownTree({ environment }: Context, targets: readonly string[]): Promise<WorkTree[]> {
+  const here = environment.err.terminal ? await recipesHere(environment.directory) : null;
+  if (here?.targets.some((target) => targets.includes(target)) !== true) return [];
+  const tree = { origin: here.repository, ref: null };
+  if (!environment.root) return [tree];
+  const { uid, gid } = await stat(here.repository);
+  return [{ ...tree, owner: { uid, gid, env: { PATH: environment.variable('PATH') } } }];
+}

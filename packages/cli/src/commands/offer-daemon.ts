@@ -1,0 +1,36 @@
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { FLEET_FILE, type RefusalAnswer } from '@idunn/client';
+import type { Context } from '../context.ts';
+
+/** No socket, or nobody behind it. A daemon that hangs, or that is another user's, is not missing. */
+const IS_MISSING = /: (?:it is not there|no process listens on it)$/;
+
+/**
+ * Asks a person at a terminal whether a missing daemon shall be started, and starts it. Answers why the command cannot
+ * go on, or `null` if it may try.
+ */
+export async function offerDaemon(context: Context, { plain }: { plain?: boolean }): Promise<RefusalAnswer | null> {
+  const { environment, client, located, json, server, isTenant } = context;
+  const isAtTerminal = environment.out.terminal && environment.err.terminal && !json && plain !== true;
+  if (!isAtTerminal || server !== undefined || isTenant) return null;
+  const running = await client.version();
+  if (running.ok) return null;
+  const { refusal } = running;
+  if (refusal.code !== 'daemon-unreachable' || !IS_MISSING.test(refusal.reason)) return refusal;
+  // Another user's daemon has its socket elsewhere, and may well run.
+  if ((await stat(join(located.directory, FLEET_FILE))).uid !== environment.user.uid) return refusal;
+  const { whyNotStarted } = await import('../edge/daemon-away.ts');
+  const before = await whyNotStarted(context);
+  if (before !== null) return { ...refusal, remedy: before };
+  const answer = await environment.ask(`The daemon of ${located.directory} is not running. Start it? [Y/n] `);
+  if (answer === null || !/^(?:y|yes|)$/i.test(answer.trim())) return refusal;
+  // The question may have stood for a long time.
+  if ((await client.version()).ok) return null;
+  const meanwhile = await whyNotStarted(context);
+  if (meanwhile !== null) return { ...refusal, remedy: meanwhile };
+  const started = await (await import('../edge/start-daemon.ts')).startDaemon(context);
+  if (!started.ok) return started.refusal;
+  environment.err.write('The daemon runs in the background; idunn setup has it started after a reboot too.\n');
+  return null;
+}

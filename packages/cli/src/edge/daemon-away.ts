@@ -1,0 +1,51 @@
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Context } from '../context.ts';
+import { pendingIn } from '../upgrade/standing.ts';
+import { versionsOf } from '../upgrade/versions.ts';
+import { installedUnit, journalctl, systemctl } from './unit.ts';
+import { exists } from './write-once.ts';
+
+const THEN = 'then run this command again.';
+
+/** What to do instead of starting the fleet's missing daemon; `null` if nothing speaks against that. */
+export async function whyNotStarted(context: Context): Promise<string | null> {
+  const { environment, located, directories } = context;
+  const versions = await versionsOf(context);
+  if (await isLocked(join(versions, 'upgrade.lock'))) return `idunn upgrade is at work. Wait for its end, ${THEN}`;
+  const pending = await pendingIn(versions);
+  if (pending !== null) {
+    return `An upgrade was interrupted. Finish it with idunn upgrade${pending.back ? ' --back' : ''}, ${THEN}`;
+  }
+  if (await hasScratch(located.directory)) {
+    return `A restore or a backup of the fleet is at work. Wait for its end, ${THEN}`;
+  }
+  if (await exists(join(directories.state, '.restoring'))) {
+    return `A restore of the fleet was interrupted. Repeat idunn restore --fleet, ${THEN}`;
+  }
+  if (await isLocked(join(directories.state, 'records.sqlite.lock'))) {
+    return `A daemon is starting or stopping. Wait a moment, ${THEN}`;
+  }
+  const unit =
+    (await installedUnit(environment, located.directory)) ??
+    (await installedUnit({ ...environment, root: true }, located.directory));
+  if (unit === null) return null;
+  const [start, log] = [systemctl(unit, 'start', unit.name).join(' '), journalctl(unit).join(' ')];
+  return `systemd runs this daemon. ${log} shows why it ended. Run ${start}, ${THEN}`;
+}
+
+/** Asks the kernel. To try the lock would make its rightful taker fail in that moment. */
+async function isLocked(file: string): Promise<boolean> {
+  const found = await stat(file, { bigint: true }).catch(() => null);
+  // Btrfs and overlays name another device there than in the file's status, so only the inode is compared.
+  return found !== null && (await readFile('/proc/locks', 'utf8').catch(() => '')).includes(`:${found.ino} `);
+}
+
+/** From its first moment a restore has a directory in the fleet's, named after its process. */
+async function hasScratch(fleet: string): Promise<boolean> {
+  for (const name of await readdir(fleet)) {
+    const pid = /^\.idunn-scratch-(\d+)$/.exec(name)?.[1];
+    if (pid !== undefined && (await exists(`/proc/${pid}`))) return true;
+  }
+  return false;
+}

@@ -1,0 +1,73 @@
+import { readdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { readToml } from '@idunn/client';
+import { isTargetName } from '../arguments.ts';
+import { exists } from './write-once.ts';
+
+const RECIPES = 'deployment/idunn';
+/** As deep as `services/shop/apps/web`. */
+const DEPTH_LIMIT = 4;
+const DIRECTORIES_LIMIT = 5_000;
+const NOT_SEARCHED = /^(?:\..*|node_modules|vendor|venv|deployment)$/;
+
+export interface RecipesHere {
+  /** The top of the Git work tree. */
+  readonly repository: string;
+  readonly targets: readonly string[];
+  /** Where and why a recipe names no target. */
+  readonly unreadable: readonly string[];
+}
+
+/**
+ * The recipes that a person in this directory means: the nearest one here or above, else those below, else all of the
+ * repository. `null` outside a Git work tree. It runs no Git, so it is safe as root in another user's repository.
+ */
+export async function recipesHere(directory: string): Promise<RecipesHere | null> {
+  const upwards = [directory];
+  let repository = directory;
+  while (!(await exists(join(repository, '.git')))) {
+    if (dirname(repository) === repository) return null;
+    repository = dirname(repository);
+    upwards.push(repository);
+  }
+  const searches = [...upwards.map((one) => () => filesIn(one)), () => below(directory), () => below(repository)];
+  for (const search of searches) {
+    const found = await targetsIn(await search());
+    if (found.targets.length + found.unreadable.length > 0) return { repository, ...found };
+  }
+  return { repository, targets: [], unreadable: [] };
+}
+
+async function filesIn(directory: string): Promise<string[]> {
+  const names = await readdir(join(directory, RECIPES)).catch(() => []);
+  return names.filter((name) => name.endsWith('.toml')).map((name) => join(directory, RECIPES, name));
+}
+
+async function below(top: string): Promise<string[]> {
+  const files: string[] = [];
+  const queue = [{ directory: top, depth: 0 }];
+  for (const { directory, depth } of queue) {
+    const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
+    // A repository inside this one is somebody else's.
+    if (depth > 0 && entries.some(({ name }) => name === '.git')) continue;
+    if (entries.some(({ name }) => name === dirname(RECIPES))) files.push(...(await filesIn(directory)));
+    for (const entry of depth < DEPTH_LIMIT ? entries : []) {
+      if (!entry.isDirectory() || NOT_SEARCHED.test(entry.name) || queue.length >= DIRECTORIES_LIMIT) continue;
+      queue.push({ directory: join(directory, entry.name), depth: depth + 1 });
+    }
+  }
+  return files;
+}
+
+async function targetsIn(files: readonly string[]): Promise<Omit<RecipesHere, 'repository'>> {
+  const targets = new Set<string>();
+  const unreadable: string[] = [];
+  for (const file of files) {
+    const { value, wrong } = await readToml(file);
+    const { schema, target } = value;
+    if (!file.endsWith('/recipe.toml') && schema !== 'idunn.recipe/v1') continue;
+    if (typeof target === 'string' && isTargetName(target)) targets.add(target);
+    else unreadable.push(wrong?.replace(/\.$/, '') ?? `${file} has no valid line target = "NAME"`);
+  }
+  return { targets: [...targets].toSorted(), unreadable };
+}

@@ -1,0 +1,51 @@
+import { type Command, Help, type Option } from 'commander';
+
+/** The commands as `idunn --help` lists them, the everyday ones first. */
+export const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
+  'Everyday:': ['init', 'up', 'status', 'logs', 'rollback', 'restart', 'env', 'secret', 'exec', 'maintenance', 'open'],
+  'Deployments:': ['plan', 'history', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold'],
+  'Services and their data:': ['scale', 'job', 'certificate', 'backup', 'restore', 'down', 'remove', 'adopt'],
+  'Finding a fault:': ['doctor', 'incidents', 'inspect', 'verify', 'graph', 'takeover'],
+  'The server:': ['setup', 'daemon', 'upgrade', 'update', 'relocate', 'fleet'],
+  'Access:': ['access', 'session', 'key', 'authorize'],
+  'Several machines:': ['machine', 'region', 'drain', 'move', 'rebalance'],
+  'Environments:': ['ladder', 'bundle'],
+  'Help:': ['completion', 'help'],
+};
+
+const CLOSING = `
+First steps:
+  idunn setup             on a server: create the fleet and start its daemon
+  idunn init              in a repository: describe its service
+  idunn init --fleet DIR  the same without setup: creates a fleet in DIR
+  idunn up                deploy the repository's newest commit
+  idunn status            show each service with its health and its URL
+
+idunn COMMAND --help shows a command's arguments and options.
+The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above
+names, else ~/.config/idunn, else /etc/idunn.
+Exit codes: 0 done, 1 failed, 2 usage error, 3 refused, 4 in progress,
+5 aborted, 6 rolled back.`;
+
+const ORDER = Object.values(HELP_GROUPS).flat();
+
+const placeOf = (command: Command): number =>
+  ORDER.includes(command.name()) ? ORDER.indexOf(command.name()) : ORDER.length;
+
+const groupOf = (name: string): string | undefined =>
+  Object.keys(HELP_GROUPS).find((heading) => HELP_GROUPS[heading]?.includes(name));
+
+/** Call it once all commands are there: a command that is added later would inherit these settings. */
+export function groupHelp(idunn: Command): void {
+  idunn.addHelpText('after', CLOSING).configureHelp({
+    ...idunn.configureHelp(),
+    subcommandTerm: (command) => command.name(),
+    visibleCommands(command) {
+      const sorted = new Help().visibleCommands(command).toSorted((a, b) => placeOf(a) - placeOf(b));
+      return sorted.map((one) => one.helpGroup(groupOf(one.name()) ?? 'Other:'));
+    },
+    // Commander orders the groups as the commands were added.
+    groupItems: <T extends Command | Option>(_added: T[], visible: T[], headingOf: (item: T) => string) =>
+      Map.groupBy(visible, headingOf),
+  });
+}

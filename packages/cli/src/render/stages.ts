@@ -1,0 +1,128 @@
+import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/client';
+
+/** The stages that a user knows, in the order in which a deployment can pass them. */
+const STAGES = [
+  'plan',
+  'build',
+  'try on a copy',
+  'migrate',
+  'start',
+  'roll out',
+  'switch',
+  'other replicas',
+  'roll back',
+] as const;
+
+export const STAGE_WIDTH = Math.max(...STAGES.map((name) => name.length));
+
+export type StageName = (typeof STAGES)[number];
+
+export interface EnteredStage {
+  readonly name: StageName;
+  readonly atMs: number;
+  /** The build step at work, and the last line that it printed. */
+  readonly step?: { readonly step: string; readonly text: string };
+}
+
+/** The stages of one transaction so far. */
+export interface StageHistory {
+  readonly stages: readonly EnteredStage[];
+  readonly migrates: boolean;
+  /** When the transaction gave up, and in which stage. */
+  readonly failed?: { readonly stage: StageName; readonly atMs: number };
+}
+
+export const NO_COURSE: StageHistory = { stages: [], migrates: false };
+
+/** A program with state starts only with its grant, so the start lasts until the phase after that. */
+const OF_PHASE: Readonly<Record<string, StageName>> = {
+  planned: 'plan',
+  materialized: 'build',
+  sealed: 'build',
+  sealing: 'build',
+  'expected-published': 'start',
+  'activation-issued': 'start',
+  'candidate-started': 'start',
+  'activation-observed': 'start',
+  warming: 'start',
+  'incumbent-fenced': 'start',
+  'write-lease-granted': 'start',
+  'ready-observed': 'switch',
+  'route-published': 'switch',
+  'route-observed': 'switch',
+  'fence-cleared': 'switch',
+  flipping: 'switch',
+  scaling: 'other replicas',
+  returning: 'roll back',
+};
+
+/** A rehearsal and a migration have no phase of their own: only their waits tell of them. */
+const REHEARSAL = /^the rehearsal /;
+const MIGRATION_REHEARSAL = /^the rehearsal of /;
+const LAUNCH = /^the first (?:good reading|signed presence) /;
+
+/** The stage of a transaction of which only the present is known, as in a status. */
+export function stageAt(phase: string, wait: WaitNoteAnswer | null, migrates: boolean): StageName | undefined {
+  if (phase === 'sealed' && REHEARSAL.test(wait?.what ?? '')) return 'try on a copy';
+  const isBeforeStart = OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
+  return migrates && isBeforeStart && !LAUNCH.test(wait?.what ?? '') ? 'migrate' : OF_PHASE[phase];
+}
+
+interface Known {
+  readonly phases: readonly { readonly phase: string; readonly atMs: number; readonly note: string | null }[];
+  readonly wait: WaitNoteAnswer | null;
+  readonly outcome: OutcomeEvent | null;
+}
+
+/** The course after what is known now. A stage is entered once, and never after a later one. */
+export function advance(
+  before: StageHistory,
+  { phases, wait, outcome }: Known,
+  event: EventAnswer | null,
+): StageHistory {
+  const migrates = before.migrates || MIGRATION_REHEARSAL.test(wait?.what ?? '');
+  const stages = [...before.stages];
+  let { failed } = before;
+  const enter = (name: StageName | undefined, atMs: number): void => {
+    const last = stages.at(-1);
+    if (name === undefined || (failed !== undefined && name !== 'roll back')) return;
+    if (last === undefined || STAGES.indexOf(name) > STAGES.indexOf(last.name)) stages.push({ name, atMs });
+  };
+  const fail = (atMs: number, code: string | null): void => {
+    // A follower that comes late has missed the wait.
+    if (code?.includes('rehearsal') === true) enter('try on a copy', atMs);
+    failed ??= { stage: stages.at(-1)?.name ?? 'plan', atMs };
+  };
+  for (const { phase, atMs, note } of phases) {
+    if (phase === 'aborting' || phase === 'returning') fail(atMs, note);
+    const isSkipped = OF_PHASE[phase] === 'build' && /^(?:not-applicable$|retained: )/.test(note ?? '');
+    if (!isSkipped) enter(stageAt(phase, null, migrates), atMs);
+  }
+  const phase = phases.at(-1)?.phase ?? '';
+  if (wait !== null && (REHEARSAL.test(wait.what) || LAUNCH.test(wait.what))) {
+    enter(stageAt(phase, wait, migrates), Date.parse(wait.since));
+  }
+  if (wait !== null && phase === 'warming' && / stage \d+/.test(wait.what)) enter('roll out', Date.parse(wait.since));
+  if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
+  const last = stages.at(-1);
+  if (event?.event === 'progress' && last !== undefined) {
+    stages[stages.length - 1] = { ...last, step: { step: event.step, text: event.text } };
+  }
+  return { stages, migrates, ...(failed && { failed }) };
+}
+
+export interface PassedStage {
+  readonly name: StageName;
+  readonly tookMs: number;
+  readonly hasFailed: boolean;
+}
+
+/** The stages that are over. */
+export function passedStages({ stages, failed }: StageHistory, outcome: OutcomeEvent | null): PassedStage[] {
+  return stages.flatMap(({ name, atMs }, index) => {
+    const isCause = failed?.stage === name;
+    const endMs = isCause ? failed.atMs : (stages[index + 1]?.atMs ?? (outcome && Date.parse(outcome.at)));
+    const hasFailed = isCause || (name === 'roll back' && outcome?.outcome !== 'rolled-back');
+    return endMs === null ? [] : [{ name, tookMs: Math.max(0, endMs - atMs), hasFailed }];
+  });
+}
