@@ -75,6 +75,7 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--embedded', 'the program embeds @idunn/workload')
     .option('--push', 'name no origin: commits are pushed from a clone with up --from')
     .option('--print', 'print the files instead of writing them')
+    .addOption(new Option('--overwrite', 'replace a recipe and a binding that differ').conflicts('print'))
     .action(async (words: string[], _options, command: Command) => {
       const { init } = await import('./commands/init.ts');
       finish(await init(environment, words, command.optsWithGlobals()));

@@ -71,6 +71,7 @@ import { admitDrivers } from './admit-drivers.ts';
 import { backupDirectory, backupSettings } from './backups/settings.ts';
 import { withImages } from './containers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
+import { generateSecrets } from './generated-secrets.ts';
 import { admittedNodes } from './graph/admitted.ts';
 import { type Ground, OBSERVER_TARGET, observerSockets, presenceSocket } from './ground.ts';
 import { retireSigners } from './keys/retirement.ts';
@@ -251,6 +252,8 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     if (!usable.ok) return usable;
     // A retained release is not built again.
     const needed = request.retained === undefined ? plannedSecrets(plan) : (plan.launch?.secrets ?? []);
+    const generated = await generateSecrets(ground, plan.target, needed);
+    if (!generated.ok) return generated;
     const readable = await checkReadable(plan.target, needed, secrets);
     return readable.ok ? planned : readable;
   };

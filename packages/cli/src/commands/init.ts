@@ -22,10 +22,11 @@ import { readFacts } from '../edge/repository.ts';
 import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists, makeOwnDirectory, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
+import { decidedIn, differencesOf, replaceFile, targetIn, textAt } from '../init/again.ts';
 import { domainDoubts } from '../init/domains.ts';
 import { ownUserFindings } from '../init/own-user.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
-import { type InitReport, renderInit } from '../render/init.ts';
+import { type InitReport, renderDifferences, renderInit } from '../render/init.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { chooseUsers, createUsers, setUpFleet } from '../setup/target-users.ts';
@@ -43,6 +44,7 @@ export interface InitOptions extends CommonOptions {
   readonly embedded?: boolean;
   readonly push?: boolean;
   readonly print?: boolean;
+  readonly overwrite?: boolean;
 }
 
 /** `idunn init [-- WORDS]`: writes a recipe and a binding for a repository, says what it guessed, and checks both. */
@@ -57,11 +59,13 @@ export async function init(environment: Environment, words: readonly string[], o
 async function initialise(
   environment: Environment,
   words: readonly string[],
-  options: InitOptions,
+  given: InitOptions,
 ): Promise<Answer<InitReport>> {
-  const directory = resolve(environment.directory, options.repository ?? '.');
+  const directory = resolve(environment.directory, given.repository ?? '.');
   const facts = await readFacts(directory, (name) => environment.variable(name), words[0]);
   if (!facts.ok) return facts;
+  const { commit = facts.value.commit, stateRoot, ...earlier } = await decidedBefore(environment, given, facts.value);
+  const options = { ...earlier, ...given };
   const site = await setUpFleet(environment, options);
   // Under systemd the daemon has control groups, though this shell may have none.
   const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
@@ -79,8 +83,26 @@ async function initialise(
   const caller = sudoCaller(environment);
   const owned = caller !== null && (await stat(directory)).uid === caller.uid ? { owner: caller } : {};
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
-  const place = { directory, facts: facts.value, fleet: { ...options, ...fleet.value }, createsUsers, ...owned };
+  const placed = { ...options, ...fleet.value, ...(stateRoot !== undefined && { stateRoot }) };
+  const again = options.overwrite === true ? 'overwrite' : options.json === true ? 'refuse' : 'show';
+  const place = { directory, facts: { ...facts.value, commit }, fleet: placed, createsUsers, again, ...owned } as const;
   return writeProposal(environment, proposal, place, options.print === true);
+}
+
+/** The target's name and the decisions in its binding, if `init` ran before. */
+async function decidedBefore(
+  environment: Environment,
+  options: InitOptions,
+  { repository, prefix }: Facts,
+): Promise<ReturnType<typeof decidedIn> & { readonly target?: string }> {
+  const target = options.target ?? targetIn(await textAt(join(repository, prefix, RECIPE)));
+  if (target === null) return {};
+  const fleet = await placeInFleet(environment, { ...options, port: 0 }, target);
+  const binding = fleet.ok ? await textAt(join(fleet.value.directory, 'bindings', `${target}.toml`)) : null;
+  const { port, ...decided } = decidedIn(binding, repository);
+  // A first domain moves the route to 443.
+  const keepsPort = port !== undefined && (options.domain === undefined || decided.domain !== undefined);
+  return { target, ...decided, ...(keepsPort && { port }) };
 }
 
 export interface ProposalPlace {
@@ -90,6 +112,8 @@ export interface ProposalPlace {
   readonly fleet: FleetPlacement & BindingResources;
   /** The daemon runs as root, so the program gets users of its own. */
   readonly createsUsers: boolean;
+  /** What to do about files that differ from the proposal; `show` refuses too. Left out: refuse. */
+  readonly again?: 'overwrite' | 'show' | 'refuse';
   /** Its stores are copied in later. */
   readonly isAdopted?: boolean;
   /** Who gets the files in the work tree, where that is not the one who writes them. */
@@ -108,7 +132,8 @@ export async function writeProposal(
   const users =
     proposal.kind === 'static' || !createsUsers
       ? []
-      : await chooseUsers(fleet.directory, proposal.target, proposal.health.kind === 'idunn' || stores.length === 0);
+      : ((place.isAdopted === true ? undefined : fleet.users) ??
+        (await chooseUsers(fleet.directory, proposal.target, proposal.health.kind === 'idunn' || stores.length === 0)));
   const { text: binding, missing } = bindingText(proposal, facts, { users, ...fleet });
   const recipe = recipeText(proposal, facts.prefix);
   const recipeFile = join(directory, RECIPE);
@@ -118,7 +143,16 @@ export async function writeProposal(
     { path: recipeFile, text: recipe },
     { path: bindingFile, text: binding },
   ];
-  const written = print ? answered(false) : await write(files, stores, place);
+  const differences = await differencesOf(files);
+  if (differences[0] !== undefined && !print && place.again !== 'overwrite') {
+    const style = styleOf(environment, environment.out);
+    if (place.again === 'show') printLines(environment.out, [...renderDifferences(differences, style).slice(1), '']);
+    return declined('init-exists', `${differences[0].path} already exists; nothing was written`, ifExists(place));
+  }
+  const existing = await Promise.all(files.map(async ({ path }) => ((await exists(path)) ? [path] : [])));
+  const unchanged = existing.flat().filter((path) => differences.every((one) => one.path !== path));
+  const changed = files.filter(({ path }) => !unchanged.includes(path));
+  const written = print ? answered(false) : await write(changed, stores, place);
   if (!written.ok) return written;
   const created =
     createsUsers && written.value ? await createUsers(environment, fleet.directory, proposal.target) : written;
@@ -143,6 +177,8 @@ export async function writeProposal(
     start,
     written: written.value,
     files,
+    ...(differences.length > 0 && { differences }),
+    ...(unchanged.length > 0 && { unchanged }),
     doubts: [
       ...proposal.doubts,
       ...lacking,
@@ -155,13 +191,19 @@ export async function writeProposal(
     next: await nextWords(
       environment,
       directory,
-      files.map(({ path }) => path),
+      changed.map(({ path }) => path),
       proposal,
       fleet,
       fleet.push === true,
     ),
   });
 }
+
+const ifExists = ({ again }: ProposalPlace): string =>
+  again === undefined
+    ? 'Edit the file, or move it away and run the command again; --print shows the proposal.'
+    : 'Edit the file, or take the proposal with --overwrite. Repeat any --state, --health or start command of the ' +
+      'first run; --print shows the whole proposal.';
 
 const wishesOf = (
   words: readonly string[],
@@ -192,20 +234,12 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
   return start.length === 0 ? proposed : propose(facts, { ...wishes, start });
 }
 
-/** Never over what is there: the first file that exists refuses all of them. */
+/** A file that is there is replaced. Git has the recipe's earlier text; the binding's stays beside it. */
 async function write(
   files: InitReport['files'],
   stores: readonly Store[],
-  { directory, owner, isAdopted, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
+  { directory, owner, isAdopted, again, fleet: { stateRoot, directory: fleet } }: ProposalPlace,
 ): Promise<Answer<boolean>> {
-  for (const { path } of files) {
-    if (!(await exists(path))) continue;
-    return declined(
-      'init-exists',
-      `${path} already exists; nothing was written`,
-      'Edit the file, or move it away and run idunn init again; --print shows the proposal.',
-    );
-  }
   // A recipe that was written without its binding would refuse the next try.
   const bindings = join(fleet, 'bindings');
   if (await isClosed(bindings)) {
@@ -218,7 +252,8 @@ async function write(
   try {
     for (const { path, text } of files) {
       const isInTree = path.startsWith(`${directory}/`) && !path.startsWith(`${fleet}/`);
-      await writeOnce(path, text, isInTree ? owner : undefined);
+      if (again === 'overwrite' && (await exists(path))) await replaceFile(path, text, !isInTree);
+      else await writeOnce(path, text, isInTree ? owner : undefined);
     }
     if (stores.length > 0) await makeOwnDirectory(stateRoot);
     // A program expects the directory that it is told to write in.
@@ -257,8 +292,7 @@ async function nextWords(
   const idunn = `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
   return [
-    `git${at} add ${named}`,
-    `git${at} commit -m "Say how ${target} is deployed"`,
+    ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(serves ? [] : [`${idunn} daemon --detach`]),
     `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,

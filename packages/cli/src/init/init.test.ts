@@ -73,6 +73,31 @@ test('init never writes over a file, and then writes none of the others', async 
   assert.equal(await readFile(join(source, 'deployment/idunn/recipe.toml'), 'utf8'), '# mine\n');
 });
 
+test('init can be run again: it shows the difference, and writes it only when asked', async (t) => {
+  const { fleet, source, init } = await yard(t, NODE);
+  const [recipe, binding] = [join(source, 'deployment/idunn/recipe.toml'), join(fleet, 'bindings/mine.toml')];
+  await init('--target', 'mine', '--port', '8123', '--prefix', '/a');
+  const first = await readFile(binding, 'utf8');
+  git(source, 'add', '--all');
+  git(source, 'commit', '--quiet', '--message', 'Deploy');
+  const same = await init();
+  assert.equal(same.code, 0, same.out + same.err);
+  assert.match(same.out, /unchanged: .*recipe\.toml\n.*unchanged: .*mine\.toml/);
+  assert.doesNotMatch(same.out, /git commit/);
+
+  await writeAll(source, { 'deployment/idunn/recipe.toml': `${await readFile(recipe, 'utf8')}# a note\n` });
+  const shown = await init('--port', '8124');
+  assert.equal(shown.code, 3);
+  assert.match(shown.out, /^- # a note$[^]*^- listen = .*8123 \}\n\+ listen = .*8124 \}$/m);
+  assert.match(shown.err, /--overwrite/);
+  assert.equal(await readFile(binding, 'utf8'), first);
+
+  assert.equal((await init('--port', '8124', '--overwrite')).code, 0);
+  assert.equal(await readFile(binding, 'utf8'), first.replace('8123', '8124'));
+  assert.equal(await readFile(`${binding}.old`, 'utf8'), first);
+  assert.doesNotMatch(await readFile(recipe, 'utf8'), /a note/);
+});
+
 test('init --print shows the files and writes nothing', async (t) => {
   const { fleet, source, init } = await yard(t, NODE);
   assert.match((await init('--print')).out, /── \S+recipe\.toml\n# How notes is built/);

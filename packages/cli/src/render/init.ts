@@ -1,5 +1,6 @@
 import { type AnyProposal, type Doubt, type Guess } from '@idunn/client/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
+import type { Difference } from '../init/again.ts';
 import { renderFault } from './refusal.ts';
 import { type Style, signsOf } from './style.ts';
 import { plural } from './words.ts';
@@ -13,6 +14,10 @@ export interface InitReport {
   /** False when the files were only printed. */
   readonly written: boolean;
   readonly files: readonly { readonly path: string; readonly text: string }[];
+  /** Of the files that existed. With `written`, they were replaced. */
+  readonly differences?: readonly Difference[];
+  /** The files that already held their text. */
+  readonly unchanged?: readonly string[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
   readonly faults: CheckAnswer['faults'];
@@ -24,11 +29,12 @@ export interface InitReport {
 /** For a person: files, guesses with their evidence, doubts with what to do, and the next commands. */
 export function renderInit(report: InitReport, style: Style): string[] {
   const signs = signsOf(style);
-  const { written, files, guesses, doubts, faults, state, next } = report;
+  const { written, files, guesses, doubts, faults, state, next, differences = [], unchanged = [] } = report;
   return [
     ...(written
-      ? files.map(({ path }) => `${style.good(signs.yes)} wrote ${path}`)
+      ? files.map(({ path }) => `${style.good(signs.yes)} ${unchanged.includes(path) ? 'unchanged:' : 'wrote'} ${path}`)
       : files.flatMap(({ path, text }) => [style.bold(`── ${path}`), ...text.trimEnd().split('\n'), ''])),
+    ...renderDifferences(differences, style),
     '',
     style.bold('Guessed, and why'),
     ...guesses.flatMap(({ what, because }) => [`  ${signs.yes} ${what}`, style.dim(`      ${because}`)]),
@@ -48,6 +54,13 @@ export function renderInit(report: InitReport, style: Style): string[] {
     ...next.map((words) => `  ${words}`),
   ];
 }
+
+export const renderDifferences = (differences: readonly Difference[], style: Style): string[] =>
+  differences.flatMap(({ path, lines }) => [
+    '',
+    style.bold(`── ${path}: - the file, + the proposal`),
+    ...lines.map((line) => (line.startsWith('+') ? style.good : line.startsWith('-') ? style.bad : style.dim)(line)),
+  ]);
 
 function startText({ start }: InitReport): string {
   switch (start) {

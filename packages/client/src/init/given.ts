@@ -80,7 +80,7 @@ export function unreached(
   const doubts: Doubt[] = [];
   if (!filled.includes('{endpoint-port}')) {
     doubts.push({
-      what: 'nothing tells the program at which port to listen, and two builds run side by side during a deployment',
+      what: 'nothing shows that it reads PORT, and two builds run side by side during a deployment',
       remedy: 'Let it read PORT from the environment, or pass it: idunn init -- node server.js {port}.',
     });
   }

@@ -12,10 +12,8 @@ const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const PORTS = { from: 8_080, to: 8_279 };
 /** What steps and start scripts of common kinds are run by. */
-const PROGRAMS = [
-  ...STACKS.flatMap(({ programs }) => programs),
-  ...['ruby', 'perl', 'php', 'hugo', 'deno', 'sh', 'bash'],
-];
+const OTHERS = ['ruby', 'perl', 'php', 'hugo', 'deno', 'sh', 'bash'];
+const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
 
 /** The programs of this machine, and how they reach the network. */
 export async function readMachine(

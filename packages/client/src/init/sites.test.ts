@@ -51,6 +51,16 @@ const CASES: readonly (readonly [string, Files, string | RegExp])[] = [
   ['Astro', astro("outDir: './built'"), 'built | npm run build'],
   ['Astro for Node', astro(adapter('@astrojs/node')), 'service dist/server/entry.mjs'],
   ['Astro for another host', astro(adapter('@astrojs/vercel')), /adapter @astrojs\/vercel/],
+  [
+    'Next.js that exports files',
+    { ...using('next', { build: 'next build', start: 'next start' }), 'next.config.js': "output: 'export'" },
+    'out | npm run build',
+  ],
+  [
+    'SvelteKit with its static adapter',
+    { ...using('@sveltejs/kit', { build: 'vite build' }), 'svelte.config.js': adapter('@sveltejs/adapter-static') },
+    'build | npm run build',
+  ],
   ['Eleventy without a script', using('@11ty/eleventy', {}), '_site | npm exec --no -- eleventy'],
   [
     'Eleventy with an output',

@@ -34,6 +34,16 @@ test('F30: a value is read back, is in no file, and each change is recorded with
   assert.equal(statSync(keyFile).mode & 0o777, 0o600);
 });
 
+test('adding never replaces a value, not even one that is added at the same time', async (t) => {
+  const { store } = await storeBench(t);
+  await Promise.all([
+    store.add('shop', valuesOf({ a: 'first' }), ADA),
+    store.add('shop', valuesOf({ a: 'second', b: 'other' }), ADA),
+  ]);
+  assert.equal(must(await store.read('shop', 'a')).toString(), 'first');
+  assert.equal(must(await store.read('shop', 'b')).toString(), 'other');
+});
+
 test('a golden record decrypts under its key, and only in its own place', async (t) => {
   const { store, records, keyFile } = await storeBench(t);
   writeFileSync(keyFile, `${Buffer.alloc(32, 7).toString('base64')}\n`, { mode: 0o600 });

@@ -30,6 +30,8 @@ export interface SecretStore {
   list(target?: string): Promise<readonly Omit<SecretRecord, 'schema' | 'encrypted'>[]>;
   /** Stores all of the values or none. */
   set(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
+  /** Stores those of the values whose name has none. */
+  add(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChange>>;
   /** Removes all that is kept for a target whose processes are gone; answers the names. Safe to repeat. */
   removeAll(target: string, by: Requester): Promise<readonly string[]>;
@@ -99,6 +101,12 @@ export function createSecretStore({ records, keyFile, clock }: SecretStoreOption
       }),
     list: stored,
     set: (target, values, by) => vault.inTurn(() => set(target, values, by)),
+    add: (target, values, by) =>
+      vault.inTurn(async () => {
+        const before = await stored(target);
+        const fresh = values.filter(({ name }) => before.every((one) => one.name !== name));
+        return fresh.length === 0 ? ok([]) : set(target, fresh, by);
+      }),
     remove: (target, name, by) =>
       vault.inTurn(async () => {
         const secret = (await stored(target)).find((one) => one.name === name);

@@ -66,7 +66,7 @@ export const daemonErrors = entries({
   },
   'init-exists': {
     reason: 'A file that idunn init would write already exists; nothing was written.',
-    remedy: 'Edit the file, or move it away and run idunn init again; --print shows the proposal.',
+    remedy: 'Edit the file, or replace it with idunn init --overwrite; --print shows the proposal.',
     blame: 'user',
     retry: 'final',
   },

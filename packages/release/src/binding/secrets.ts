@@ -21,6 +21,8 @@ export const launchWordOrSecret = z.union(
 export const secretTable = z.strictObject({
   file: machinePath.optional(),
   stored: z.literal(true).optional(),
+  /** With `stored`: the first plan that needs the secret stores a random value, unless one is set. */
+  generate: z.literal(true).optional(),
   command: z.tuple([machinePath], word).optional(),
   environment: z.record(environmentName, wordOrSecret).optional(),
   timeout_ms: durationMs(120_000).optional(),
@@ -36,6 +38,7 @@ export function checkSecretTables(document: Document, tables: Tables = {}): read
     if ([table.file, table.stored, table.command].filter((source) => source !== undefined).length !== 1) {
       return [fault([], 'a secret has exactly one of file, command and stored = true')];
     }
+    if (table.generate === true && table.stored === undefined) return [fault(['generate'], 'it needs stored = true')];
     if (table.command === undefined) {
       const idle = (['environment', 'timeout_ms'] as const).filter((field) => table[field] !== undefined);
       return idle.map((field) => fault([field], 'it belongs to a command'));

@@ -12,11 +12,24 @@ export function sealedArtifact(
   return { id, kind, digest: digestJson({ kind, files: sorted }), files: sorted };
 }
 
-/** A file by its path, through the links that may lead to it: what npm names in `node_modules/.bin` is one. */
+/**
+ * A file by its path, through the links that may lead to it or to a directory above it. What npm names in
+ * `node_modules/.bin` is such a link, and so is each package that pnpm installs.
+ */
 export function regularFile(files: readonly ArtifactFile[], path: string, links = 0): ArtifactFile | null {
-  const file = files.find((one) => one.path === path);
-  if (file === undefined || links > LINKS) return null;
-  return file.link === undefined ? file : regularFile(files, posix.join(posix.dirname(path), file.link), links + 1);
+  if (links > LINKS) return null;
+  const names = path.split('/');
+  let here = '';
+  for (const [at, name] of names.entries()) {
+    // No name before this one is a link, so `..` means what it says.
+    here = path === '' ? '' : posix.join(here, name);
+    const file = files.find((one) => one.path === here);
+    if (file === undefined) continue;
+    const rest = names.slice(at + 1);
+    if (file.link === undefined) return rest.length === 0 ? file : null;
+    return regularFile(files, [posix.dirname(here), file.link, ...rest].join('/'), links + 1);
+  }
+  return null;
 }
 
 /** As many as the kernel follows. */

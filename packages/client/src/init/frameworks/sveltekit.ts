@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { type Facts, firstTracked } from '../facts.ts';
 import { dependsOn, scriptOf } from '../guess/manifest.ts';
 import { configText } from '../guess/site-builders.ts';
+import { ALONE } from '../guess/started.ts';
 import type { Framework } from './framework.ts';
 
 const ADAPTER = '@sveltejs/adapter-node';
@@ -23,7 +24,9 @@ export const svelteKit: Framework = {
   starts(facts) {
     if (adapterOf(facts) !== ADAPTER || /\b(?:node|bun) /.test(scriptOf(facts, 'start') ?? '')) return [];
     const out = /\bout\s*:\s*["']([^"']+)["']/.exec(configOf(facts))?.[1] ?? 'build';
-    return [{ argv: ['node', posix.join(out, 'index.js')], because: `SvelteKit has the adapter ${ADAPTER}` }];
+    const service = { artifact: 'app', path: posix.join(out, 'index.js'), interpreter: 'node' };
+    const started = { ...ALONE, service, args: [], language: 'node' } as const;
+    return [{ started, because: `SvelteKit has the adapter ${ADAPTER}` }];
   },
   obstacle: (facts) =>
     adapterOf(facts) === ADAPTER

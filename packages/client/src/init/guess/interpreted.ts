@@ -1,4 +1,4 @@
-import { type Facts, firstTracked } from '../facts.ts';
+import { type Facts, firstTracked, isTracked } from '../facts.ts';
 import { manifestOf } from './manifest.ts';
 import { needed } from './requirements.ts';
 import { ALONE, isThere, preforks, relative, type Started } from './started.ts';
@@ -21,8 +21,7 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   const at = words.findIndex((word, index) => !word.startsWith('-') && !TAKES_NEXT.has(words[index - 1] ?? ''));
   const named = words[at];
   if (named === undefined || program.includes('/')) return null;
-  // A sealed release never changes, so there is nothing to watch.
-  const own = words.slice(0, at).filter((word) => language !== 'node' || !/^--(?:watch|hot)$/.test(word));
+  const own = words.slice(0, at).filter((word) => language !== 'node' || !isForDevelopment(facts, word));
   const args = words.slice(at + 1);
   const flags = own.length === 0 ? {} : { interpreterArgs: own };
   const several = language === 'python' ? preforks(named, args) : null;
@@ -33,6 +32,12 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   }
   const path = own.at(-1) === '-m' ? null : fileOf(facts, interpreter, relative(named));
   return path === null ? null : { ...common, service: { artifact: 'app', path, interpreter, ...flags } };
+}
+
+/** A sealed release has nothing to watch, and no env file that is not committed. */
+function isForDevelopment(facts: Facts, word: string): boolean {
+  const file = /^--env-file=(.+)/.exec(word)?.[1];
+  return file === undefined ? /^--(?:watch|hot)$/.test(word) : !isTracked(facts, relative(file));
 }
 
 const LANGUAGES: Readonly<Record<string, Started['language']>> = {

@@ -39,6 +39,9 @@ const BUILDERS = [
     output: '_site',
   },
   { name: 'hugo', configs: HUGO_CONFIGS, key: 'publish[dD]ir', flag: '--destination|-d', output: 'public' },
+  // These two come here only in their static modes; otherwise they are frameworks.
+  { name: 'next', configs: configsOf('next.config'), key: 'distDir', flag: null, output: 'out' },
+  { name: '@sveltejs/kit', configs: configsOf('svelte.config'), key: 'pages', flag: null, output: 'build' },
   { name: 'vite', configs: configsOf('vite.config'), key: 'outDir', flag: '--outDir', output: 'dist' },
 ] as const;
 
@@ -59,7 +62,8 @@ export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuil
   // Without a page of its own, Vite builds a library or a framework's server.
   if (name === 'vite' && !config.includes('.html') && !facts.tracked.some((path) => isPageIn(root, path))) return null;
   if (name === 'astro' && astroAdapter(facts) !== null) return null;
-  const flagged = new RegExp(`\\s(?:${builder.flag})[= ]["']?([^\\s"']+)`).exec(script)?.[1];
+  const flagged =
+    builder.flag === null ? undefined : new RegExp(`\\s(?:${builder.flag})[= ]["']?([^\\s"']+)`).exec(script)?.[1];
   const named = flagged ?? setting(config, builder.key);
   const within =
     name === 'vitepress'

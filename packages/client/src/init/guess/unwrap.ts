@@ -22,6 +22,8 @@ export function unwrapped(
     case 'npx':
     case 'bunx':
       return withoutVariables(argv.slice(1).filter((word, index) => index > 0 || !word.startsWith('-')));
+    case 'nodemon':
+      return /\.[cm]?js$/.test(first) ? { argv: ['node', first, ...rest], variables: [] } : null;
     case 'bun':
       // Bun runs a script of package.json if there is one of that name, and else a file.
       if (scriptOf(facts, first === 'run' ? (rest[0] ?? '') : first) !== null) break;

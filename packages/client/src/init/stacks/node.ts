@@ -57,10 +57,12 @@ function mayNeedDevelopmentPackage(facts: Facts, { service }: Started): boolean 
 /** The start script, else the file that package.json names, else a source file with a usual name. */
 function starts(facts: Facts): readonly Start[] {
   const manifest = manifestOf(facts);
-  const script = scriptOf(facts, 'start');
-  const said = `scripts.start of package.json is "${script}"`;
+  // Where both exist, as with NestJS, `start` is for development.
+  const name = scriptOf(facts, 'start:prod') === null ? 'start' : 'start:prod';
+  const script = scriptOf(facts, name);
+  const said = `scripts.${name} of package.json is "${script}"`;
   const { program } = packageManager(facts);
-  const scripted = script === null ? [] : [{ argv: [program, 'run', 'start'], because: said }];
+  const scripted = script === null ? [] : [{ argv: [program, 'run', name], because: said }];
   const named = manifest === null ? null : mainOf(facts, manifest);
   const path = named?.path ?? firstTracked(facts, ENTRIES);
   if (path === null) return scripted;

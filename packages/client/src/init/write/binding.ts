@@ -105,6 +105,9 @@ export function bindingText(
               ]),
           ...open.map(({ name, where: read }) => comment(`${name} = ""  (${read})`)),
         ].join('\n'),
+    ...variables
+      .filter(({ isGenerated }) => isGenerated === true)
+      .map(({ name }) => `${GENERATED}\n[secret.${keyOf(name)}]\nstored = true\ngenerate = true`),
     service === null ? SITE_WORKLOAD : workloadText(service, place),
     service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
     [
@@ -128,6 +131,8 @@ export function bindingText(
   ]);
   return { text, missing: [...missing] };
 }
+
+const GENERATED = '# The first plan stores a random value, unless idunn secret set stored one before.';
 
 const SITE_WORKLOAD = [
   '# Idunn serves the files behind [route]. For a web server of your own, see docs/static.md.',

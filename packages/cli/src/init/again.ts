@@ -1,0 +1,94 @@
+import { copyFile, lchown, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { diff } from 'node:util';
+import { type BindingResources, quoted } from '@idunn/client/init';
+
+/** How a file that exists differs from what `init` proposes. Each line begins with `+`, `-`, a space, or is `…`. */
+export interface Difference {
+  readonly path: string;
+  readonly lines: readonly string[];
+}
+
+const CONTEXT_LINES = 2;
+const SIGNS = { 1: '-', 0: ' ', [-1]: '+' } as const;
+
+/** `null` where there is no file. One that cannot be read counts as empty, so it is never replaced unasked. */
+export const textAt = (path: string): Promise<string | null> =>
+  readFile(path, 'utf8').then(
+    (text) => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n'),
+    ({ code }: NodeJS.ErrnoException) => (code === 'ENOENT' || code === 'ENOTDIR' ? null : ''),
+  );
+
+export function changedLines(before: string, after: string): readonly string[] {
+  const all = diff(before.trimEnd().split('\n'), after.trimEnd().split('\n'));
+  const isShown = (at: number): boolean =>
+    all.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).some(([change]) => change !== 0);
+  const lines = all.flatMap(([change, line], at) => {
+    if (isShown(at)) return [`${SIGNS[change]} ${line}`];
+    return at > 0 && isShown(at - 1) ? ['…'] : [];
+  });
+  return lines.at(-1) === '…' ? lines.slice(0, -1) : lines;
+}
+
+export async function differencesOf(
+  files: readonly { readonly path: string; readonly text: string }[],
+): Promise<readonly Difference[]> {
+  const found = files.map(async ({ path, text }) => {
+    const before = await textAt(path);
+    return { path, lines: before === null ? [] : changedLines(before, text) };
+  });
+  return (await Promise.all(found)).filter(({ lines }) => lines.length > 0);
+}
+
+/** Replaces a file whole. With `keepsCopy`, its text stays beside it as `FILE.old`. */
+export async function replaceFile(path: string, text: string, keepsCopy: boolean): Promise<void> {
+  const { mode, uid, gid } = await stat(path);
+  if (keepsCopy) await copyFile(path, `${path}.old`);
+  const fresh = `${path}.${process.pid}.new`;
+  await writeFile(fresh, text, { flag: 'wx', mode });
+  if (process.geteuid?.() === 0) await lchown(fresh, uid, gid);
+  await rename(fresh, path);
+}
+
+const tableOf = (text: string, name: string): string =>
+  text.split(/^(?=\[)/m).find((table) => table.startsWith(`[${name}]`)) ?? '';
+
+const textsOf = (table: string, key: string): readonly string[] => {
+  const value = new RegExp(`^${key}\\s*=\\s*(\\[[^\\]]*\\]|"[^"]*"|'[^']*')`, 'm').exec(table)?.[1] ?? '';
+  return [...value.matchAll(/"([^"\\]*)"|'([^']*)'/g)].map(([, double, single]) => double ?? single ?? '');
+};
+
+export const targetIn = (recipe: string | null): string | null =>
+  textsOf(recipe ?? '', 'target').find((name) => /^[a-z0-9][a-z0-9-]{0,62}$/.test(name)) ?? null;
+
+/**
+ * What a binding decided that the repository cannot show: address, users, the state's place and the oldest commit.
+ * A second run keeps these. Empty for no binding, and for one of another repository.
+ */
+export function decidedIn(
+  binding: string | null,
+  repository: string,
+): Partial<BindingResources> & { readonly commit?: string } {
+  const [source = '', route = '', workload = '', state = ''] = ['source', 'route', 'workload', 'state'].map((name) =>
+    tableOf(binding ?? '', name),
+  );
+  const push = /^push\s*=\s*true/m.test(source);
+  if (!push && !source.includes(`\norigin = ${quoted(repository)}`)) return {};
+  const listen = /^listen\s*=.*/m.exec(route)?.[0] ?? '';
+  const port = /\bport\s*=\s*([\d_]+)/.exec(listen)?.[1];
+  const host = /\bhost\s*=\s*"([^"]+)"/.exec(listen)?.[1];
+  const [commit] = textsOf(source, 'minimum_revision');
+  const [stateRoot] = textsOf(state, 'root');
+  const users = [...textsOf(workload, 'user'), ...textsOf(workload, 'alternate_user')];
+  const domain = /^acme\s*=\s*true/m.test(tableOf(binding ?? '', 'route.tls')) ? textsOf(route, 'names') : [];
+  const prefix = textsOf(route, 'prefixes');
+  return {
+    ...(push && { push }),
+    ...(commit !== undefined && { commit }),
+    ...(stateRoot !== undefined && { stateRoot }),
+    ...(port !== undefined && { port: Number(port.replaceAll('_', '')) }),
+    ...(host !== undefined && { host }),
+    ...(users.length > 0 && { users }),
+    ...(domain.length > 0 && { domain }),
+    ...(prefix.length > 0 && { prefix, stripPrefix: /^strip_prefix\s*=\s*true/m.test(route) }),
+  };
+}

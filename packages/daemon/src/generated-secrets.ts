@@ -1,0 +1,27 @@
+import { randomBytes } from 'node:crypto';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { SecretGrant } from '@idunn/release';
+import { IDUNN } from './backups/keeper.ts';
+import type { Ground } from './ground.ts';
+import { admittedSecrets } from './replicas.ts';
+
+/** Rails wants 64 characters, and Django 50. */
+const GENERATED_BYTES = 32;
+
+/**
+ * Stores a random value for each needed secret that the binding marks with `generate` and that has none. A value that
+ * the admitted release started with is never replaced: if it is lost, a person must decide.
+ */
+export async function generateSecrets(
+  { fleet, secrets, store }: Pick<Ground, 'fleet' | 'secrets' | 'store'>,
+  target: string,
+  needed: readonly SecretGrant[],
+): Promise<Outcome<unknown>> {
+  const tables = fleet.last.fleet.bindings.get(target)?.binding.secret ?? {};
+  const marked = needed.filter(({ name, carriedFor }) => tables[name]?.generate === true && carriedFor === undefined);
+  if (marked.length === 0) return ok(null);
+  const used = await admittedSecrets(store, target);
+  const names = new Set(marked.map(({ name }) => name).filter((name) => used.every((one) => one.name !== name)));
+  const values = [...names].map((name) => ({ name, bytes: Buffer.from(randomBytes(GENERATED_BYTES).toString('hex')) }));
+  return values.length === 0 ? ok(null) : secrets.add(target, values, IDUNN);
+}
