@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import type { Records } from './app.ts';
 
 const CLIENTS = ['a', 'b'];
@@ -27,7 +28,9 @@ export async function underLoad(url: string, records: Records | undefined, act: 
   const clients = CLIENTS.map(async (client) => {
     for (let count = 0; !done.signal.aborted; count++) {
       const begun = performance.now();
-      await ask(`${client}${count}`).catch((error: Error) => tally.failures.push(String(error.cause ?? error)));
+      await ask(`${client}${count}`).catch((error: Error) =>
+        tally.failures.push(inspect(error.cause ?? error).slice(0, 80)),
+      );
       tally.requests += 1;
       tally.longestMs = Math.max(tally.longestMs, performance.now() - begun);
       await pause(THINK_MS);
