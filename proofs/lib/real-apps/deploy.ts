@@ -1,4 +1,4 @@
-import { appendFile, rm } from 'node:fs/promises';
+import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { commitAll, git } from '../../../scripts/lib/ghostlight-source.mjs';
 import { type Fleet, makeFleet, type Scope } from '../../../tests/e2e/lib/fleet.ts';
@@ -27,9 +27,9 @@ export async function deploy(
   const fleet = await makeFleet(scope);
   const repository = join(fleet.work, name);
   git(fleet.work, 'clone', '--quiet', '--branch', 'main', bundle, repository);
+  // The app takes the port of ghostlight, which is never deployed here.
+  await fleet.bind((text) => text.replace(`port = ${portOf(fleet)} `, `port = ${portOf(fleet) - 1} `));
   await fleet.daemon();
-  // The app takes its port.
-  await rm(join(fleet.directory, 'bindings/ghostlight.toml'));
 
   const idunn = async (...words: readonly string[]): Promise<void> => {
     const { code, out, err } = await fleet.idunn(...words);
