@@ -32,7 +32,7 @@ const imageOf = (version: string) => ({
   programs: ['/usr/bin/perl'],
   files: {
     '/usr/bin/notes': notes(version),
-    '/usr/bin/enter': '#!/bin/sh\nexec "$@"\n',
+    '/usr/bin/enter': '#!/bin/sh\necho begins\necho enters > /dev/stderr\nexec "$@"\n',
     '/etc/ld.so.preload': '/before-the-grant.so',
   },
   config: {
@@ -133,7 +133,7 @@ releases = 2
     const status = await readFile(`/proc/${State.Pid}/status`, 'utf8');
     for (const line of [/^Uid:\s+5\s/m, /^CapBnd:\s+0+$/m, /^NoNewPrivs:\s+1/m]) assert.match(status, line);
     assert.equal(await readFile(`/proc/${State.Pid}/root/etc/ld.so.preload`, 'utf8'), '', 'nothing precedes the grant');
-    assert.match((await fleet.idunn('logs', 'ghostlight')).out, /one listens/);
+    assert.match((await fleet.idunn('logs', 'ghostlight')).out, /begins\n(?:.*\n)*enters\n(?:.*\n)*one listens/);
     assert.doesNotMatch(await podman('images'), /\bdb\b/, 'the archive names nothing in the engine');
   });
 

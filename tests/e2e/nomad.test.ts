@@ -67,6 +67,11 @@ test('an unmodified program with state runs under Nomad', { skip: NO_SERVER || N
       [],
     );
     assert.match(await sh(`ps -o user:32= -p ${pid}; cat /proc/${pid}/limits`), /^idunn-almanac\n[^]*open files +777/);
+    await sh(`echo first > /proc/${pid}/fd/1; echo second > /proc/${pid}/fd/2`);
+    await until(
+      () => sh('idunn logs almanac'),
+      (log) => /first\n[^]*second\n/.test(log),
+    );
     assert.deepEqual(await jobs(), [jobOf(first)]);
     assert.doesNotMatch(await nomad(api(`job/${jobOf(first)}`)), /hush/i);
     assert.equal(

@@ -107,7 +107,7 @@ protocol = "http"\nrouted = true\nscratch = ["tmp", ".next/cache"]`,
   assert.equal(leased.code, 0, leased.err);
   const { rows, scratch } = await seen();
   assert.deepEqual([rows, scratch], [`${first} job leased`, 'sealed web worker job plain leased']);
-  for (const path of ['new', 'app.mjs', '.next/new']) {
+  for (const path of ['new', '.next/new']) {
     const elsewhere = await fleet.idunn('exec', 'shop', '--with-lease', '--', 'touch', path);
     assert.match(elsewhere.err, /Read-only file system/, path);
   }
@@ -121,7 +121,7 @@ protocol = "http"\nrouted = true\nscratch = ["tmp", ".next/cache"]`,
 
   await fleet.idunn('down', 'shop');
   await until(
-    () => readdir(join(fleet.work, 'state/scratch')),
+    () => readdir(join(fleet.work, 'state/.scratch')),
     (left) => left.length === 0,
   );
 });

@@ -50,7 +50,7 @@ async function drivers(site: DriverSite, bubblewrap: () => string | null): Promi
   const sandbox = createSandboxFinder(bubblewrap);
   const workload = createProcessDriver({
     ...options,
-    roots: { ...options.roots, scratch: join(directories.state, 'scratch') },
+    roots: { ...options.roots, scratch: join(directories.state, '.scratch') },
     groupName: name,
     lease,
     bubblewrap,

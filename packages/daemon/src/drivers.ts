@@ -281,7 +281,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     fleet: id,
     delegated,
     machine: machine.name,
-    roots: { runtime: directories.runtime, logs: directories.logs, scratch: join(directories.state, 'scratch') },
+    roots: { runtime: directories.runtime, logs: directories.logs, scratch: join(directories.state, '.scratch') },
     rehearsal: {
       directory: join(directories.state, 'rehearsals'),
       ...(machine.user.uid === 0 ? { copies: join(directories.releases, '.rehearsals') } : {}),

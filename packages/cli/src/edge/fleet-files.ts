@@ -22,6 +22,7 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['logs', /^file-server\.log\.stderr$/],
   ['state', /^sites\.json(?:\.new)?$/],
   ['state', /^images$/],
+  ['state', /^\.scratch$/],
   ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
   ['state', /^(?:acme|packages|pushes|proxies|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
 ];

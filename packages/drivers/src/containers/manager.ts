@@ -77,7 +77,8 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     const user = await engine.userOf(runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
     if (!user.ok) return user;
     const labels = { ...labelsOf(name), ...ofFleet, 'idunn.daemon': daemon, 'idunn.target': request.target };
-    const spec = await specOf(start, image.value, { labels, user: user.value, node, copy });
+    const { output } = processFiles(runtime, name);
+    const spec = await specOf(start, image.value, { labels, user: user.value, node, copy, output });
     const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
     const begun = made.ok ? await engine.start(made.value) : made;
     return begun.ok ? made : begun;
@@ -119,6 +120,7 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
       }
       return notStartable(unitOf(start.name), state.kind === 'unknown' ? state.because : 'it ended at once');
     },
+    writesToFifo: true,
     find,
     async remove(name) {
       const found = await locate(name);

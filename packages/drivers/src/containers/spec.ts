@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { appendFile, chown, lchown, lstat, mkdir } from 'node:fs/promises';
+import { lchown, lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ContainerContract } from '@idunn/release';
@@ -25,24 +25,24 @@ export interface SpecSite {
   readonly node: OwnNode;
   /** What stands in the place of the state. */
   readonly copy: string | null;
+  /** The fifo that takes the program's output. */
+  readonly output: string;
 }
 
 /** The container of one start. It holds no secret: the program's environment is in the launcher's orders. */
 export async function specOf(
   start: ManagedStart<ContainerContract>,
   image: SealedImage,
-  { labels, user, node, copy }: SpecSite,
+  { labels, user, node, copy, output }: SpecSite,
 ): Promise<Outcome<ContainerSpec>> {
   const { contract, request, words, runs, paths } = start;
   const root = request.state?.root;
   const stores = root === undefined ? ok([]) : await storeMounts(start, root, copy ?? root);
   if (!stores.ok) return stores;
-  await appendFile(request.log, '', { mode: 0o600 });
-  if (runs !== null) await chown(request.log, runs.uid, runs.gid);
   const mounts = [
     ...node.mounts,
     NO_PRELOAD,
-    { source: request.log, destination: LOG_INSIDE, writable: true },
+    { source: output, destination: LOG_INSIDE, writable: true },
     ...paths.read
       .filter((path) => existsSync(path))
       .map((path) => ({ source: path, destination: path, writable: false })),

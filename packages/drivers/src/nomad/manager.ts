@@ -9,6 +9,7 @@ import { createPrivate, DRAFT, makeDirectory, namesIn, placePrivate, readOwnIfTh
 import { killGroup, parseHierarchies, removeGroup, whenEmpty } from '../process/control-group.ts';
 import { findPrlimit, openFilesWords } from '../process/limits.ts';
 import { ownPidNamespace, readArgv } from '../process/proc.ts';
+import { processFiles } from '../process/process-files.ts';
 import type { ManagedProcess, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
 import { userWords } from '../user/words.ts';
 import { askNomad } from './api.ts';
@@ -42,6 +43,7 @@ export interface NomadOptions {
 
 /** Runs each process as the one allocation of a job of its own, on this machine's node. */
 export class NomadManager implements ProcessManager<NomadContract> {
+  readonly writesToFifo = true;
   readonly #options: NomadOptions;
   readonly #directory: string;
   readonly #closed = new AbortController();
@@ -78,6 +80,7 @@ export class NomadManager implements ProcessManager<NomadContract> {
       argv: [program, ...args],
       environment: words.environment,
       cwd: words.cwd,
+      output: processFiles(this.#options.runtime, name).output,
       hierarchy: unified.mount,
       pidNamespace: ownPidNamespace(),
       receipt: files.receipt,

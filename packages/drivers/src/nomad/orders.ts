@@ -3,6 +3,8 @@ export interface StarterOrders {
   readonly argv: readonly [string, ...string[]];
   readonly environment: Readonly<Record<string, string>>;
   readonly cwd: string;
+  /** The fifo that takes the program's output. */
+  readonly output: string;
   /** Where the unified hierarchy of control groups is mounted. */
   readonly hierarchy: string;
   /** The daemon's: in any other, the starter's pid would name another process. */

@@ -34,6 +34,7 @@ try {
   unlinkSync(draft);
   unlinkSync(ordersFile);
   process.chdir(orders.cwd);
+  appendOutputTo(orders.output);
   // Node ignores these, and what is ignored stays so in the program; what is caught falls back to the default.
   for (const name of ['SIGPIPE', 'SIGXFSZ'] as const) process.on(name, () => {});
   process.execve?.(orders.argv[0], [...orders.argv], { ...orders.environment });
@@ -43,7 +44,7 @@ try {
 process.exit(1);
 
 /** Node has no dup2, but a new descriptor gets the lowest free number. */
-function appendOutputTo(log: URL): void {
+function appendOutputTo(log: URL | string): void {
   const flags = constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW;
   for (const stream of [1, 2]) {
     closeSync(stream);

@@ -14,7 +14,7 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   /**
    * Starts it under a name that follows from the fleet and `name`, with the manager's own restarts off. The supervisor
    * calls it after the ticket is taken, and for one name again only after `remove`. It holds `request.launch.limits`
-   * and appends the output to `request.log`. It answers once the process runs `words`, or a wrapper whose argv ends
+   * and brings the output to `request.log`. It answers once the process runs `words`, or a wrapper whose argv ends
    * with them. By then, or after that wrapper, the process has a group of its own in the unified hierarchy.
    */
   start(request: ManagedStart<Contract>): Promise<Outcome<ManagedProcess>>;
@@ -27,6 +27,8 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
   /** Of a manager that allocates users: the target's two. They keep their numbers until they are released. */
   reserveUsers?(target: string): Promise<Outcome<WorkloadIdentity>>;
   releaseUsers?(target: string): Promise<Outcome<'released'>>;
+  /** Its processes write into the fifo `output` of their activation, which the supervisor relays to the log. */
+  readonly writesToFifo?: true;
   /** Of a manager whose output reaches the logs late: resolves when all so far is there, and with `last` for good. */
   collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Closes the connection. The programs run on. */
@@ -37,7 +39,7 @@ export interface ProcessManager<Contract extends ManagerContract = ManagerContra
 
 /** Every image is entered through the launcher, on Idunn's own Node, which the manager mounts into it. */
 export interface ImagePrograms<Contract extends ManagerContract> {
-  /** The words that run that Node there, and where `request.log` is there. */
+  /** The words that run that Node there, and where the fifo of the output is there. */
   readonly inside: { readonly node: readonly [string, ...string[]]; readonly log: string };
   /** The image's own words and environment under those of the request, and the digest of what they were read from. */
   program(request: StartRequest): Promise<Outcome<{ readonly words: LaunchWords; readonly marks: { image: Digest } }>>;

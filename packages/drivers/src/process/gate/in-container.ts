@@ -7,11 +7,14 @@ const NOT_FOUND = 127;
 
 /** What a launcher does first in a container. Answers the file of the image that the program is. */
 export function enterContainer({ argv: [name], environment }: GateOrders, log: string): string {
-  // The program writes its log itself, so no line is lost while the daemon or the engine is away.
+  // A container that somebody starts again has no relay. It ends here, where the opens below would wait for ever.
+  const relayed = openSync(log, constants.O_WRONLY | constants.O_NONBLOCK);
+  // The output goes past the engine, so no line is lost while the daemon or the engine is away.
   for (const descriptor of [1, 2]) {
     closeSync(descriptor);
     if (openSync(log, 'a') !== descriptor) throw new Error('the log did not take the place of the output');
   }
+  closeSync(relayed);
   // The first process of a container gets only the signals that it catches.
   process.on('SIGTERM', () => process.exit(0));
   const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');

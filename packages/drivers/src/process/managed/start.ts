@@ -5,6 +5,7 @@ import type { StartRequest } from '../../supervisor/start-request.ts';
 import { orderLauncher } from '../gate/launcher-birth.ts';
 import { whenGateStateKnown } from '../gate/open-gate.ts';
 import { executed } from '../launched.ts';
+import { offerOutput } from '../output.ts';
 import { earlierStart, handleOf, runsAs, type StartSite, spent, ticketFor } from '../start.ts';
 import { readTicket, takeTicket } from '../ticket.ts';
 import { pathsOf } from './paths.ts';
@@ -25,7 +26,7 @@ export async function startManaged(
   }
   const manager = await processes.names.manager(contract.driver);
   if (!manager.ok) return manager;
-  const { images } = manager.value;
+  const { images, writesToFifo } = manager.value;
   const program = await (images?.program(request) ?? executed(request.command, digests));
   if (!program.ok) return program;
   const { words, marks } = program.value;
@@ -43,7 +44,10 @@ export async function startManaged(
   const started = await processes.start(
     { name, files, ticket, contract },
     { name, contract, request, words: launcher?.words ?? words, runs, paths },
-    async () => ((await takeTicket(files, ticket)) ? ok('taken') : spent(name)),
+    async () => {
+      if (!(await takeTicket(files, ticket))) return spent(name);
+      return writesToFifo ? offerOutput(files, request.log, options) : ok('taken');
+    },
   );
   if (!started.ok) return started;
   const handle = handleOf(request.target, name, started.value, files);

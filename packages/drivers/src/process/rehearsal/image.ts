@@ -8,6 +8,7 @@ import type { StartRequest } from '../../supervisor/start-request.ts';
 import { orderLauncher } from '../gate/launcher-birth.ts';
 import { packageOf, pathsOf } from '../managed/paths.ts';
 import type { ProcessDriverOptions } from '../options.ts';
+import { offerOutput } from '../output.ts';
 import { runsAs } from '../start.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { StagedRehearsal } from './stage.ts';
@@ -50,6 +51,8 @@ export async function rehearseImage(
   const confined = network ? contract : { ...contract, network: 'none' };
   const start = { name: place.id, contract: confined, request, words: launcher.value.words, runs, paths };
   await writeDurably(place.contract, JSON.stringify(contract), 0o600);
+  const offered = await offerOutput(files, place.log, options);
+  if (!offered.ok) return offered;
   const overdue = AbortSignal.timeout(looking.timeoutMs + CONTAINER_MS);
   logs.keep(place.log, request.logLimits);
   const ended = await images.rehearse(start, place.copy, AbortSignal.any([signal, overdue]));
