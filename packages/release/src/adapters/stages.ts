@@ -7,7 +7,7 @@ import type { SourceFacts } from '../model/source-facts.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { StagePort } from '../ports/stage-port.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
-import { staysInside } from '../source/links.ts';
+import { isSealable } from '../source/links.ts';
 import { stagePaths, targetOf } from '../source/stage-paths.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { absentAsNull, digestFile, readSmall, removeTree } from './files.ts';
@@ -114,6 +114,7 @@ async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<Sea
   const links = new Map(
     entries.flatMap((entry) => (entry.kind === 'link' ? [[entry.path, entry.target] as const] : [])),
   );
+  const has = (name: string): boolean => entries.some((entry) => entry.path === name);
   const files: ArtifactFile[] = [];
   const regular: Extract<Walked, { kind: 'file' }>[] = [];
   for (const entry of entries) {
@@ -123,7 +124,7 @@ async function artifactOf(tree: string, spec: ArtifactSpec): Promise<Outcome<Sea
     if (entry.kind === 'other') return unsafe(spec, entry.path, 'is neither a regular file nor a link');
     if (entry.kind === 'link') {
       if (ON_WINDOWS) return unsafe(spec, entry.path, 'is a link or junction, which a release on Windows cannot hold');
-      if (!staysInside(links, entry.path))
+      if (!isSealable(links, entry.path, has))
         return unsafe(spec, entry.path, `is a link to ${entry.target}, outside the artifact`);
       const bytes = Buffer.byteLength(entry.target);
       files.push({ path: entry.path, digest: digestBytes(entry.target), bytes, executable: false, link: entry.target });

@@ -4,7 +4,7 @@ import { ENTRIES_LIMIT } from '../adapters/walk.ts';
 import { statedArtifacts } from '../carry/shelf.ts';
 import { type BuildExport, statementOf } from '../carry/statement.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
-import { staysInside } from '../source/links.ts';
+import { isSealable } from '../source/links.ts';
 import type { PackageDocuments } from './held.ts';
 import { excessOf, jsonOf, PACKAGE_LIMITS, packageAltered } from './manifest.ts';
 
@@ -46,11 +46,12 @@ const isName = (name: string): boolean => !/^\.{0,2}$|\0/.test(name) && Buffer.b
 function unsafePathOf({ kind, files }: SealedArtifact): string | null {
   if (kind === 'file') return files.length === 1 && files[0]?.path === '' && files[0].link === undefined ? null : '';
   const links = new Map(files.flatMap(({ path, link }) => (link === undefined ? [] : [[path, link] as const])));
+  const listed = new Set(files.map(({ path }) => path));
   const paths = new Set<string>();
   const directories = new Set(['.']);
   for (const { path, link } of files) {
     if (paths.has(path) || !path.split('/').every(isName) || link === '' || link?.includes('\0')) return path;
-    if (link !== undefined && !staysInside(links, path)) return path;
+    if (link !== undefined && !isSealable(links, path, (name) => listed.has(name))) return path;
     paths.add(path);
     for (let above = posix.dirname(path); !directories.has(above); above = posix.dirname(above)) directories.add(above);
     if (paths.size + directories.size > ENTRIES_LIMIT) return path;

@@ -33,3 +33,19 @@ export function staysInside(links: ReadonlyMap<string, string>, path: string): b
   };
   return walk([], path) !== null;
 }
+
+const PYTHON = /^\/(?:.*\/)?(?:python|pypy)[\d.]*t?$/;
+
+/**
+ * Whether an artifact may hold the link. Only a virtual environment's links to its interpreter may leave it. Idunn
+ * never follows those: it starts the interpreter that the binding admits. `has` says whether a path is in the artifact.
+ */
+export function isSealable(links: ReadonlyMap<string, string>, path: string, has: (path: string) => boolean): boolean {
+  if (staysInside(links, path)) return true;
+  const directory = posix.dirname(path);
+  if (posix.basename(directory) !== 'bin' || !has(posix.join(directory, '../pyvenv.cfg'))) return false;
+  let target = links.get(path);
+  for (let hops = 0; target !== undefined && !target.includes('/') && hops < HOPS_LIMIT; hops++)
+    target = links.get(`${directory}/${target}`);
+  return PYTHON.test(target ?? '');
+}

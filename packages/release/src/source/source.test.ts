@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { binding, docsExample, refusalOf, valueOf } from '../testing/documents.ts';
-import { staysInside } from './links.ts';
+import { isSealable, staysInside } from './links.ts';
 import { selectSource } from './selection.ts';
 import { stagePaths } from './stage-paths.ts';
 import { unsafePath } from './tree-path.ts';
@@ -82,4 +82,15 @@ test('a pinned binding admits its commit and nothing else', () => {
 test('an abbreviated commit is refused with the way to its full id', () => {
   const { remedy } = refusalOf(selectSource(binding(docsExample('binding')).binding, '3f9c2a1d77e0', null));
   assert.match(remedy, /git rev-parse 3f9c2a1d77e0/);
+});
+
+test('of the links that leave an artifact, only those of a virtual environment to its Python are sealed', () => {
+  const sealable = (links: Record<string, string>, path: string): boolean =>
+    isSealable(new Map(Object.entries(links)), path, (name) => name === '.venv/pyvenv.cfg');
+  const venv = { '.venv/bin/python': '/usr/bin/python3.11', '.venv/bin/python3': 'python' };
+  assert.ok(sealable(venv, '.venv/bin/python') && sealable(venv, '.venv/bin/python3'));
+  assert.ok(!sealable({ '.venv/bin/python': '/etc/passwd' }, '.venv/bin/python'));
+  assert.ok(!sealable({ 'other/bin/python': '/usr/bin/python3' }, 'other/bin/python'));
+  assert.ok(!sealable({ ...venv, '.venv/bin/up': 'python/../..' }, '.venv/bin/up'));
+  assert.ok(!sealable({ '.venv/bin/a': 'b', '.venv/bin/b': 'a' }, '.venv/bin/a'));
 });
