@@ -140,7 +140,7 @@ const CASES: Readonly<Record<string, Case>> = {
     start: 'overlapping',
     recipe: [/args = \["runserver", "--noreload", \{ slot = "endpoint-port" \}\]/],
     binding: [],
-    doubts: [/server for development/],
+    doubts: [/server for development/, /works with a database/],
   },
   'Go, built to one file': {
     files: {

@@ -131,11 +131,11 @@ function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes):
 /** A framework knows its own stores. The program may be told of further directories. */
 function storesOf(
   facts: Facts,
-  { stores, variables: known }: MergedSettings,
+  { stores, knowsState, variables: known }: MergedSettings,
   variables: readonly ReadVariable[],
   target: string,
 ): ReturnType<typeof guessStores> {
-  if (stores.length === 0) return guessStores(facts, variables, target);
+  if (stores.length === 0 && !knowsState) return guessStores(facts, variables, target);
   const others = variables.filter(({ name }) => known.every((one) => one.name !== name));
   const directories = guessStores(facts, others, target).stores.filter(
     ({ id, kind, path }) => kind === 'files' && stores.every((one) => one.id !== id && one.path !== path),

@@ -12,7 +12,7 @@ const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const PORTS = { from: 8_080, to: 8_279 };
 /** What steps and start scripts of common kinds are run by. */
-const OTHERS = ['ruby', 'perl', 'php', 'hugo', 'deno', 'sh', 'bash'];
+const OTHERS = ['perl', 'php', 'hugo', 'deno', 'sh', 'bash'];
 const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
 
 /** The programs of this machine, and how they reach the network. */
@@ -35,6 +35,7 @@ const OWN_FILE: Readonly<Record<string, readonly string[]>> = {
   node: ['-p', 'process.execPath'],
   // The proxy of rustup finds its toolchains in HOME, and a step has an empty one.
   cargo: ['which', 'cargo'],
+  ruby: ['-e', 'print RbConfig.ruby'],
   python3: ['-c', 'import os, sys; print(os.path.realpath(sys.executable))'],
 };
 

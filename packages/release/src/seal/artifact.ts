@@ -27,6 +27,7 @@ export function regularFile(files: readonly ArtifactFile[], path: string, links 
     if (file === undefined) continue;
     const rest = names.slice(at + 1);
     if (file.link === undefined) return rest.length === 0 ? file : null;
+    if (posix.isAbsolute(file.link)) return null;
     return regularFile(files, [posix.dirname(here), file.link, ...rest].join('/'), links + 1);
   }
   return null;

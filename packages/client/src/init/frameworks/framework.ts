@@ -37,6 +37,8 @@ export interface FrameworkSettings {
   readonly scratch?: readonly string[];
   /** They replace the guess of a database. Each needs a `mount`, or a variable that names it. */
   readonly stores?: readonly Store[];
+  /** Its settings say where its data is, even if that is in no store. No database is guessed then. */
+  readonly knowsState?: boolean;
   readonly guesses?: readonly Guess[];
   readonly doubts?: readonly Doubt[];
 }

@@ -1,15 +1,34 @@
 import type { Facts } from '../facts.ts';
 import type { Wishes } from '../model.ts';
+import { alembic } from './alembic.ts';
 import { astro } from './astro.ts';
+import { django } from './django/django.ts';
 import { drizzle } from './drizzle.ts';
+import { fastApi } from './fastapi.ts';
+import { flask } from './flask.ts';
 import type { Framework, FrameworkSettings } from './framework.ts';
 import { next } from './next.ts';
 import { pocketBase } from './pocketbase.ts';
 import { prisma } from './prisma.ts';
+import { rails } from './rails/rails.ts';
+import { springBoot } from './spring-boot/spring-boot.ts';
 import { svelteKit } from './sveltekit.ts';
 
 /** Where two disagree, the earlier wins. Those of other languages precede Node's, which may only build assets. */
-export const FRAMEWORKS: readonly Framework[] = [pocketBase, astro, next, svelteKit, drizzle, prisma];
+export const FRAMEWORKS: readonly Framework[] = [
+  django,
+  fastApi,
+  flask,
+  alembic,
+  rails,
+  springBoot,
+  pocketBase,
+  astro,
+  next,
+  svelteKit,
+  drizzle,
+  prisma,
+];
 
 export const frameworksOf = (facts: Facts): readonly Framework[] =>
   FRAMEWORKS.filter((one) => one.detect(facts) !== null);
@@ -33,6 +52,7 @@ export function settingsOf(frameworks: readonly Framework[], facts: Facts, wishe
     releaseCommand: all.find((one) => one.releaseCommand !== undefined)?.releaseCommand,
     scratch: [...new Set(all.flatMap((one) => one.scratch ?? []))],
     stores: all.flatMap((one) => one.stores ?? []),
+    knowsState: all.some((one) => one.knowsState === true),
     serves: frameworks.some((one) => one.starts !== undefined),
     guesses: [
       ...frameworks.map(({ name, detect }) => ({ what: `it uses ${name}`, because: detect(facts) ?? '' })),

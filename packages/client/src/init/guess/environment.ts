@@ -70,8 +70,12 @@ export type Purpose =
   | 'known'
   | 'other';
 
+/** The address of a server that the program connects to. */
+const OF_A_SERVER = /(?:^|_)(?:DB|DATABASE|SQL|PG|POSTGRES(?:QL)?|MYSQL|MONGO(?:DB)?|REDIS|SMTP|E?MAIL)_(?:HOST|PORT)$/;
+
 export function purposeOf(name: string): Purpose {
   const upper = name.toUpperCase();
+  if (OF_A_SERVER.test(upper)) return 'other';
   if (/^(?:[A-Z]+_)*PORT$/.test(upper)) return 'port';
   if (/^(?:(?:[A-Z]+_)*HOST|BIND(?:_ADDRESS)?|LISTEN_ADDRESS)$/.test(upper)) return 'host';
   if (/(?:^|_)(?:DATABASE|DB|SQLITE)_URL$/.test(upper)) return 'state-url';

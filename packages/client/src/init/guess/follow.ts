@@ -5,10 +5,9 @@ import type { Follow } from '../stacks/stack.ts';
 import { interpreted, isInterpreter } from './interpreted.ts';
 import { manifestOf } from './manifest.ts';
 import { type CommandLine, plainWords } from './plain-words.ts';
-import { needed } from './requirements.ts';
 import { shellLine } from './shell-line.ts';
 import { startScript } from './start-script.ts';
-import { ALONE, preforks, relative, type Started } from './started.ts';
+import { ALONE, relative, type Started } from './started.ts';
 import { unwrapped } from './unwrap.ts';
 
 /** Scripts that start scripts. */
@@ -52,7 +51,6 @@ function programOf(facts: Facts, program: string, rest: readonly string[]): Star
   if (isInterpreter(program)) return interpreted(facts, program, rest);
   if (path.startsWith(LINKS)) return fromNpm(facts, path.slice(LINKS.length), rest);
   if (program.includes('/')) return program.startsWith('/') ? null : binary(path, rest);
-  if (needed(facts).includes(PACKAGES[program] ?? program)) return fromPip(program, rest);
   if (mayComeFromNpm(facts, program)) return fromNpm(facts, program, rest);
   return interpreted(facts, program, rest);
 }
@@ -99,15 +97,4 @@ const fromNpm = (facts: Facts, name: string, args: readonly string[]): Started =
   language: 'node',
   several: `it is unknown whether ${name} starts other processes`,
   brought: name,
-});
-
-/** Packages of Python whose program has another name. */
-const PACKAGES: Readonly<Record<string, string>> = { 'waitress-serve': 'waitress', 'django-admin': 'django' };
-
-const fromPip = (name: string, args: readonly string[]): Started => ({
-  ...ALONE,
-  service: { artifact: 'app', path: `packages/bin/${name}`, interpreter: 'python3' },
-  args,
-  language: 'python',
-  several: preforks(name, args),
 });

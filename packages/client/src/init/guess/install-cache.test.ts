@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Facts } from '../facts.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
-import { pipSteps } from './pip-steps.ts';
+import { pip } from '../stacks/python/pip.ts';
+import { ALONE } from './started.ts';
 
 const factsOf = (files: Readonly<Record<string, string>>): Facts => ({
   repository: '/app',
@@ -50,7 +51,10 @@ test('an installation that may read the source is not cached, and init says why'
 });
 
 test('pip install is cached only where every requirement is an exact version', () => {
-  const cacheOf = (text: string) => pipSteps(factsOf({ 'requirements.txt': text })).steps[0]?.cache;
+  const service = { artifact: 'app', path: 'app.py', interpreter: 'python3' };
+  const commands = [{ ...ALONE, service, args: [], language: 'python' }] as const;
+  const cacheOf = (text: string) =>
+    pip.build(factsOf({ 'requirements.txt': text }), { commands, keepsDevelopmentPackages: false }).steps[0]?.cache;
   const pinned =
     '# all\r\nflask==3.1.0 \\\r\n  --hash=sha256:00\r\nuvicorn[standard] == 0.30 ; os_name == "posix" # why\r\n';
   assert.deepEqual(cacheOf(pinned), { inputs: ['requirements.txt'], outputs: ['packages'] });

@@ -1,6 +1,6 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
+import { needed } from '../stacks/python/requirements.ts';
 import { manifestOf } from './manifest.ts';
-import { needed } from './requirements.ts';
 import { ALONE, isThere, preforks, relative, type Started } from './started.ts';
 
 const INTERPRETERS = /^(?:node|nodejs|python(?:3(?:\.\d+)?)?|java|ruby|perl|php|deno|bun|dotnet|lua|(?:ba|da|k|z)?sh)$/;

@@ -1,22 +1,22 @@
-import { basename } from 'node:path';
+import { basename, posix } from 'node:path';
 import { anyOf, evidence, type Facts, type SourceText, sources } from '../facts.ts';
 import type { Doubt, Guess, ProposedArgument, Store } from '../model.ts';
+import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
 import { manifestOf } from './manifest.ts';
+import { DECLARE, serverDoubt, serverSigns, sqliteSign, unplacedState, unseen, uploadDoubts } from './state-signs.ts';
 
-const SQLITE = anyOf(
-  /["'](?:better-sqlite3|node:sqlite|sqlite3|sqlite|bun:sqlite|@libsql\/client)["']/,
-  /^\s*(?:import|from)\s[^\n]*\bsqlite3\b|django\.db\.backends\.sqlite3/,
-  /["'](?:modernc\.org\/sqlite|github\.com\/mattn\/go-sqlite3)["']/,
-);
-const DATABASE_FILE = /["'`]([^"'`\n]*?([\w.-]+\.(?:db|sqlite3?|sqlite)))["'`]/;
+/** A quoted path or URL of a database file. Django's engine has the same ending, and is none. */
+const DATABASE_FILE = /["'`](?!django\.)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
+/** What stands before a path that begins at the directory of its source file. */
+const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Path\(__file__\)\.parent)\s*[,/]\s*$/;
 /** URLs that name a SQLite file: what stands before its path. */
-const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|sqlite:|file:)/;
+const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|(?:jdbc:)?sqlite:(?:\/\/)?|file:)/;
 
 /** Files that are written by a path of the program's own making. */
 const WRITES_SOMEWHERE = anyOf(
-  /\b(?:(?:write|append)File|createWriteStream)(?:Sync)?\(\s*[A-Za-z_`]/,
-  /\bopen\(\s*[A-Za-z_][^,()]*,\s*["'][wax]/,
+  /\b(?:(?:write|append)File|createWriteStream)(?:Sync)?\(|\b(?:Bun\.write|Deno\.write\w*|shelve\.open)\(/,
+  /\bopen\(.*["'][wax][b+]*["']|\.write_(?:text|bytes)\(|\bos\.(?:Create|WriteFile|OpenFile)\(/,
 );
 
 /** Files that are written by a path of the program's own, below the directory that it is started in. */
@@ -25,7 +25,7 @@ const WRITES = anyOf(
   /\bopen\(\s*["'](?![/"'])([^"']+)["']\s*,\s*["'][wax]/,
 );
 
-interface Kept {
+export interface Kept {
   readonly stores: readonly Store[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
@@ -38,26 +38,66 @@ interface Kept {
 export function guessStores(facts: Facts, variables: readonly ReadVariable[], target: string): Kept {
   const roots = variables.filter(({ purpose }) => purpose === 'state-root' || purpose === 'state-file');
   const directories = [...new Map(roots.map((one) => [directoryOf(one), one])).entries()];
-  const library = evidence(sources(facts), SQLITE);
   const named = variables.find(({ purpose }) => purpose === 'state-path' || purpose === 'state-url');
-  const lying = facts.untracked.find((path) => /\.(?:db|sqlite3?|sqlite)$/.test(path)) ?? null;
+  const servers = serverSigns(facts);
+  // With a driver for both, SQLite may be for development only. The default of the variable decides.
+  const prefersServer = servers.some(({ name }) => name !== 'Redis') && named?.purpose === 'state-url';
+  const sqlite = prefersServer && !SQLITE_URL.test(named.fallback ?? '') ? null : sqliteSign(facts);
   const stores: Store[] = directories.map(([id]) => ({ id, kind: 'files', path: id }));
   const guesses: Guess[] = directories.map(([id, { name, where }]) => ({
     what: `all that it keeps in ${name} is state, in ${id}/`,
     because: `read in ${where}`,
   }));
-  if (library !== null && (named !== undefined || roots.length === 0)) {
+  const doubts = [...servers.map(serverDoubt), ...(directories.length === 0 ? uploadDoubts(facts) : [])];
+  if (sqlite !== null && (named !== undefined || roots.length === 0)) {
     const literal = evidence(sources(facts), DATABASE_FILE);
-    const file = fileName(named?.fallback) ?? fileName(literal?.match[1]) ?? fileName(lying) ?? `${target}.db`;
-    stores.unshift({ id: stores.some(({ id }) => id === 'data') ? 'database' : 'data', kind: 'sqlite', path: file });
+    const mount = named === undefined && literal !== null ? placeInTree(facts, literal) : null;
+    const path = fileName(named?.fallback) ?? fileName(literal?.match[1]) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
+    const id = stores.some((one) => one.id === 'data') ? 'database' : 'data';
+    stores.unshift({ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }) });
     guesses.unshift({
-      what: `its state is one SQLite file, ${file}`,
-      because: `${library.where} uses SQLite${literal === null ? '' : `, ${literal.where} names the file`}`,
+      what: `its state is one SQLite file, ${mount ?? path}`,
+      because: `${sqlite}${literal === null ? '' : `, ${literal.where} names the file`}`,
     });
   }
-  if (stores.length === 0) guesses.push({ what: 'it keeps no state', because: 'no SQLite library is used' });
-  const doubts = lying === null ? [] : [doubtOf(lying, stores)];
-  return { stores, guesses, doubts: stores.length === 0 ? [...doubts, ...doubtsOfWrites(facts)] : doubts };
+  doubts.push(...existingData(facts, stores));
+  if (stores.length > 0) return { stores, guesses, doubts };
+  doubts.push(...(servers.length === 0 ? unplacedState(facts) : []), ...doubtsOfWrites(facts));
+  if (doubts.length > 0) return { stores, guesses, doubts };
+  const why = unseen(facts);
+  if (why !== null) {
+    const remedy = 'If it keeps something, declare that with --state files:DIRECTORY or --state sqlite:FILE.';
+    return { stores, guesses, doubts: [{ what: `no state was found, but ${why}`, remedy }] };
+  }
+  const because = 'no source opens a database or writes a file, and none of its packages does';
+  return { stores, guesses: [{ what: 'it keeps no state', because }], doubts };
+}
+
+/** Where in the program's tree a path in its source leads; `null` where it is put together or leads elsewhere. */
+function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<typeof evidence>>): string | null {
+  const before = match.input.slice(match.input.lastIndexOf('\n', match.index) + 1, match.index);
+  const written = match[1] ?? '';
+  const path = written.replace(SQLITE_URL, '');
+  if (path.startsWith('/')) return null;
+  if (BESIDE_SOURCE.test(before)) return inTree(posix.join(posix.dirname(where), path));
+  if (/[+/]\s*$|(?:join|resolve|Join)\(.*,\s*$/.test(before)) return null;
+  // Flask-SQLAlchemy takes a relative URL from the instance folder.
+  return inTree(path !== written && findDependency(facts, /^flask-sqlalchemy$/) !== null ? `instance/${path}` : path);
+}
+
+/** A plain relative path that stays in the program's tree, normalised; else `null`. */
+export function inTree(path: string): string | null {
+  const normal = posix.normalize(path).replace(/\/$/, '');
+  return /^(?!\.\.?(?:\/|$))[\w.][\w. /-]*$/.test(normal) ? normal : null;
+}
+
+const lyingIn = ({ untracked }: Facts): string | null =>
+  untracked.find((path) => /\.(?:db|sqlite3?)$/.test(path) && !/(?:development|test)[\w-]*\.\w+$/.test(path)) ?? null;
+
+/** A database in the working copy, or committed where a store appears, does not reach the state by itself. */
+export function existingData(facts: Facts, stores: readonly Store[]): readonly Doubt[] {
+  const lying = lyingIn(facts) ?? facts.tracked.find((path) => stores.some(({ mount }) => mount === path));
+  return lying === undefined ? [] : [doubtOf(lying, stores)];
 }
 
 /** What a program writes that is said to keep nothing. */
@@ -87,10 +127,7 @@ const lost = ({ where, match }: NonNullable<ReturnType<typeof evidence>>): Doubt
 function doubtOf(lying: string, stores: readonly Store[]): Doubt {
   const database = stores.find(({ kind }) => kind === 'sqlite');
   if (stores.length === 0) {
-    return {
-      what: `${lying} looks like persistent data of an unknown kind`,
-      remedy: 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise the target has no state.',
-    };
+    return { what: `${lying} looks like persistent data of an unknown kind`, remedy: DECLARE };
   }
   const place = database?.path ?? `${stores[0]?.path}/${basename(lying)}`;
   return {
@@ -107,7 +144,8 @@ export function placeOfState(
   const database = stores.find(({ kind }) => kind === 'sqlite');
   const [first] = stores;
   if (first === undefined) return null;
-  if (purpose === 'state-path') return { slot: `state-path:${(database ?? first).id}` };
+  if (purpose === 'state-path')
+    return database === undefined && name.endsWith('_NAME') ? null : { slot: `state-path:${(database ?? first).id}` };
   if (purpose === 'state-url') {
     const before = SQLITE_URL.exec(fallback ?? '')?.[0] ?? (where.includes('.py') ? 'sqlite:///' : 'file:');
     return database === undefined ? null : `${before}{state-path:${database.id}}`;

@@ -1,13 +1,17 @@
 import type { Facts } from '../facts.ts';
+import { bundler } from './bundler.ts';
 import { cargo } from './cargo.ts';
 import { go } from './go.ts';
-import { maven } from './maven.ts';
+import { gradle } from './java/gradle.ts';
+import { maven } from './java/maven.ts';
 import { node } from './node.ts';
-import { pip } from './pip.ts';
+import { pip } from './python/pip.ts';
+import { poetry } from './python/poetry.ts';
+import { uv } from './python/uv.ts';
 import type { Language, Stack } from './stack.ts';
 
 /** In the order in which they are asked how the program starts. Each language's most general stack comes last. */
-export const STACKS: readonly Stack[] = [node, pip, go, cargo, maven];
+export const STACKS: readonly Stack[] = [node, uv, poetry, pip, bundler, go, cargo, gradle, maven];
 
 /** The stack that builds the repository's code in a language. */
 export function stackOf(facts: Facts, language: Language | null): Stack | null {

@@ -1,0 +1,103 @@
+import { evidence, type Facts, isTracked } from '../../facts.ts';
+import type { Doubt, Variable, Wishes } from '../../model.ts';
+import { installStep } from '../../stacks/python/common.ts';
+import { served } from '../../stacks/python/starts.ts';
+import type { Framework, FrameworkSettings } from '../framework.ts';
+import { allowedHosts, debug, redirects, secretKey, staticFiles, uploads } from './production.ts';
+import { type DjangoSettings, djangoSettings, settingOf } from './settings.ts';
+import { djangoState } from './state.ts';
+
+/** A build step writes this module, so that the repository stays as it is. */
+const MODULE = 'idunn_settings';
+const WRITE = `import sys; open('${MODULE}.py', 'w').write('\\n'.join(sys.argv[1:]))`;
+/** A variable that the settings read without a default. */
+const REQUIRED = /\benviron\[["'](\w+)["']\](?!\s*=[^=])|\b(?:env(?:\.\w+)?|config)\(\s*["']([A-Z]\w*)["']\s*\)/g;
+
+export const django: Framework = {
+  name: 'Django',
+  language: 'python',
+  detect: (facts) =>
+    isTracked(facts, 'manage.py') && djangoSettings(facts) !== null ? 'manage.py and its settings are there' : null,
+  starts: (facts) =>
+    served(facts).map((start) =>
+      // One worker would let one slow request stall all others.
+      'argv' in start && start.argv[0] === 'gunicorn'
+        ? { ...start, argv: ['WEB_CONCURRENCY=2', 'gunicorn', '--preload', ...start.argv.slice(1)] }
+        : start,
+    ),
+  settings(facts, wishes) {
+    const settings = djangoSettings(facts);
+    return settings === null || wishes.asItIs === true ? {} : forProduction(facts, settings, wishes);
+  },
+};
+
+function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): FrameworkSettings {
+  const { migrates, ...state } = djangoState(facts, settings);
+  const health = healthOf(facts, settings);
+  const hasStatic = settings.files.some(({ text }) => text.includes('django.contrib.staticfiles'));
+  const parts = [
+    debug(settings),
+    secretKey(settings),
+    allowedHosts(settings, wishes),
+    redirects(settings, wishes.health ?? health?.path ?? '/'),
+    uploads(facts),
+    ...(hasStatic ? [staticFiles(settings)] : []),
+  ];
+  const lines = ['import os', `from ${settings.module} import *`, ...parts.flatMap((one) => one.lines)];
+  const generatedSecrets = parts.flatMap((one) => one.generatedSecrets ?? []);
+  const variables: Variable[] = [
+    { name: 'DJANGO_SETTINGS_MODULE', value: MODULE, why: 'the settings that the step "settings" writes' },
+    ...parts.flatMap((one) => one.variables ?? []),
+    ...state.variables,
+  ];
+  const given = [...generatedSecrets, ...variables.map(({ name }) => name)];
+  const required = settings.files.flatMap(({ text }) => [...text.matchAll(REQUIRED)].map(([, a, b]) => a ?? b ?? ''));
+  const collect = installStep('assets', ['python3', 'manage.py', 'collectstatic', '--noinput']);
+  const because = `they add to ${settings.module} what production needs`;
+  return {
+    variables,
+    generatedSecrets,
+    // collectstatic loads the settings, but uses none of these values.
+    buildVariables: {
+      ...Object.fromEntries([...given, ...required].map((name) => [name, name.endsWith('_URL') ? 'sqlite://' : '0'])),
+      DJANGO_SETTINGS_MODULE: MODULE,
+    },
+    steps: [installStep('settings', ['python3', '-c', WRITE, ...lines]), ...(hasStatic ? [collect] : [])],
+    ...(health === null ? {} : { health }),
+    ...(migrates
+      ? { releaseCommand: { argv: ['python3', 'manage.py', 'migrate', '--noinput'], because: 'Django has migrations' } }
+      : {}),
+    stores: state.stores,
+    knowsState: state.stores.length + state.doubts.length > 0,
+    guesses: [
+      { what: 'the step "settings" of the recipe writes its settings', because },
+      ...parts.flatMap((one) => one.guesses ?? []),
+      ...state.guesses,
+    ],
+    doubts: [
+      ...parts.flatMap((one) => one.doubts ?? []),
+      ...state.doubts,
+      ...unset([...new Set(required)].filter((name) => !given.includes(name))),
+    ],
+  };
+}
+
+const unset = (names: readonly string[]): readonly Doubt[] =>
+  names.length === 0
+    ? []
+    : [
+        {
+          what: `the settings need ${names.join(', ')}`,
+          remedy: 'Give each a value with idunn env set before idunn up.',
+        },
+      ];
+
+/** A route of the main URL table that is named for health, or else the login page of the admin site. */
+function healthOf(facts: Facts, settings: DjangoSettings): { readonly path: string; readonly because: string } | null {
+  const file = `${settingOf(settings, 'ROOT_URLCONF')?.value.slice(1, -1).replaceAll('.', '/')}.py`;
+  const urls = facts.texts.filter(({ path }) => path === file);
+  const own = evidence(urls, /^[^#\n]*\bpath\(\s*["']((?:healthz?|health[_-]?check|ht|livez|readyz|up|ping)\/?)["']/m);
+  if (own !== null) return { path: `/${own.match[1]}`, because: `${own.where} names it` };
+  const admin = evidence(urls, /^[^#\n]*\bpath\(\s*["']([\w/-]*)["'],\s*admin\.site\.urls/m);
+  return admin && { path: `/${admin.match[1]}login/`, because: `${admin.where} adds the admin site` };
+}

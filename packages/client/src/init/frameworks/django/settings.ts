@@ -1,0 +1,97 @@
+import { posix } from 'node:path';
+import { evidence, type Facts, firstTracked, placeOf, type SourceText, textOf } from '../../facts.ts';
+
+/** The value of a setting as it is written, and where. */
+export interface Setting {
+  readonly value: string;
+  readonly file: string;
+  readonly where: string;
+}
+
+export interface DjangoSettings {
+  /** The module that production uses. */
+  readonly module: string;
+  /** Its file, after those that it imports with `*`. Comments are left out. */
+  readonly files: readonly SourceText[];
+}
+
+const NAMES_MODULE = /["']DJANGO_SETTINGS_MODULE["']\s*[,\]]\s*=?\s*["']([\w.]+)["']/;
+const STRING = /"""[^]*?"""|'''[^]*?'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
+const STRING_OR_COMMENT = new RegExp(`(${STRING.source})|#.*`, 'g');
+const TOKEN = new RegExp(`${STRING.source}|[^]`, 'g');
+const READS_VARIABLE = /\b(?:environ(?:\.get)?|getenv|env(?:\.\w+)?|config)\s*[([]\s*["']([A-Z]\w*)["']/;
+/** How deep one setting may rest on others. */
+const DEPTH = 8;
+
+const fileOf = (facts: Facts, path: string): string | null =>
+  firstTracked(facts, [`${path}.py`, `${path}/__init__.py`]);
+
+/** The settings that wsgi.py or manage.py names, or the module for production beside them. */
+export function djangoSettings(facts: Facts): DjangoSettings | null {
+  const entries = ['wsgi.py', 'asgi.py', 'manage.py'].flatMap((name) =>
+    facts.texts.filter(({ path }) => posix.basename(path) === name),
+  );
+  const named = evidence(entries, NAMES_MODULE)?.match[1]?.replaceAll('.', '/');
+  if (named === undefined) return null;
+  const family = named.replace(/\/settings\/\w+$/, '/settings');
+  const path = [`${family}/production`, `${family}/prod`, named].find((one) => fileOf(facts, one) !== null);
+  return path === undefined ? null : { module: path.replaceAll('/', '.'), files: withImports(facts, path, new Set()) };
+}
+
+function withImports(facts: Facts, module: string, seen: Set<string>): readonly SourceText[] {
+  const path = fileOf(facts, module);
+  if (path === null || seen.has(path)) return [];
+  seen.add(path);
+  const text = (textOf(facts, path) ?? '').replaceAll(STRING_OR_COMMENT, '$1');
+  const imported = [...text.matchAll(/^\s*from\s+(\.*)([\w.]+)\s+import\s+\*/gm)].flatMap(
+    ([, dots = '', name = '']) => {
+      const from = dots === '' ? '.' : posix.join(path, '../'.repeat(dots.length));
+      return withImports(facts, posix.join(from, name.replaceAll('.', '/')), seen);
+    },
+  );
+  return [...imported, { path, text }];
+}
+
+/** The expression at the start of a text: up to a comma, line end or bracket that is not its own. */
+function expression(text: string): string {
+  let depth = 0;
+  for (const { 0: token, index } of text.matchAll(TOKEN)) {
+    if (/^[([{]$/.test(token)) depth += 1;
+    else if (/^[)\]}]$/.test(token)) depth -= 1;
+    if (depth < 0 || (depth === 0 && /^[,\n]$/.test(token))) return text.slice(0, index).trim();
+  }
+  return text.trim();
+}
+
+/** The expression after each match. */
+export const valuesAfter = (files: readonly SourceText[], before: RegExp): readonly Setting[] =>
+  files.flatMap(({ path, text }) =>
+    [...text.matchAll(before)].map(({ 0: found, index }) => ({
+      value: expression(text.slice(index + found.length)),
+      file: path,
+      where: placeOf(path, text, index),
+    })),
+  );
+
+/** The last assignment counts. */
+export const settingOf = ({ files }: DjangoSettings, name: string): Setting | null =>
+  valuesAfter(files, new RegExp(`^[ \\t]*${name}[ \\t]*(?::[^=\\n]+)?=(?!=)\\s*`, 'gm')).at(-1) ?? null;
+
+/** The environment variable that a setting is read from. */
+export const variableOf = (setting: Setting | null): string | null =>
+  READS_VARIABLE.exec(setting?.value ?? '')?.[1] ?? null;
+
+/** The path that an expression of pathlib or os.path means, from the project's top; `null` where that is unknown. */
+export function pathOf(settings: DjangoSettings, { value, file }: Setting, depth = 0): string | null {
+  const parts = (value.match(STRING) ?? []).map((text) => text.slice(1, -1).replace(/^(?:\{\w+\}|%s)/, ''));
+  const bare = value.replaceAll(STRING, (text) => /\{\w+\}/.exec(text)?.[0] ?? '');
+  const ups = [...bare.matchAll(/\.parent\b|\bdirname\(|\bpardir\b|\.parents\[(\d)\]|\) - (\d)/g)].reduce(
+    (sum, [, index, minus]) => sum + (minus === undefined ? Number(index ?? 0) + 1 : Number(minus)),
+    0,
+  );
+  const name = /\b(?:__file__|[A-Z][A-Z_]+)\b/.exec(bare)?.[0];
+  if (name === undefined) return parts.length === 0 || /\b[a-z_]+\b(?![.(])/.test(bare) ? null : posix.join(...parts);
+  const other = depth < DEPTH ? settingOf(settings, name) : null;
+  const base = name === '__file__' ? file : other && pathOf(settings, other, depth + 1);
+  return base === null ? null : posix.join(base, '../'.repeat(ups), ...parts);
+}

@@ -1,0 +1,64 @@
+import { posix } from 'node:path';
+import type { Facts } from '../../facts.ts';
+import { inTree } from '../../guess/state.ts';
+import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
+import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
+import { type DjangoSettings, pathOf, type Setting, settingOf, valuesAfter, variableOf } from './settings.ts';
+
+const ENGINE = /["']ENGINE["']\s*[:\]]\s*=?\s*/g;
+/** Password validators have a NAME too. */
+const NAME = /["']NAME["']\s*:\s*(?!\s|["'][\w.]*Validator["'])/g;
+const BY_URL = /\bdj_database_url\.(?:config|parse)\(|\benv\.(?:db|db_url|dj_db_url)\(/g;
+const SERVERS: Readonly<Record<string, string>> = { postg: 'PostgreSQL', mysql: 'MySQL', oracle: 'Oracle' };
+
+/** The databases and the uploads that Django's settings name. */
+export function djangoState(facts: Facts, settings: DjangoSettings): SettingsState & { readonly migrates: boolean } {
+  const state = emptyState();
+  const servers = new Map(serverSigns(facts).map(({ name, because }) => [name, because]));
+  const [byUrl] = valuesAfter(settings.files, BY_URL);
+  const names = valuesAfter(settings.files, NAME);
+  for (const [index, engine] of valuesAfter(settings.files, ENGINE).entries()) {
+    const name = names[index];
+    const server = Object.entries(SERVERS).find(([part]) => engine.value.includes(part))?.[1];
+    if (server !== undefined) servers.set(server, `${engine.where} names it`);
+    else if (/sqlite|spatialite/.test(engine.value) && name !== undefined) keep(state, settings, 'sqlite', name);
+  }
+  if (byUrl !== undefined && state.stores.length === 0) {
+    const call = settingOf(settings, 'DATABASES')?.value ?? byUrl.value;
+    const hasServer = [...servers.keys()].some((name) => name !== 'Redis');
+    if (call.includes('sqlite:') || !hasServer) {
+      const name = /["']([A-Z_]*_URL)["']/.exec(call)?.[1] ?? 'DATABASE_URL';
+      const { id } = withStore(state, { kind: 'sqlite', path: 'db.sqlite3' }, `${byUrl.where} takes it from ${name}`);
+      state.variables.push({ name, value: `sqlite:///{state-path:${id}}`, why: `read in ${byUrl.where}` });
+    }
+  }
+  const media = settingOf(settings, 'MEDIA_ROOT');
+  if (media !== null) keep(state, settings, 'files', media);
+  else if (facts.texts.some(({ text }) => /\bmodels\.(?:File|Image)Field\(/.test(text))) {
+    const what = 'a model has a file field and MEDIA_ROOT is not set, so uploads would go into the read-only release';
+    state.doubts.push({ what, remedy: 'Set MEDIA_ROOT = BASE_DIR / "media", commit it, and run idunn init again.' });
+  }
+  state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
+  return { ...state, migrates: state.stores.some(({ kind }) => kind === 'sqlite') };
+}
+
+function keep(state: SettingsState, settings: DjangoSettings, kind: 'sqlite' | 'files', setting: Setting): void {
+  const { value, where } = setting;
+  const name = variableOf(setting);
+  if (name !== null) {
+    const path = kind === 'sqlite' ? 'db.sqlite3' : 'media';
+    const { id } = withStore(state, { kind, path }, `${where} takes it from ${name}`);
+    state.variables.push({ name, value: { slot: `state-path:${id}` }, why: `read in ${where}` });
+    return;
+  }
+  if (value.includes(':memory:')) return;
+  const mount = inTree(pathOf(settings, setting) ?? '');
+  if (mount !== null) {
+    withStore(state, { kind, path: posix.basename(mount), mount }, `${where} names it`);
+    return;
+  }
+  state.doubts.push({
+    what: `${where} keeps data at ${value}, which is no known place in the project, so Idunn does not keep it`,
+    remedy: 'Put it below BASE_DIR or take it from a variable, commit it, and run idunn init again.',
+  });
+}

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  doubtsOf,
+  type Files,
+  proposedFor,
+  releaseOf,
+  startOf,
+  stepsOf,
+  storesOf,
+  variableOf,
+} from '../../testing/proposed.ts';
+
+const DEFAULT = `default: &default
+  adapter: sqlite3
+  pool: <%= ENV.fetch("RAILS_MAX_THREADS") { 5 } %>
+development:
+  <<: *default
+  database: storage/development.sqlite3
+`;
+const project = (production: string, more: Files = {}): Files => ({
+  Gemfile: 'gem "rails"\ngem "propshaft"\ngem "sqlite3"\ngem "puma"\n',
+  'Gemfile.lock': '',
+  'bin/rails': '#!/usr/bin/env ruby\n',
+  'config/routes.rb': '  get "up" => "rails/health#show", as: :rails_health_check\n',
+  'config/database.yml': `${DEFAULT}production:\n${production}`,
+  ...more,
+});
+const one = (line: string): string => `  <<: *default\n  ${line}\n`;
+const named = (name: string, line: string): string => `  ${name}:\n    <<: *default\n    ${line}\n`;
+
+test('Rails with several databases under storage/ keeps that directory', () => {
+  const proposal = proposedFor(
+    project(named('primary', 'database: storage/production.sqlite3') + named('queue', 'database: storage/q.sqlite3')),
+  );
+  assert.deepEqual(storesOf(proposal), ['files storage at storage']);
+  assert.equal(startOf(proposal), 'bin/rails server --binding {endpoint-host} --port {endpoint-port}');
+  assert.equal(stepsOf(proposal), 'bundle install\nruby bin/rails assets:precompile');
+  assert.deepEqual(proposal.steps[0]?.cache?.outputs, ['vendor/bundle']);
+  assert.equal(releaseOf(proposal), 'bin/rails db:prepare');
+  assert.deepEqual([proposal.health, proposal.service.scratch], [{ kind: 'http', path: '/up' }, ['tmp', 'log']]);
+  assert.deepEqual([variableOf(proposal, 'SECRET_KEY_BASE'), doubtsOf(proposal)], ['generated', '']);
+});
+
+test('database.yml is read through its ERB, and a variable names the file where it names none', () => {
+  const STORAGE = 'files storage at storage';
+  for (const [production, store, name, url] of [
+    [one('database: db/production.sqlite3'), 'sqlite production.sqlite3 at db/production.sqlite3'],
+    [one('database: <%= Rails.root.join("db", "a.sqlite3") %>'), 'sqlite a.sqlite3 at db/a.sqlite3'],
+    [one('database: db/<%= Rails.env %>.sqlite3'), 'sqlite production.sqlite3 at db/production.sqlite3'],
+    [one('# database: path/to/production.sqlite3'), STORAGE, 'DATABASE_URL', 'sqlite3:storage/production.sqlite3'],
+    [one("url: <%= ENV['MY_URL'] %>"), STORAGE, 'MY_URL', 'sqlite3:storage/production.sqlite3'],
+    [named('cache', 'database: /mnt/c.db'), STORAGE, 'CACHE_DATABASE_URL', 'sqlite3:storage/production_cache.sqlite3'],
+  ] as const) {
+    const proposal = proposedFor(project(production));
+    assert.deepEqual([storesOf(proposal), variableOf(proposal, name ?? 'DATABASE_URL')], [[store], url], production);
+  }
+});
+
+test('Rails on a server keeps only its uploads, and gets no release command', () => {
+  const proposal = proposedFor(
+    project(one('adapter: postgresql'), {
+      'config/storage.yml': 'local:\n  service: Disk\n  root: <%= Rails.root.join("storage") %>\n',
+      'config/environments/production.rb': '  config.active_storage.service = :local\n',
+    }),
+  );
+  assert.deepEqual([storesOf(proposal), releaseOf(proposal)], [['files storage at storage'], undefined]);
+  assert.match(doubtsOf(proposal), /PostgreSQL server/);
+  assert.deepEqual(storesOf(proposedFor(project(one('adapter: mysql2')))), []);
+});
+
+test('force_ssl does not redirect the probe', () => {
+  const steps = (text: string) => stepsOf(proposedFor(project(one(''), { 'config/environments/production.rb': text })));
+  assert.match(steps('# config.assume_ssl = true\nconfig.force_ssl = true'), /request\.path == '\/up'/);
+  assert.doesNotMatch(steps('config.assume_ssl = true\nconfig.force_ssl = true'), /request\.path/);
+});
+
+test('bundle exec leads to the program of a gem', () => {
+  const proposal = proposedFor(project(one(''), { Procfile: 'web: bundle exec puma -C config/puma.rb\n' }));
+  assert.equal(startOf(proposal), 'vendor/bin/puma -C config/puma.rb');
+  assert.match(stepsOf(proposal), /bundle binstubs/);
+});

@@ -1,0 +1,85 @@
+import { evidence, type Facts, isTracked, sources, textOf } from '../../facts.ts';
+import { findDependency } from '../../guess/dependencies.ts';
+import type { BuildStep, Doubt, Wishes } from '../../model.ts';
+import type { Framework, FrameworkSettings } from '../framework.ts';
+import { productionSettings, railsState } from './state.ts';
+
+const step = (id: string, ...argv: BuildStep['argv']): BuildStep => ({ id, stage: 'build', argv, timeoutMs: 900_000 });
+
+export const rails: Framework = {
+  name: 'Rails',
+  language: 'ruby',
+  reads: /^config\/(?:database|storage)\.yml$/,
+  detect: (facts) => (isTracked(facts, 'bin/rails') && isTracked(facts, 'Gemfile') ? 'bin/rails is there' : null),
+  starts: () => [
+    {
+      argv: ['rails', 'server', '--binding', '{host}', '--port', '{port}'],
+      because: 'rails server starts the server of the Gemfile',
+    },
+  ],
+  settings,
+};
+
+function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
+  const { migrates, ...state } = railsState(facts);
+  const health = healthOf(facts);
+  const production = productionSettings(facts);
+  const redirects = /force_ssl\s*=\s*true/.test(production) && !/assume_ssl\s*=\s*true/.test(production);
+  const hasAssets =
+    findDependency(facts, /^(?:propshaft|sprockets.*|sassc?-rails|webpacker|shakapacker|vite_rails)$/) !== null;
+  const hasQueue =
+    findDependency(facts, /^solid_queue$/) !== null && !/^worker:/m.test(textOf(facts, 'Procfile') ?? '');
+  return {
+    variables: [
+      { name: 'RAILS_ENV', value: 'production', why: 'its settings for production' },
+      { name: 'RAILS_LOG_TO_STDOUT', value: '1', why: 'so that idunn logs shows its log' },
+      { name: 'RAILS_SERVE_STATIC_FILES', value: '1', why: 'no other web server serves public/' },
+      ...(hasQueue ? [{ name: 'SOLID_QUEUE_IN_PUMA', value: '1', why: 'so that Puma runs its jobs' }] : []),
+      ...state.variables,
+    ],
+    generatedSecrets: ['SECRET_KEY_BASE'],
+    // The asset step starts the app, which needs some key but signs nothing.
+    buildVariables: { RAILS_ENV: 'production', SECRET_KEY_BASE: 'only-for-the-build' },
+    steps: [
+      ...(redirects ? [exemptFromRedirect(wishes.health ?? health?.path ?? '/')] : []),
+      ...(hasAssets ? [step('assets', 'ruby', 'bin/rails', 'assets:precompile')] : []),
+    ],
+    ...(health === null ? {} : { health }),
+    ...(migrates ? { releaseCommand: { argv: ['rails', 'db:prepare'], because: 'Rails has migrations' } } : {}),
+    scratch: ['tmp', 'log'],
+    stores: state.stores,
+    knowsState: state.stores.length + state.doubts.length > 0,
+    guesses: state.guesses,
+    doubts: [...state.doubts, ...credentials(facts), ...(redirects && !wishes.domains?.length ? [NEEDS_HTTPS] : [])],
+  };
+}
+
+function healthOf(facts: Facts): { readonly path: string; readonly because: string } | null {
+  const routes = facts.texts.filter(({ path }) => path === 'config/routes.rb');
+  const own = evidence(routes, /^\s*get\s+["']\/?([\w/-]+)["'].*rails\/health#show/m);
+  if (own !== null) return { path: `/${own.match[1]}`, because: `${own.where} names it` };
+  const because = 'it has no health route, and Rails serves this file once the app is loaded';
+  return isTracked(facts, 'public/robots.txt') ? { path: '/robots.txt', because } : null;
+}
+
+/** Probes speak plain HTTP to the program, so Rails must not redirect them. */
+const exemptFromRedirect = (path: string): BuildStep =>
+  step(
+    'settings',
+    'ruby',
+    '-e',
+    "File.write('config/initializers/idunn.rb', ARGV[0])",
+    `Rails.configuration.ssl_options[:redirect] = { exclude: ->(request) { request.path == '${path}' } }`,
+  );
+
+const NEEDS_HTTPS: Doubt = {
+  what: 'config.force_ssl redirects every browser to HTTPS, and the route has no certificate',
+  remedy: 'Run idunn init with --domain NAME, or put a proxy with TLS in front.',
+};
+
+function credentials(facts: Facts): readonly Doubt[] {
+  const used = evidence(sources(facts), /^[^#\n]*(?:application\.credentials\b|require_master_key\s*=\s*true)/m);
+  if (used === null) return [];
+  const remedy = 'Give the content of config/master.key as the secret RAILS_MASTER_KEY: docs/secrets.md.';
+  return [{ what: `${used.where} needs the key of the encrypted credentials`, remedy }];
+}

@@ -1,0 +1,95 @@
+import { posix } from 'node:path';
+import { parseDocument } from 'yaml';
+import { z } from 'zod';
+import { type Facts, textOf } from '../../facts.ts';
+import { inTree } from '../../guess/state.ts';
+import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
+import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
+
+const DATABASES = 'config/database.yml';
+const Table = z.record(z.string(), z.unknown());
+const Database = z.object({ adapter: z.string().nullish(), database: z.string().nullish(), url: z.string().nullish() });
+const Service = z.object({ service: z.string(), root: z.string().optional() });
+const SERVERS: Readonly<Record<string, string>> = { postg: 'PostgreSQL', mysql: 'MySQL', trilogy: 'MySQL' };
+
+/** The settings of production without comments. */
+export const productionSettings = (facts: Facts): string =>
+  ['config/application.rb', 'config/environments/production.rb']
+    .map((path) => (textOf(facts, path) ?? '').replaceAll(/^\s*#.*/gm, ''))
+    .join('\n');
+
+/** What an ERB tag stands for, without running it: a path below Rails.root, `$NAME` of a variable, or `$` alone. */
+function erbValue(code: string): string {
+  const variable = /\bENV\s*(?:\[|\.fetch\s*\(?)\s*["'](\w+)/.exec(code)?.[1];
+  if (variable !== undefined || !code.includes('Rails.root')) return `$${variable ?? ''}`;
+  return posix.join('.', ...[...code.matchAll(/["']([^"']*)["']/g)].map(([, part = '']) => part));
+}
+
+/** `null` where the file is no YAML once its ERB is taken out. */
+function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> | null {
+  const text = (textOf(facts, path) ?? '')
+    .replaceAll(/<%=\s*Rails\.env\s*%>/g, 'production')
+    .replaceAll(/<%=([^]*?)%>/g, (_, code: string) => erbValue(code))
+    .replaceAll(/<%[^]*?%>/g, '');
+  const document = parseDocument(text, { merge: true, uniqueKeys: false });
+  try {
+    return document.errors.length > 0 ? null : (Table.safeParse(document.toJS()).data ?? null);
+  } catch {
+    // An alias without its anchor.
+    return null;
+  }
+}
+
+/** Production has one database, or a table of them by name. */
+function databasesOf(facts: Facts): readonly (readonly [name: string, z.infer<typeof Database>])[] {
+  const production = Table.safeParse(yamlOf(facts, DATABASES)?.['production']).data;
+  if (production === undefined) return [];
+  const areNamed = Object.values(production).every((value) => Table.safeParse(value).success);
+  return Object.entries(areNamed ? production : { primary: production }).flatMap(([name, value]) => {
+    const { data } = Database.safeParse(value);
+    return data === undefined ? [] : [[name, data] as const];
+  });
+}
+
+/** The databases of config/database.yml and the files of Active Storage, in production. */
+export function railsState(facts: Facts): SettingsState & { readonly migrates: boolean } {
+  const state = emptyState();
+  const servers = new Map(serverSigns(facts).map(({ name, because }) => [name, because]));
+  const directory = (mount: string, because: string) =>
+    withStore(state, { kind: 'files', path: posix.basename(mount), mount }, because);
+  const uploads = uploadsOf(facts);
+  if (uploads !== null) directory(uploads, 'config/storage.yml keeps the files of Active Storage there');
+  const databases = databasesOf(facts);
+  const isSqlite = ([, { adapter, url }]: (typeof databases)[number]) => (adapter ?? url ?? '').includes('sqlite');
+  for (const entry of databases) {
+    const [name, { adapter, database, url }] = entry;
+    if (!isSqlite(entry)) {
+      const server = Object.entries(SERVERS).find(([part]) => (adapter ?? url ?? '').startsWith(part))?.[1];
+      if (server !== undefined || servers.size === 0) servers.set(server ?? 'database', `${DATABASES} names it`);
+      continue;
+    }
+    const named = inTree((url ?? database ?? '').replace(/^sqlite3:/, ''));
+    const path = named ?? `storage/production${name === 'primary' ? '' : `_${name}`}.sqlite3`;
+    const because = `${DATABASES} ${named === null ? 'names no file for' : 'names'} the database ${name}`;
+    // Active Storage and further databases come to lie beside it.
+    if (path.startsWith('storage/')) directory('storage', because);
+    else withStore(state, { kind: 'sqlite', path: posix.basename(path), mount: path }, because);
+    if (named !== null) continue;
+    const usual = name === 'primary' ? 'DATABASE_URL' : `${name.toUpperCase()}_DATABASE_URL`;
+    state.variables.push({ name: /^\$(\w+)$/.exec(url ?? '')?.[1] ?? usual, value: `sqlite3:${path}`, why: because });
+  }
+  if (databases.length === 0 && /rails\/all|active_record\/railtie/.test(productionSettings(facts))) {
+    state.doubts.push({
+      what: `${DATABASES} is not committed, or shows no database for production`,
+      remedy: 'Commit it and run idunn init again, or give DATABASE_URL with idunn env set.',
+    });
+  }
+  state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
+  return { ...state, migrates: databases.length > 0 && databases.every(isSqlite) };
+}
+
+function uploadsOf(facts: Facts): string | null {
+  const name = /active_storage\.service\s*=[^\n]*?[:"'](\w+)["')} ]*\r?$/m.exec(productionSettings(facts))?.[1];
+  const { data } = Service.safeParse(yamlOf(facts, 'config/storage.yml')?.[name ?? '']);
+  return data?.service === 'Disk' ? inTree(data.root ?? '') : null;
+}

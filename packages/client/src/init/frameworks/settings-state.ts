@@ -1,0 +1,26 @@
+import type { Doubt, Guess, Store, Variable } from '../model.ts';
+
+/** The state that a framework's settings name, and the variables that lead the framework to it. */
+export interface SettingsState {
+  readonly stores: Store[];
+  readonly variables: Variable[];
+  readonly guesses: Guess[];
+  readonly doubts: Doubt[];
+}
+
+export const emptyState = (): SettingsState => ({ stores: [], variables: [], guesses: [], doubts: [] });
+
+/** Adds a store under a free id and path, unless one is mounted there already. Answers the store that holds it. */
+export function withStore({ stores, guesses }: SettingsState, store: Omit<Store, 'id'>, because: string): Store {
+  const { kind, mount } = store;
+  const holder = stores.find((one) => one.mount !== undefined && `${mount}/`.startsWith(`${one.mount}/`));
+  if (holder !== undefined) return holder;
+  const base = kind === 'sqlite' ? 'data' : store.path.toLowerCase().replaceAll(/[^a-z0-9]/g, '') || 'files';
+  const id = stores.some((one) => one.id === base) ? `${base}-${stores.length + 1}` : base;
+  const path = stores.some((one) => one.path === store.path) ? `${id}-${store.path}` : store.path;
+  const added = { ...store, id, path };
+  stores.push(added);
+  const what = kind === 'sqlite' ? `the SQLite file ${mount ?? path}` : `the directory ${mount ?? path}/`;
+  guesses.push({ what: `${what} is state, and is kept across deployments`, because });
+  return added;
+}

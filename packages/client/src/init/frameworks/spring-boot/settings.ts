@@ -1,0 +1,83 @@
+import { posix } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import { type Facts, textOf } from '../../facts.ts';
+import { findDependency } from '../../guess/dependencies.ts';
+import { serverDoubt, serverSigns, uploadDoubts } from '../../guess/state-signs.ts';
+import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
+
+type Property = readonly [key: string, value: string];
+export type SpringSettings = ReadonlyMap<string, { readonly value: string; readonly file: string }>;
+
+const RESOURCES = 'src/main/resources';
+const ENDINGS = ['yaml', 'yml', 'properties'];
+
+/** The profile for production, if the project has a file for one. */
+export const springProfile = (facts: Facts): string | null =>
+  ['production', 'prod'].find((name) =>
+    ENDINGS.some((ending) => textOf(facts, `${RESOURCES}/application-${name}.${ending}`) !== null),
+  ) ?? null;
+
+/** The properties in production. A placeholder stands for its default. Keys have no dashes, and are in lower case. */
+export function springSettings(facts: Facts): SpringSettings {
+  const profile = springProfile(facts);
+  const names = ['application', ...(profile === null ? [] : [`application-${profile}`])];
+  const files = names.flatMap((name) => ENDINGS.map((ending) => `${RESOURCES}/${name}.${ending}`));
+  return new Map(
+    files.flatMap((file) =>
+      documentsOf(file, textOf(facts, file) ?? '')
+        .filter((all) => all.every(([key, value]) => !key.endsWith('.on-profile') || value === profile))
+        .flat()
+        .map(([key, value]) => [
+          key.toLowerCase().replaceAll('-', ''),
+          { value: value.replaceAll(/\$\{[\w.-]+:([^}]*)\}/g, '$1'), file },
+        ]),
+    ),
+  );
+}
+
+function documentsOf(file: string, text: string): readonly (readonly Property[])[] {
+  if (!file.endsWith('.properties'))
+    return parseAllDocuments(text).map((one) => (one.errors.length > 0 ? [] : flattened('', one.toJS())));
+  return text
+    .split(/^[#!]---\s*$/m)
+    .map((part) =>
+      [...part.matchAll(/^[ \t]*([\w.-]+)[ \t]*[=:][ \t]*(.*)/gm)].map(([, key = '', value = '']) => [
+        key,
+        value.trim().replaceAll('\\:', ':'),
+      ]),
+    );
+}
+
+function flattened(key: string, value: unknown): readonly Property[] {
+  if (typeof value !== 'object') return [[key, typeof value === 'string' ? value : JSON.stringify(value)]];
+  return Object.entries(value ?? {}).flatMap(([name, inner]) => flattened(key === '' ? name : `${key}.${name}`, inner));
+}
+
+/** The database of spring.datasource.url. A variable overrides that property, and so leads to the store. */
+export function springState(facts: Facts, settings: SpringSettings): SettingsState {
+  const state = emptyState();
+  const { value = '', file = '' } = settings.get('spring.datasource.url') ?? {};
+  const because = `${file} names it`;
+  const lead = (url: string) => state.variables.push({ name: 'SPRING_DATASOURCE_URL', value: url, why: because });
+  const [, sqlite, query = ''] = /^jdbc:sqlite:(?:file:)?([^:?]+)(\?.*)?$/.exec(value) ?? [];
+  const [, h2, options = ''] = /^jdbc:h2:(?:file:)?([^:;]+)(;.*)?$/.exec(value) ?? [];
+  const servers = serverSigns(facts);
+  if (sqlite !== undefined) {
+    const { id } = withStore(state, { kind: 'sqlite', path: posix.basename(sqlite) }, because);
+    lead(`jdbc:sqlite:{state-path:${id}}${query}`);
+  } else if (h2 !== undefined) {
+    const { id } = withStore(state, { kind: 'files', path: 'data' }, because);
+    lead(`jdbc:h2:file:{state-path:${id}}/${posix.basename(h2)}${options}`);
+    state.doubts.push({
+      what: 'Idunn copies an H2 database as plain files, so a backup that is taken while it writes may be damaged',
+      remedy: 'Rely on the backups of deployments, or take one after idunn down.',
+    });
+  } else if (/:mem(?:ory)?:/.test(value) || (value === '' && findDependency(facts, /^(?:h2|hsqldb|derby)$/) !== null)) {
+    state.doubts.push({
+      what: 'its database is in memory, so every deployment and restart empties it',
+      remedy: 'To keep it, name a file in spring.datasource.url, commit it, and run idunn init again.',
+    });
+  }
+  state.doubts.push(...servers.map(serverDoubt), ...uploadDoubts(facts));
+  return state;
+}

@@ -1,0 +1,66 @@
+import { evidence, type Facts, isTracked, sources } from '../../facts.ts';
+import { findDependency } from '../../guess/dependencies.ts';
+import type { Variable } from '../../model.ts';
+import type { Framework } from '../framework.ts';
+import { type SpringSettings, springProfile, springSettings, springState } from './settings.ts';
+
+const PORT = { slot: 'endpoint-port' };
+
+export const springBoot: Framework = {
+  name: 'Spring Boot',
+  language: 'java',
+  reads: /^src\/main\/resources\/application(?:-prod(?:uction)?)?\.(?:properties|ya?ml)$/,
+  detect(facts) {
+    const found = findDependency(facts, /^spring-boot-starter/);
+    return found === null ? null : `${found.where} needs ${found.name}`;
+  },
+  // Maven or Gradle knows the jar.
+  starts: () => [],
+  settings(facts) {
+    const settings = springSettings(facts);
+    const state = springState(facts, settings);
+    const profile = springProfile(facts);
+    const health = healthOf(facts, settings);
+    const variables: Variable[] = [
+      { name: 'SERVER_PORT', value: PORT, why: 'where Spring Boot listens' },
+      { name: 'SERVER_ADDRESS', value: { slot: 'endpoint-host' }, why: 'where Spring Boot listens' },
+      {
+        name: 'SERVER_FORWARD_HEADERS_STRATEGY',
+        value: 'native',
+        why: 'so that it knows the client behind the router',
+      },
+      { name: 'SERVER_SHUTDOWN', value: 'graceful', why: 'so that open requests finish' },
+    ];
+    if (settings.has('management.server.port'))
+      variables.push({ name: 'MANAGEMENT_SERVER_PORT', value: PORT, why: 'two builds cannot share a fixed port' });
+    if (profile !== null)
+      variables.push({ name: 'SPRING_PROFILES_ACTIVE', value: profile, why: 'it has this profile' });
+    return {
+      ...state,
+      variables: [...variables, ...state.variables],
+      ...(health === null ? {} : { health }),
+      knowsState: state.stores.length + state.doubts.length > 0,
+      doubts: [...state.doubts, ...(health === null ? [NO_HEALTH] : [])],
+    };
+  },
+};
+
+const NO_HEALTH = {
+  what: 'Spring Boot answers 404 for a path that nothing maps, and the project has no Actuator',
+  remedy: 'Add spring-boot-starter-actuator, commit it, and run idunn init again.',
+};
+
+function healthOf(facts: Facts, settings: SpringSettings): { readonly path: string; readonly because: string } | null {
+  const said = (key: string): string | undefined => settings.get(key)?.value.replace(/\/$/, '');
+  const context = said('server.servlet.contextpath') ?? said('spring.webflux.basepath') ?? '';
+  if (findDependency(facts, /^spring-boot-starter-actuator$/) !== null) {
+    const base = said('management.endpoints.web.basepath') ?? '/actuator';
+    return { path: `${context}${base}/health`, because: 'it has Actuator' };
+  }
+  if (isTracked(facts, 'src/main/resources/static/index.html'))
+    return { path: `${context}/`, because: 'static/index.html is there' };
+  // A mapping of the class would stand before the path.
+  const plain = sources(facts).filter(({ text }) => !text.includes('@RequestMapping'));
+  const mapped = evidence(plain, /@GetMapping\("(\/(?:healthz?|ping|status)?)"\)/);
+  return mapped && { path: `${context}${mapped.match[1]}`, because: `${mapped.where} maps it` };
+}

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { doubtsOf, proposedFor, startOf, stepsOf, storesOf, variableOf } from '../../testing/proposed.ts';
+
+const pom = (...names: readonly string[]): string =>
+  `<project><artifactId>demo</artifactId><version>1</version>
+  ${names.map((name) => `<dependency><artifactId>${name}</artifactId></dependency>`).join('')}
+  <plugin><artifactId>spring-boot-maven-plugin</artifactId></plugin></project>`;
+const PROPERTIES = 'src/main/resources/application.properties';
+const WEB = 'spring-boot-starter-web';
+
+test('Maven and Gradle seal one jar whose name holds no version, and use a committed wrapper', () => {
+  const maven = proposedFor({ 'pom.xml': pom(WEB), mvnw: '', '.mvn/wrapper/maven-wrapper.properties': '' });
+  assert.match(stepsOf(maven), /^sh mvnw .*go-offline\nsh mvnw .* package\nfind target /);
+  assert.deepEqual([startOf(maven), maven.artifacts[0]?.path], ['app.jar', 'target/sealed']);
+  const gradle = proposedFor({
+    'build.gradle.kts': `plugins { id("org.springframework.boot") version "3.5.0" }
+      implementation("org.springframework.boot:spring-boot-starter-actuator")`,
+    gradlew: '',
+    'gradle/wrapper/gradle-wrapper.jar': '',
+  });
+  assert.match(stepsOf(gradle), /^sh gradlew .* bootJar\nfind build\/libs /);
+  assert.deepEqual(gradle.health, { kind: 'http', path: '/actuator/health' });
+});
+
+test('a jar that the Procfile names is taken from the whole tree', () => {
+  const proposal = proposedFor({ 'pom.xml': pom(WEB), Procfile: 'web: java -jar target/demo-1.jar' });
+  assert.deepEqual([startOf(proposal), proposal.artifacts[0]?.path], ['target/demo-1.jar', '.']);
+});
+
+test('Spring Boot is led to its database by the variable that overrides the property', () => {
+  const on = (url: string) =>
+    proposedFor({ 'pom.xml': pom(WEB, 'h2'), [PROPERTIES]: `spring.datasource.url=${url}\r\n` });
+  const sqlite = on('${DB:jdbc:sqlite:data/a.db?journal_mode=WAL}');
+  assert.deepEqual(storesOf(sqlite), ['sqlite a.db']);
+  assert.equal(variableOf(sqlite, 'SPRING_DATASOURCE_URL'), 'jdbc:sqlite:{state-path:data}?journal_mode=WAL');
+  assert.equal(
+    variableOf(on('jdbc:h2:./a;MODE=X'), 'SPRING_DATASOURCE_URL'),
+    'jdbc:h2:file:{state-path:data}/a;MODE=X',
+  );
+  assert.match(doubtsOf(on('jdbc:h2:mem:a')), /in memory/);
+  assert.match(doubtsOf(proposedFor({ 'pom.xml': pom(WEB, 'postgresql') })), /PostgreSQL server/);
+});
+
+test('the profile for production counts, and documents of other profiles do not', () => {
+  const proposal = proposedFor({
+    'pom.xml': pom(WEB, 'spring-boot-starter-actuator'),
+    'src/main/resources/application.yml':
+      'server:\n  servlet.context-path: /shop\n---\nspring.config.activate.on-profile: dev\nserver.servlet.context-path: /d',
+    'src/main/resources/application-prod.properties': 'management.endpoints.web.base-path: /manage',
+  });
+  assert.deepEqual(proposal.health, { kind: 'http', path: '/shop/manage/health' });
+  assert.equal(variableOf(proposal, 'SPRING_PROFILES_ACTIVE'), 'prod');
+});

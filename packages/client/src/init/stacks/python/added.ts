@@ -1,0 +1,37 @@
+import { evidence, type Facts, isTracked, sources } from '../../facts.ts';
+import { needed } from './requirements.ts';
+
+const SERVERS = ['gunicorn', 'uvicorn', 'waitress', 'daphne', 'hypercorn', 'granian', 'uwsgi'];
+
+/** A package that a new project lacks for production, at an exact version. */
+export interface Added {
+  readonly name: string;
+  readonly requirement: string;
+}
+
+const added = (name: string, version: string): Added => ({ name, requirement: `${name}==${version}` });
+
+/** What the build installs beside the project's own packages. */
+export function addedPackages(facts: Facts): readonly Added[] {
+  const own = needed(facts);
+  const hasServer = SERVERS.some((name) => own.includes(name));
+  const code = sources(facts);
+  if (own.includes('fastapi')) return hasServer ? [] : [added('uvicorn', '0.34.0')];
+  const gunicorn = hasServer ? [] : [added('gunicorn', '23.0.0')];
+  if (!isTracked(facts, 'manage.py') || evidence(code, /DJANGO_SETTINGS_MODULE/) === null)
+    return own.includes('flask') && evidence(code, /\.run\(/) === null ? gunicorn : [];
+  // startproject writes no requirements, but it notes its version in the settings.
+  const version = evidence(code, /startproject' using Django (\d+\.\d+(?:\.\d+)?)/)?.match[1];
+  const servesFiles = !own.includes('whitenoise') && evidence(code, /django\.contrib\.staticfiles/) !== null;
+  return [
+    ...(own.length === 0 && version !== undefined ? [added('django', version)] : []),
+    ...gunicorn,
+    ...(servesFiles ? [added('whitenoise', '6.7.0')] : []),
+  ];
+}
+
+/** The names of all packages that the build installs. */
+export const installed = (facts: Facts): readonly string[] => [
+  ...needed(facts),
+  ...addedPackages(facts).map(({ name }) => name),
+];

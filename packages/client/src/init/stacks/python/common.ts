@@ -1,0 +1,123 @@
+import { type Facts, isTracked } from '../../facts.ts';
+import { ALONE, isShellName, preforks, type Started } from '../../guess/started.ts';
+import type { BuildStep, Variable } from '../../model.ts';
+import type { Build, BuildNeeds, Follow, Stack, Steps } from '../stack.ts';
+import { addedPackages, installed } from './added.ts';
+import { pyprojectOf } from './requirements.ts';
+import { hasSourceRoot, pythonStarts } from './starts.ts';
+
+/** Where the packages are installed: by `pip install --target`, or as a virtual environment. */
+type Place = 'packages' | '.venv';
+
+/** Packages whose program has another name. */
+const PACKAGES: Readonly<Record<string, string>> = { 'waitress-serve': 'waitress', 'django-admin': 'django' };
+
+export const installStep = (id: string, argv: BuildStep['argv'], cache?: BuildStep['cache'] | null): BuildStep => ({
+  id,
+  stage: 'build',
+  argv,
+  timeoutMs: 600_000,
+  ...(cache ? { cache } : {}),
+});
+
+/** What pip, uv and Poetry have in common. `install` makes the steps that fill `place`. */
+export function pythonStack(
+  place: Place,
+  own: Pick<Stack, 'programs' | 'isUsed'> & { readonly install: (facts: Facts) => Build },
+): Stack {
+  return {
+    language: 'python',
+    manifests: ['requirements.txt', 'pyproject.toml'],
+    reads: /^requirements[\w/-]*\.txt$|^alembic\.ini$/,
+    programs: own.programs,
+    isUsed: own.isUsed,
+    nameOf: (facts) => pyprojectOf(facts).project?.name ?? pyprojectOf(facts).tool?.poetry?.name ?? '',
+    starts: pythonStarts,
+    resolve: (facts, argv, follow) => resolve(facts, place, argv, follow),
+    build: (facts, needs) => build(facts, place, own.install(facts), needs),
+  };
+}
+
+function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Follow): Started | null {
+  const [program = '', ...rest] = argv;
+  if (/^(?:uv|poetry)$/.test(program) && rest[0] === 'run') {
+    const command = rest.slice(rest.findIndex((word, at) => at > 0 && !word.startsWith('-')));
+    return follow({ argv: command[0]?.endsWith('.py') ? ['python3', ...command] : command, variables: [] });
+  }
+  const inside = /^(?:\.\/)?\.?venv\/bin\/(.+)$/.exec(program)?.[1];
+  if (inside !== undefined) return follow({ argv: [inside, ...rest], variables: [] });
+  const isModule = /^python[\d.]*$/.test(program) && rest[0] === '-m';
+  const [name = '', ...args] = isModule ? rest.slice(1) : argv;
+  const [top = ''] = name.split('.');
+  if (isTracked(facts, name) || !installed(facts).includes(PACKAGES[name] ?? top.toLowerCase())) return null;
+  // The path of a module in a virtual environment depends on the version of Python.
+  const file = place === '.venv' ? 'pyvenv.cfg' : `${name.replaceAll('.', '/')}/__main__.py`;
+  const service = isModule
+    ? { path: `${place}/${file}`, interpreterArgs: ['-m'], module: name }
+    : { path: `${place}/bin/${name}` };
+  const several = preforks(name, args);
+  return {
+    ...ALONE,
+    service: { artifact: 'app', interpreter: 'python3', ...service },
+    args,
+    language: 'python',
+    several,
+  };
+}
+
+/** The scripts of a virtual environment name the path at which it was built. Only a shell starts them by that line. */
+const RELOCATE = installStep('relocate', [
+  'python3',
+  '-c',
+  [
+    'import pathlib, re',
+    "for file in pathlib.Path('.venv/bin').iterdir():",
+    '  if file.is_file() and not file.is_symlink():',
+    String.raw`    head = rb'\A#!(.*python.*|/bin/sh\n.{3}exec.*\n. .{3})'`,
+    "    file.write_bytes(re.sub(head, b'#!/usr/bin/env python3', file.read_bytes()))",
+  ].join('\n'),
+]);
+
+function build(facts: Facts, place: Place, own: Build, { commands }: BuildNeeds): Build {
+  const installs = own.steps.some(({ id }) => id === 'install');
+  const isVenv = place === '.venv';
+  const paths = [...(installs && !isVenv ? [place] : []), ...(hasSourceRoot(facts) ? ['src'] : [])];
+  const variables: Variable[] = [
+    { name: 'PYTHONUNBUFFERED', value: '1', why: 'so that the log comes line by line' },
+    { name: 'PYTHONDONTWRITEBYTECODE', value: '1', why: 'a sealed release is never written to' },
+  ];
+  if (paths.length > 0) {
+    const value = paths.map((path) => `{artifact:app}/${path}`).join(':');
+    variables.push({ name: 'PYTHONPATH', value, why: 'where Python finds the packages' });
+  }
+  // A user base has the layout of a virtual environment, and works with the interpreter that the binding admits.
+  if (isVenv) variables.push({ name: 'PYTHONUSERBASE', value: '{artifact:app}/.venv', why: 'the virtual environment' });
+  const hasShell = commands.some(({ service }) => isShellName(service.interpreter));
+  const added = saidOfAdded(facts);
+  return {
+    steps: [...own.steps, ...(isVenv && hasShell ? [RELOCATE] : [])],
+    guesses: own.guesses,
+    doubts: [...own.doubts, ...added],
+    variables,
+    buildVariables: {
+      // With it, Python checks compiled files by hash. Sealing changes the times by which it would check them.
+      ...(installs ? { SOURCE_DATE_EPOCH: '315532800' } : {}),
+      ...(paths.length > 0 ? { PYTHONPATH: paths.join(':') } : {}),
+      ...(isVenv ? { PYTHONUSERBASE: place } : {}),
+      ...own.buildVariables,
+    },
+    programDirectories: [`${place}/bin`],
+    registries: installs ? ['pypi.org', 'files.pythonhosted.org'] : [],
+  };
+}
+
+function saidOfAdded(facts: Facts): Steps['doubts'] {
+  const names = addedPackages(facts).map(({ requirement }) => requirement);
+  if (names.length === 0) return [];
+  return [
+    {
+      what: `production needs packages that the project does not name, so the build adds ${names.join(', ')}`,
+      remedy: 'To choose their versions, add them to the project and run idunn init again.',
+    },
+  ];
+}

@@ -1,0 +1,45 @@
+import { type Facts, isTracked, textOf } from '../../facts.ts';
+import { cached, uncached } from '../../guess/install-cache.ts';
+import type { BuildStep } from '../../model.ts';
+import type { Steps } from '../stack.ts';
+import { addedPackages } from './added.ts';
+import { installStep } from './common.ts';
+import { pyprojectOf, requirementFiles } from './requirements.ts';
+
+type Tool = 'uv' | 'poetry';
+
+/** A project that also exports a requirements.txt is built by pip on a machine that lacks its tool. */
+export function isManagedBy(facts: Facts, tool: Tool): boolean {
+  const isLocked = isTracked(facts, `${tool}.lock`);
+  if (requirementFiles(facts).length > 0) return isLocked && typeof facts.programs[tool] === 'string';
+  return isLocked || pyprojectOf(facts).tool?.[tool] !== undefined;
+}
+
+/** The steps that fill .venv: `sync` installs the project's packages, and `add` those that it lacks. */
+export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add: BuildStep['argv']): Steps {
+  const lockfile = `${tool}.lock`;
+  const isLocked = isTracked(facts, lockfile);
+  const readsSource = /\b(?:path|workspace|dynamic)\s*=|\.workspace\]|@ *file:/.test(
+    textOf(facts, 'pyproject.toml') ?? '',
+  );
+  const { cache, guess } =
+    isLocked && !readsSource
+      ? cached(['pyproject.toml', lockfile, `${tool}.toml`], '.venv', `${lockfile} pins the packages`)
+      : uncached(isLocked ? 'pyproject.toml refers to other files of the source' : 'no lockfile pins the packages');
+  const added = addedPackages(facts).map(({ requirement }) => requirement);
+  const unlocked = {
+    what: `${lockfile} is not committed, so each build takes the newest versions`,
+    remedy: `Run ${tool} lock, commit ${lockfile}, and run idunn init again.`,
+  };
+  return {
+    steps: [installStep('install', sync, cache), ...(added.length > 0 ? [installStep('add', [...add, ...added])] : [])],
+    guesses: [
+      {
+        what: `${tool} installs the packages into .venv/`,
+        because: `${isLocked ? lockfile : 'pyproject.toml'} says so`,
+      },
+      guess,
+    ],
+    doubts: isLocked ? [] : [unlocked],
+  };
+}

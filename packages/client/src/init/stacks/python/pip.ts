@@ -1,0 +1,76 @@
+import { evidence, type Facts } from '../../facts.ts';
+import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
+import type { Doubt } from '../../model.ts';
+import type { Build } from '../stack.ts';
+import { addedPackages, installed } from './added.ts';
+import { installStep, pythonStack } from './common.ts';
+import { needed, projectRequirements, pyprojectOf, requirementFiles } from './requirements.ts';
+
+const PIP = ['python3', '-m', 'pip', 'install', '--target', 'packages'] as const;
+/** `name==1.2`, with extras, a marker or hashes; or an option that only says where packages come from. */
+const PINNED = /^[A-Za-z0-9][\w.-]*\s*(?:\[[^\]]*\])?\s*===?\s*[\w.!+-]+\s*(?:;.*|--hash.*)?$/;
+const HARMLESS = /^(?:-i|--(?:index-url|extra-index-url|require-hashes|no-binary|only-binary|prefer-binary))\b/;
+
+const UNPINNED: Doubt = {
+  what: 'no lockfile pins the packages of pyproject.toml',
+  remedy: 'Commit a requirements.txt, uv.lock or poetry.lock, and run idunn init again.',
+};
+
+export const pip = pythonStack('packages', {
+  programs: ['python3'],
+  isUsed: (facts) => requirementFiles(facts).length + projectRequirements(facts).length > 0,
+  install,
+});
+
+function install(facts: Facts): Build {
+  const [file] = requirementFiles(facts);
+  if (installed(facts).length === 0 && !/^\s*[^#\s]/m.test(file?.text ?? '')) return withoutPackages(facts);
+  const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
+  const own = file === undefined ? (isPackage ? ['.'] : projectRequirements(facts)) : ['-r', file.path];
+  const added = addedPackages(facts).map(({ requirement }) => requirement);
+  // Where one requirement has a hash, pip refuses all that have none.
+  const isApart = added.length > 0 && file?.text.includes('--hash') === true;
+  const { cache, guess } = cacheOf(facts);
+  return {
+    steps: [
+      installStep('install', [...PIP, ...own, ...(isApart ? [] : added)], cache),
+      ...(isApart ? [installStep('add', [...PIP, '--upgrade', ...added])] : []),
+    ],
+    guesses: [
+      {
+        what: 'pip installs the packages into packages/',
+        because: `${file?.path ?? 'the project'} names ${needed(facts).slice(0, 8).join(', ') || 'none by name'}`,
+      },
+      guess,
+    ],
+    doubts: file === undefined && own.length > 0 ? [UNPINNED] : [],
+  };
+}
+
+function cacheOf(facts: Facts): InstallCache {
+  const files = requirementFiles(facts);
+  if (files[0] === undefined) return uncached('no requirements.txt pins the packages');
+  for (const { path, text } of files) {
+    const loose = text
+      .replaceAll(/\\\r?\n/g, ' ')
+      .split('\n')
+      .map((line) => line.replace(/(?:^|\s)#.*/, '').trim())
+      .find((line) => line !== '' && !PINNED.test(line) && !HARMLESS.test(line));
+    if (loose !== undefined) return uncached(`"${loose.split(/\s+/)[0]}" in ${path} is no exact version`);
+  }
+  // The output takes the place of whatever the source has there.
+  if (facts.tracked.some((path) => path.startsWith('packages/'))) return uncached('packages/ holds source too');
+  return cached([files[0].path], 'packages', `${files[0].path} names exact versions`);
+}
+
+function withoutPackages({ texts }: Facts): Build {
+  const nothing = { what: 'nothing has to be installed', because: 'no requirements are named: the standard library' };
+  const tests = texts.filter(({ path }) => /(?:^|\/)(?:test_\w*|\w*_test|tests?)\.py$/.test(path));
+  const unit = evidence(tests, /^\s*(?:import unittest|from unittest)/m);
+  if (unit === null) return { steps: [], guesses: [nothing], doubts: [] };
+  return {
+    steps: [{ ...installStep('test', ['python3', '-m', 'unittest']), stage: 'test' }],
+    guesses: [nothing, { what: 'step "test" runs python3 -m unittest', because: `${unit.where} imports unittest` }],
+    doubts: [],
+  };
+}

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { doubtsOf, proposedFor, releaseOf, startOf, stepsOf, variableOf } from '../../testing/proposed.ts';
+
+const MAIN = 'app = FastAPI()\n';
+const pyproject = (...names: readonly string[]): string => `[project]\ndependencies = ${JSON.stringify(names)}\n`;
+const UV = { 'pyproject.toml': pyproject('fastapi[standard]>=0.115'), 'uv.lock': '', 'app/main.py': MAIN };
+
+test('uv fills a cached virtual environment, which the admitted interpreter uses', () => {
+  const proposal = proposedFor(UV);
+  assert.match(stepsOf(proposal), /^uv sync --locked --no-dev[^\n]*$/);
+  assert.deepEqual(proposal.steps[0]?.cache?.outputs, ['.venv']);
+  assert.match(startOf(proposal), /^\.venv\/bin\/uvicorn .* app\.main:app$/);
+  assert.equal(variableOf(proposal, 'PYTHONUSERBASE'), '{artifact:app}/.venv');
+  assert.deepEqual([proposal.health, doubtsOf(proposal)], [{ kind: 'http', path: '/openapi.json' }, '']);
+});
+
+test('a command is followed through uv run and .venv/bin, and a shell gets scripts that it can start', () => {
+  for (const first of ['uv run --frozen uvicorn', '.venv/bin/uvicorn'])
+    assert.equal(startOf(proposedFor(UV, { start: [...first.split(' '), 'a:b'] })), '.venv/bin/uvicorn a:b');
+  const shell = proposedFor({ ...UV, 'start.sh': 'exec uvicorn app.main:app' }, { start: ['sh', 'start.sh'] });
+  assert.equal(shell.steps.at(-1)?.id, 'relocate');
+});
+
+test('Poetry is read in its own table, with packages under src/, and a missing server is added', () => {
+  const proposal = proposedFor({
+    'pyproject.toml': '[tool.poetry.dependencies]\npython = "^3.11"\nFastAPI = { version = "*" }\n',
+    'poetry.lock': '',
+    'src/shop/main.py': MAIN,
+  });
+  assert.match(stepsOf(proposal), /^poetry install .*\npoetry run .* uvicorn==/);
+  assert.match(startOf(proposal), / shop\.main:app$/);
+  assert.equal(variableOf(proposal, 'PYTHONPATH'), '{artifact:app}/src');
+});
+
+test('pip builds where the tool is missing and requirements are exported, and where nothing is locked', () => {
+  const both = { ...UV, 'requirements.txt': 'fastapi==1 --hash=sha256:0\nuvicorn==1 --hash=sha256:0\n' };
+  assert.match(stepsOf(proposedFor(both)), /^python3 -m pip/);
+  assert.match(stepsOf(proposedFor(both, {}, { programs: { uv: '/usr/bin/uv' } })), /^uv sync/);
+  const loose = proposedFor({ 'pyproject.toml': pyproject('fastapi'), 'main.py': MAIN });
+  assert.match(stepsOf(loose), /--target packages fastapi uvicorn==/);
+  assert.match(doubtsOf(loose), /no lockfile/);
+});
+
+test('Alembic and Flask-Migrate are release commands on SQLite, but not on a server', () => {
+  const alembic = (requirements: string) =>
+    proposedFor({ 'requirements.txt': requirements, 'alembic.ini': '', 'main.py': `${MAIN}URL = "sqlite:///a.db"` });
+  assert.equal(releaseOf(alembic('fastapi\nalembic')), 'packages/bin/alembic upgrade head');
+  assert.equal(releaseOf(alembic('fastapi\nalembic\nasyncpg')), undefined);
+  const flask = proposedFor({
+    'requirements.txt': 'flask\nflask-migrate',
+    'migrations/env.py': '',
+    'shop/__init__.py': 'def create_app():\n    app = Flask(__name__)\n    URL = "sqlite:///a.db"\n',
+  });
+  assert.equal(releaseOf(flask), 'packages/bin/flask --app shop:create_app() db upgrade');
+});

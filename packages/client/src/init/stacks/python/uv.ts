@@ -1,0 +1,27 @@
+import { isTracked } from '../../facts.ts';
+import { installStep, pythonStack } from './common.ts';
+import { isManagedBy, venvSteps } from './lockfile.ts';
+import { pyprojectOf } from './requirements.ts';
+
+export const uv = pythonStack('.venv', {
+  programs: ['python3', 'uv'],
+  isUsed: (facts) => isManagedBy(facts, 'uv'),
+  install(facts) {
+    // An editable package would point to the directory of the build.
+    const locked = isTracked(facts, 'uv.lock') ? ['--locked'] : [];
+    const sync = ['uv', 'sync', ...locked, '--no-dev', '--no-editable'] as const;
+    const own = venvSteps(
+      facts,
+      'uv',
+      [...sync, '--no-install-project'],
+      ['uv', 'pip', 'install', '--python', '.venv'],
+    );
+    const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
+    return {
+      ...own,
+      steps: [...own.steps, ...(isPackage ? [installStep('install-project', [...sync, '--inexact'])] : [])],
+      // The packages must fit the interpreter that runs them, so uv may not fetch another.
+      buildVariables: { UV_PYTHON: 'python3', UV_PYTHON_DOWNLOADS: 'never', UV_COMPILE_BYTECODE: '1' },
+    };
+  },
+});
