@@ -1,5 +1,6 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
 import type { Guess, Proposal, ProposedLaunch } from '../model.ts';
+import { findDependency } from './dependencies.ts';
 import { manifestOf } from './manifest.ts';
 
 const FILES = ['manage.py', 'alembic.ini', 'db/schema.rb', 'prisma/schema.prisma'];
@@ -13,7 +14,9 @@ export function guessMigrations(
   const { dependencies = {}, devDependencies = {} } = manifestOf(facts) ?? {};
   const used = PACKAGES.find((name) => name in dependencies || name in devDependencies);
   const file = firstTracked(facts, FILES);
-  const because = used === undefined ? file && `${file} is there` : `package.json needs ${used}`;
+  const tool =
+    used === undefined ? findDependency(facts, /flyway|liquibase|-data-jpa$/) : { name: used, where: 'package.json' };
+  const because = tool === null ? file && `${file} is there` : `${tool.where} needs ${tool.name}`;
   if (because === null) return null;
   // Django never migrates at its start, unless a start script does it.
   const isWhole = artifacts.some(({ id, path }) => id === service.artifact && path === '.');
