@@ -24,7 +24,9 @@ function typed(fleet: Fleet, words: string): Promise<string> {
 }
 
 const stagesIn = (screen: string): string[] =>
-  [...screen.matchAll(/ {2}([✔✖] [a-z ]+?) {2,}\d/g)].map(([, stage = '']) => stage).filter((one) => one !== '✔ plan');
+  [...screen.matchAll(/ {2}([✔✖] [a-z ]+?) {2,}\d/g)]
+    .map(([, stage = '']) => stage)
+    .filter((one) => !/plan|slow/.test(one));
 
 /** The command tells a rehearsal and a migration by the daemon's words for its waits; this test ties the two. */
 test('a person at a terminal deploys without a name or a daemon, and reads stages, URL and status', {

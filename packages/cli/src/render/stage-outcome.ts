@@ -17,12 +17,18 @@ export const shortCommit = (revision: string): string => revision.slice(0, 7);
 /** Notes that only explain a phase. Every other note is for the user. */
 const OF_A_PHASE = /^(?:not-applicable$|nothing leaves$|retained: |stamp \d)/;
 const WITHOUT_NOTES = /^(?:aborting|returning)$/;
+/** The expected pause beside it says the same in a user's words. */
+const WRITE_GAP = /: expected gap \d+ ms$/;
 const IS_WARNING = /^bound, but not asked|will fail/;
 
 /** The warnings and forecasts of a deployment so far. */
 export function noteLines({ phases }: TransactionProgress, style: Style, only?: 'warnings'): string[] {
-  return phases.flatMap(({ phase, note }) => {
-    if (note === null || OF_A_PHASE.test(note) || WITHOUT_NOTES.test(phase)) return [];
+  return phases.flatMap(({ phase, note: whole }) => {
+    const note = whole
+      ?.split('; ')
+      .filter((part) => !WRITE_GAP.test(part))
+      .join('; ');
+    if (!note || OF_A_PHASE.test(note) || WITHOUT_NOTES.test(phase)) return [];
     if (IS_WARNING.test(note)) return [`  ${style.note(`! ${printable(note)}`)}`];
     return only === undefined ? [`    ${printable(note)}`] : [];
   });

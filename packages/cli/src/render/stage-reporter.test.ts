@@ -66,7 +66,9 @@ test('a deployment shows the stages that happen, each with its time, and no phas
   assert.match(after(12), /^Deploying shop\n {2}. build +12 s\n {4}install: added 9 packages$/);
   wait('the rehearsal of the release command on a copy of the state');
   assert.match(after(2), /try on a copy +2 s\n {4}migrating a copy of the data[^\n]*$/);
-  phase('expected-published', 'expected pause 3 s; requests wait meanwhile');
+  wait('slow requests to finish, while the old version keeps serving');
+  after(4);
+  phase('expected-published', 'the release command: expected gap 2950 ms; expected pause 3 s; requests wait meanwhile');
   for (const name of ['activation-issued', 'incumbent-fenced']) phase(name);
   assert.match(after(1), /expected pause 3 s.*\n {2}. migrate/);
   phase('write-lease-granted');
@@ -78,11 +80,12 @@ test('a deployment shows the stages that happen, each with its time, and no phas
     'Deploying shop',
     '  ✔ build           12.0 s',
     '  ✔ try on a copy   2.0 s',
+    '  ✔ slow requests   4.0 s',
     '    expected pause 3 s; requests wait meanwhile',
     '  ✔ migrate         1.0 s',
     '  ✔ start           2.0 s',
     '  ✔ switch          0.1 s',
-    '✔ shop is live at ddddddd after 17.0 s.',
+    '✔ shop is live at ddddddd after 21.0 s.',
     '  3 requests waited up to 2.9 s; none failed.',
   ]);
 });

@@ -6,15 +6,16 @@ import { printable } from './print.ts';
 import { fold, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
 import { isWindowWait, stageLines } from './rollout.ts';
 import { noteLines, seconds, stageOutcome } from './stage-outcome.ts';
-import { type PassedStage, passedStages, STAGE_WIDTH } from './stages.ts';
+import { type PassedStage, passedStages, STAGE_WIDTH, type StageName } from './stages.ts';
 import { type Style, signsOf, styleOf } from './style.ts';
 import { fit, pad } from './table.ts';
 import { waitLines } from './waits.ts';
 import { abridged, plural, span, stageText } from './words.ts';
 
 const FRAME_MS = 100;
-/** Every command plans. That keeps a line only if it fails, or takes time. */
-const NOTABLE_PLAN_MS = 3_000;
+/** These are usually over at once. They keep a line only if they fail, or take time. */
+const ROUTINE: ReadonlySet<StageName> = new Set(['plan', 'slow requests']);
+const NOTABLE_MS = 3_000;
 const DOING: Readonly<Record<string, string>> = { rollback: 'Rolling back', restart: 'Restarting' };
 
 /** The stages that are over stay on the screen; the one at work is drawn again in place below them. */
@@ -58,7 +59,7 @@ export function stageReporter(environment: Environment, start: TransactionProgre
 }
 
 const isNotable = ({ name, hasFailed, tookMs }: PassedStage): boolean =>
-  name !== 'plan' || hasFailed || tookMs >= NOTABLE_PLAN_MS;
+  !ROUTINE.has(name) || hasFailed || tookMs >= NOTABLE_MS;
 
 function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): string {
   const sign = hasFailed ? style.bad(signsOf(style).no) : style.good(signsOf(style).yes);

@@ -5,6 +5,7 @@ const STAGES = [
   'plan',
   'build',
   'try on a copy',
+  'slow requests',
   'migrate',
   'start',
   'roll out',
@@ -56,14 +57,16 @@ const OF_PHASE: Readonly<Record<string, StageName>> = {
   returning: 'roll back',
 };
 
-/** A rehearsal and a migration have no phase of their own: only their waits tell of them. */
+/** These have no phase of their own: only their waits tell of them. */
 const REHEARSAL = /^the rehearsal /;
 const MIGRATION_REHEARSAL = /^the rehearsal of /;
+const DRAIN = /^slow requests to finish/;
 const LAUNCH = /^the first (?:good reading|signed presence) /;
 
 /** The stage of a transaction of which only the present is known, as in a status. */
 export function stageAt(phase: string, wait: WaitNoteAnswer | null, migrates: boolean): StageName | undefined {
   if (phase === 'sealed' && REHEARSAL.test(wait?.what ?? '')) return 'try on a copy';
+  if (DRAIN.test(wait?.what ?? '')) return 'slow requests';
   const isBeforeStart = OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
   return migrates && isBeforeStart && !LAUNCH.test(wait?.what ?? '') ? 'migrate' : OF_PHASE[phase];
 }
@@ -99,13 +102,14 @@ export function advance(
     if (!isSkipped) enter(stageAt(phase, null, migrates), atMs);
   }
   const phase = phases.at(-1)?.phase ?? '';
-  if (wait !== null && (REHEARSAL.test(wait.what) || LAUNCH.test(wait.what))) {
+  if (wait !== null && [REHEARSAL, DRAIN, LAUNCH].some((pattern) => pattern.test(wait.what))) {
     enter(stageAt(phase, wait, migrates), Date.parse(wait.since));
   }
   if (wait !== null && phase === 'warming' && / stage \d+/.test(wait.what)) enter('roll out', Date.parse(wait.since));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
   const last = stages.at(-1);
-  if (event?.event === 'progress' && last !== undefined) {
+  // The switch of a site tells only of its directories.
+  if (event?.event === 'progress' && last !== undefined && last.name !== 'switch') {
     stages[stages.length - 1] = { ...last, step: { step: event.step, text: event.text } };
   }
   return { stages, migrates, ...(failed && { failed }) };
