@@ -12,7 +12,7 @@ export interface Framework {
   readonly reads?: RegExp;
   /** What shows that the repository uses it, such as "package.json depends on next"; `null` if nothing does. */
   readonly detect: (facts: Facts) => string | null;
-  /** Tried after the user's command and the Procfile, and before the stack's. */
+  /** Tried after the user's command and the Procfile, and before the stack's. Having it says that it serves at PORT. */
   readonly starts?: (facts: Facts) => readonly Start[];
   /** Why no start can work as the project is set up. `init` refuses with this, unless a command is given. */
   readonly obstacle?: (facts: Facts) => Doubt | null;

@@ -2,6 +2,7 @@ import type { Facts } from '../facts.ts';
 import type { Wishes } from '../model.ts';
 import { alembic } from './alembic.ts';
 import { astro } from './astro.ts';
+import { bunServe } from './bun-serve.ts';
 import { django } from './django/django.ts';
 import { drizzle } from './drizzle.ts';
 import { fastApi } from './fastapi.ts';
@@ -26,6 +27,7 @@ export const FRAMEWORKS: readonly Framework[] = [
   astro,
   next,
   svelteKit,
+  bunServe,
   drizzle,
   prisma,
 ];
