@@ -18,6 +18,7 @@ const TITLES: Readonly<Record<keyof typeof catalogueByRoom, string>> = {
   preconditions: 'Preconditions and tenants',
   adopt: 'Adopting a systemd service',
   upgrade: 'Upgrades, and backups of a fleet',
+  settings: 'Variables, maintenance and error pages',
   secrets: 'Secrets',
   setup: 'Setting up a server',
   router: 'The built-in router',

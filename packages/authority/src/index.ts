@@ -71,7 +71,15 @@ export { handleSchema } from './records/replica.ts';
 export { askedEntry, requesterIn } from './records/requester.ts';
 export type { RolloutRecord } from './records/rollout.ts';
 export type { SiteFlip } from './records/site.ts';
-export { type Admission, flipsOf, lastServed, QUEUE_LIMIT, servedSite, type TargetRecord } from './records/target.ts';
+export {
+  type Admission,
+  flipsOf,
+  lastServed,
+  onDuty,
+  QUEUE_LIMIT,
+  servedSite,
+  type TargetRecord,
+} from './records/target.ts';
 export type { TransactionRecord } from './records/transaction.ts';
 export { digestSchema, incarnationSchema, refusalSchema } from './records/words.ts';
 export { createStops, type StopPlaces, stopFile } from './stops/port.ts';

@@ -24,12 +24,14 @@ import { backupCommands } from './program-backup.ts';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from './program-batch.ts';
 import { certificateCommands } from './program-certificate.ts';
 import { downCommands } from './program-down.ts';
+import { envCommands } from './program-env.ts';
 import { graphCommand } from './program-graph.ts';
 import { OR_HERE, targetHere } from './program-here.ts';
 import { jobCommands } from './program-job.ts';
 import { authorizeCommand, keyCommands } from './program-key.ts';
 import { ladderCommands } from './program-ladder.ts';
 import { machineCommands } from './program-machine.ts';
+import { maintenanceCommands } from './program-maintenance.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './program-options.ts';
 import { pageCommands } from './program-page.ts';
 import { regionCommands } from './program-region.ts';
@@ -193,8 +195,15 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('--replica <number>', 'show only one replica', wholeNumber)
     .option('--previous', 'show the launch before the most recent, such as one that crashed')
     .option('--raw', 'keep colours and other control characters')
-    .action(async (named: string | undefined, _options, command: Command) => {
+    .addOption(
+      new Option('--access', 'show the requests of its route instead').conflicts(['process', 'replica', 'previous']),
+    )
+    .action(async (named: string | undefined, { access }: { access?: boolean }, command: Command) => {
       const target = named ?? (await targetHere(environment, command));
+      if (access === true) {
+        const { accessLog } = await import('./commands/access-log.ts');
+        return finish(await accessLog(environment, target, command.optsWithGlobals()));
+      }
       const { logs } = await import('./commands/logs.ts');
       finish(await logs(environment, target, command.optsWithGlobals()));
     });
@@ -308,6 +317,8 @@ export function program(environment: Environment, finish: Finish): Command {
   pageCommands(idunn, environment, finish);
   graphCommand(idunn, environment, finish);
   keyCommands(idunn, environment, finish);
+  envCommands(idunn, environment, finish);
+  maintenanceCommands(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
   accessCommands(idunn, environment, finish);
   ladderCommands(idunn, environment, finish);

@@ -8,6 +8,7 @@ export const TENANT_COMMANDS: ReadonlySet<string> = new Set(
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'job list', 'job run', 'certificate list'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen', 'backup'],
     ['rollout status', 'rollout pause', 'rollout resume', 'rollout abort', 'rollout rollback'],
+    ['maintenance on', 'maintenance off'],
     ['release show', 'release revoke', 'release retire', 'release admit'],
   ].flat(),
 );

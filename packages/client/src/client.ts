@@ -47,6 +47,7 @@ import type { LifeAnswer, LifeList, LifeRequests } from './schemas/release.ts';
 import type { Releases } from './schemas/releases.ts';
 import type { FleetEnding, FleetEndRequest, Removal } from './schemas/removal.ts';
 import type { RolloutAnswer, RolloutReceipt, RolloutRequest, SteerVerb } from './schemas/rollout.ts';
+import type { AccessLine, RouteMaintenance, RouteMaintenanceRequest } from './schemas/route-settings.ts';
 import type { Verify } from './schemas/sealed.ts';
 import type {
   RemoveSecretRequest,
@@ -59,6 +60,7 @@ import type {
 import type { EndSessionsRequest, LinkRequest, PageAddress, PageLink, Sessions } from './schemas/session.ts';
 import type { Status } from './schemas/status.ts';
 import type { OperationReceiptAnswer, TransactionAnswer } from './schemas/transaction.ts';
+import type { ChangeVariablesRequest, VariableChanges, VariableList } from './schemas/variables.ts';
 import { type Followed, type FollowRequest, follow } from './transport/follow.ts';
 import { askJson, askText, open, readAnswer } from './transport/request.ts';
 import { type DaemonAddress, nameOfAddress } from './transport/tunnel.ts';
@@ -134,6 +136,13 @@ export interface Client {
   followLogs(target: string, options: { lines?: number; signal: AbortSignal }): Promise<Answer<AsyncIterable<string>>>;
   /** Lines with their process and time. One `LogEnd` follows those that were there. */
   readLogs(target: string, options: LogQuery, signal: AbortSignal): Promise<Answer<AsyncIterable<LogLine | LogEnd>>>;
+  /** The requests that the target's route has answered. */
+  readAccessLog(
+    target: string,
+    options: Pick<LogQuery, 'lines' | 'since' | 'follow'>,
+    signal: AbortSignal,
+  ): Promise<Answer<AsyncIterable<AccessLine>>>;
+  setMaintenance(target: string, request: RouteMaintenanceRequest): Promise<Answer<RouteMaintenance>>;
   events(request: Omit<FollowRequest, 'socket'>): AsyncGenerator<Followed>;
   /** Runs a command, which ends when its events are no longer read. They stop short of `ended` if the daemon dies. */
   exec(request: ExecRequest): Promise<Answer<AsyncIterable<ExecEvent>>>;
@@ -158,6 +167,9 @@ export interface Client {
   createKey(target: string): Promise<Answer<KeyAnswer>>;
   /** Makes the service signer that the target's next deployment brings into service. */
   rotateKey(target: string, reason?: string): Promise<Answer<KeyAnswer>>;
+  variables(target: string): Promise<Answer<VariableList>>;
+  /** Edits `[environment]` of the binding, and deploys nothing. */
+  changeVariables(target: string, request: ChangeVariablesRequest): Promise<Answer<VariableChanges>>;
   /** The secrets of one target, or of all; never a value. */
   secrets(target?: string): Promise<Answer<SecretList>>;
   setSecrets(target: string, request: SetSecretsRequest): Promise<Answer<SecretChanges>>;
@@ -249,6 +261,12 @@ export function createClient(socket: DaemonAddress): Client {
       const lines = await streamLines(socket, path, signal);
       return lines.ok ? { ok: true, value: parsed<LogLine | LogEnd>(lines.value) } : lines;
     },
+    async readAccessLog(target, options, signal) {
+      const path = `/v1/targets/${encodeURIComponent(target)}/logs/access${query(options)}`;
+      const lines = await streamLines(socket, path, signal);
+      return lines.ok ? { ok: true, value: parsed<AccessLine>(lines.value) } : lines;
+    },
+    setMaintenance: (target, request) => post(`/v1/targets/${encodeURIComponent(target)}/maintenance`, request),
     events: (request) => follow({ ...request, socket }),
     exec: (request) => postForEvents(socket, '/v1/execs', request),
     execInput: (run, input) => post(`/v1/execs/${encodeURIComponent(run)}`, input),
@@ -264,6 +282,8 @@ export function createClient(socket: DaemonAddress): Client {
     keys: () => get('/v1/keys'),
     createKey: (target) => post('/v1/keys', { target }),
     rotateKey: (target, reason) => post('/v1/keys/rotate', { target, reason }),
+    variables: (target) => get(`/v1/targets/${encodeURIComponent(target)}/variables`),
+    changeVariables: (target, request) => post(`/v1/targets/${encodeURIComponent(target)}/variables`, request),
     secrets: (target) => get(`/v1/secrets${query({ target })}`),
     setSecrets: (target, request) => post(`/v1/targets/${encodeURIComponent(target)}/secrets`, request),
     removeSecret: (target, request) => post(`/v1/targets/${encodeURIComponent(target)}/secrets/remove`, request),

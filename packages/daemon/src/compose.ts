@@ -11,6 +11,7 @@ import {
   makeStopDirectory,
   type PolicyPort,
   standingStops,
+  targetOf,
 } from '@idunn/authority';
 import { attendWatched, chooseObserver, programPorts } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -39,6 +40,7 @@ import { observerKeeper } from './observer/keeper.ts';
 import { selfConnection, withConnection } from './observer/self-connection.ts';
 import { pageRoutes } from './page/routes.ts';
 import { apiParts } from './parts.ts';
+import { composePolling } from './polling/compose.ts';
 import { RegionSlot } from './region/slot.ts';
 import { endingParts } from './removal/parts.ts';
 import { createRemoval } from './removal/port.ts';
@@ -128,9 +130,12 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
     releaseIfDown(ground.store, drivers, target).catch((err: unknown) => {
       if (!(err instanceof MachineSilent)) ground.log.warn({ err, target }, 'the state could not be closed');
     });
+  const polling = composePolling(ground, drivers, () => served);
   engine.subscribe((event) => {
+    if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void release(event.target);
     if (event.event === 'outcome') drivers.backup.discard(event.transaction);
+    if (event.event === 'outcome') void drivers.routeSettings.follow(targetOf(event.target));
     bindings.hear(event);
     certificates.hear(event);
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
@@ -156,7 +161,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
   const tenants = new TenantSockets();
   const doctor: ApiParts['doctor'] = async () => [...(await parts.doctor()), ...(await tenants.doctor(ground))];
   const machines = machineParts(ground, drivers.agents, engine);
-  const served: ApiParts = { ...parts, adopt, adoptions, region, doctor, machines };
+  const served: ApiParts = { ...parts, adopt, adoptions, region, doctor, machines, polling };
   const server = apiServer(served, events, ground.log);
   maintenanceRoute(server, parts, ground.store, ground.machine.clock);
   const startPage = pageRoutes(server, parts, {
@@ -175,6 +180,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       ground.log.info({ part: 'engine', tookMs }, 'took up what runs');
       attending.begin();
       void inSlices(ground.fleet.last.targets, release);
+      void inSlices(ground.fleet.last.targets, (target) => drivers.routeSettings.follow(target));
       await parts.execs.recover();
       notifiers.start();
       bindings.start();
@@ -190,6 +196,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       adoptions.sweep();
       await startPage();
       await tenants.open({ ...ground, api: server, parts: served });
+      for (const target of ground.fleet.last.targets) polling.look(target);
       return ok('serving');
     },
     async stop() {
@@ -200,7 +207,7 @@ export async function compose(ground: Ground, exit: () => void = () => undefined
       engine.releases.endWaits();
       await Promise.all([drivers.agents.close(), server.close(), tenants.close(), telemetry.stop()]);
       adoptions.stop();
-      await Promise.all([bindings.stop(), policies.stop()]);
+      await Promise.all([bindings.stop(), policies.stop(), polling.stop()]);
       await certificates.stop();
       await Promise.all([region.stop(), engine.stop()]);
       await backupsEnded;

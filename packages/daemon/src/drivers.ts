@@ -33,8 +33,10 @@ import {
   type ProcessDriver,
   publicSigner,
   type Reading,
+  type RouteFiles,
   type RouterDriver,
   readSecret,
+  routeFiles,
   routerBuild,
   type SandboxAbilities,
   type SqliteLease,
@@ -61,7 +63,7 @@ import {
   type PackageSource,
   plannedSecrets,
   type ReleaseMover,
-  type ReleasePort,
+  type ReleaseService,
   type RunnerPort,
   releaseDirectory,
   type SecretGrant,
@@ -83,6 +85,7 @@ import { packagesOn } from './registry/packages.ts';
 import { barFor } from './routes/bar.ts';
 import { composeRoutes } from './routes/compose.ts';
 import type { FleetRoutes } from './routes/firewall.ts';
+import { RouteSettingsKeeper } from './routes/settings.ts';
 import { composeSites, fileServerOn, type Sites } from './sites.ts';
 import { createTools } from './tools.ts';
 import { builtLast } from './verify/dossier.ts';
@@ -91,7 +94,7 @@ import { builtLast } from './verify/dossier.ts';
 export interface Drivers {
   /** The other machines. All the rest is about this one, but for planning. */
   readonly agents: Agents;
-  readonly release: Required<ReleasePort>;
+  readonly release: ReleaseService;
   readonly mover: () => Promise<ReleaseMover>;
   /** Reads a secret as a launch would. */
   readonly readSecret: (secret: SecretGrant) => Promise<Outcome<Buffer>>;
@@ -113,6 +116,8 @@ export interface Drivers {
   /** The built-in router alone; what is about one route goes through `routes`. */
   readonly router: RouterDriver;
   readonly routes: FleetRoutes;
+  readonly routeFiles: RouteFiles;
+  readonly routeSettings: RouteSettingsKeeper;
   readonly sites: Sites;
   readonly acme: AcmeDriver;
   readonly link: ObserverDriver;
@@ -258,7 +263,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     return readable.ok ? planned : readable;
   };
   const tools = createTools(ground, sandbox, local, digests);
-  const release: Required<ReleasePort> = {
+  const release: ReleaseService = {
     ...local,
     seal: tools.seal,
     planAny,
@@ -315,11 +320,14 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
   // The file server is given no secret.
   const redact = async (activation: string, text: string): Promise<string> =>
     isFileServer(activation) ? text : workload.redact(activation, text);
+  const routerFiles = {
+    stateFile: join(directories.state, 'router.json'),
+    logFile: join(directories.logs, 'router.log'),
+  };
   const router = createRouterDriver({
     fleet: id,
     controlSocket: join(directories.runtime, 'router.sock'),
-    stateFile: join(directories.state, 'router.json'),
-    logFile: join(directories.logs, 'router.log'),
+    ...routerFiles,
     onSpawn: (pid) => moveToScope(delegated, pid),
     build: routerBuild(),
     processOf: async (activation) => fileServer.processOf(activation) ?? workload.processOf(activation),
@@ -387,6 +395,8 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     lease,
     backup,
     router,
+    routeFiles: routeFiles(routerFiles),
+    routeSettings: new RouteSettingsKeeper(ground, routeFiles(routerFiles), router),
     routes: {
       ...routes,
       stage: async (target, route, members) =>

@@ -33,6 +33,7 @@ import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
 import { MACHINE_KINDS } from './machines/record.ts';
 import { MachineRecords } from './machines/records.ts';
 import { PAGE_KINDS } from './page/record.ts';
+import { POLL_KIND } from './polling/record.ts';
 import { checkSocketPath } from './sockets.ts';
 
 /** The target that correlates all others; its name is taken in every fleet. */
@@ -47,6 +48,7 @@ export const DAEMON_KINDS = [
   BOOTSTRAP_KIND,
   ...EXEC_KINDS,
   ...PAGE_KINDS,
+  POLL_KIND,
   ...SECRET_KINDS,
   ...REGION_RECORD_KINDS,
 ] as const;

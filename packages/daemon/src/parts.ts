@@ -40,12 +40,14 @@ import { pushParts } from './pushes.ts';
 import { readerCheck } from './reader-check.ts';
 import { packageTransfers } from './registry/transfers.ts';
 import { releaseParts } from './releases.ts';
+import { routeParts } from './routes/parts.ts';
 import { rehearsalCheck, stepSandboxCheck } from './sandbox-checks.ts';
 import { secretParts } from './secrets.ts';
 import { fileServerChecks } from './sites.ts';
 import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
 import { driverChecks, proxyChecks } from './trials.ts';
+import { variableParts } from './variables/variables.ts';
 import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
@@ -94,6 +96,8 @@ export function apiParts(
       return key.ok ? key.value.record.publicKey : null;
     },
   });
+  const secrets = secretParts(ground);
+  const releases = releaseParts(ground, drivers, engine.releases);
   return {
     engine,
     clock: machine.clock,
@@ -197,7 +201,9 @@ export function apiParts(
       permit: (build) => engine.releases.permit(build),
       onFault: (fault) => ground.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
-    secrets: secretParts(ground),
+    secrets,
+    variables: variableParts(ground, { ...releases, secrets }),
+    routes: routeParts(ground, drivers),
     graph: createGraph(ground, drivers.release),
     graphViews: graphViews(ground, drivers.release, engine),
     pushes: pushParts(ground, drivers.source),
@@ -229,7 +235,7 @@ export function apiParts(
     ...authorizationParts(ground, drivers.authorizations),
     ...buildParts(ground, drivers.builds),
     transferPackage: packageTransfers(ground, drivers, engine.releases),
-    ...releaseParts(ground, drivers, engine.releases),
+    ...releases,
     metrics: telemetry.text,
     noteRefusal: telemetry.noteRefusal,
   };

@@ -1,6 +1,7 @@
 export { accountOf, groupOf, loginOf, uidOf } from './adapters/accounts.ts';
 export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
+export { rewriteBinding } from './adapters/binding-file.ts';
 export { createDigestMemo, type DigestMemo } from './adapters/digest-memo.ts';
 export { removeTree as removeOwnTree, writeSmall } from './adapters/files.ts';
 export { type FleetRead, FleetReader, loadFleet, readFleet, readPolicy } from './adapters/fleet-loader.ts';
@@ -22,6 +23,8 @@ export {
 } from './authorization/book.ts';
 export { verifyAuthorization } from './authorization/frozen.ts';
 export { AUTHORIZATION_KIND } from './authorization/record.ts';
+export { type WrittenVariable, withVariable } from './binding/edit-environment.ts';
+export { type BoundVariable, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
 export { addressOf } from './binding/graph.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
@@ -82,6 +85,7 @@ export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
 export { driverNamesOf, routeDriverOf } from './plan/driver-names.ts';
+export { errorPagesIn } from './plan/error-pages.ts';
 export {
   addressName,
   type Bar,

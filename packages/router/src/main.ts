@@ -1,6 +1,7 @@
 import { closeSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { type Outcome, ok, type Refusal, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import { accessDirectory } from './access/format.ts';
 import { type Ask, PROTOCOL } from './control/protocol.ts';
 import { listenForControl } from './control/server.ts';
 import { fileLog, type Log } from './log.ts';
@@ -71,7 +72,15 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
   const clock = systemClock();
   const { fleet, state: stateFile } = options;
   const inheritance = inherited ?? NOTHING_INHERITED;
-  const opened = await Router.open({ fleet, stateFile, clock, timers: systemTimers, log, inheritance });
+  const opened = await Router.open({
+    fleet,
+    stateFile,
+    accessDirectory: accessDirectory(options.log),
+    clock,
+    timers: systemTimers,
+    log,
+    inheritance,
+  });
   if (!opened.ok) return opened;
   const router = opened.value;
   const hello = { program: 'idunn-router', protocol: PROTOCOL, fleet, pid: process.pid, build: options.build } as const;

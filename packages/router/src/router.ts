@@ -1,17 +1,20 @@
 import type { Server } from 'node:net';
 import { dirname } from 'node:path';
 import type { RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
-import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { AccessLog } from './access/access-log.ts';
 import { Lanes } from './lanes.ts';
 import { LIMITS } from './limits.ts';
 import type { Log } from './log.ts';
 import { placesOf } from './model/place.ts';
+import { routeSettingsDirectory } from './model/route-settings.ts';
 import type { RouterState } from './model/schema.ts';
 import { decidePublish, decideStage, type MemberProcess, type Snapshot, type StageRequest } from './model/snapshot.ts';
 import { Places } from './places.ts';
 import { type MemberResponse, Observations } from './proxy/observations.ts';
 import { LiveRoute } from './proxy/route.ts';
 import type { RouteMetrics, SwitchReport } from './proxy/route-counts.ts';
+import { SettingsBook } from './proxy/settings-book.ts';
 import type { ShareRequest } from './proxy/share.ts';
 import { observeStream } from './proxy/stream-observation.ts';
 import { Membership } from './region/membership.ts';
@@ -22,6 +25,7 @@ import { type Inheritance, NOTHING_INHERITED } from './succession/inheritance.ts
 export interface RouterOptions {
   readonly fleet: string;
   readonly stateFile: string;
+  readonly accessDirectory: string;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Log;
@@ -44,6 +48,8 @@ export interface RouterMetrics {
 /** All routes of one fleet, what serves them and what is remembered of them. */
 export class Router {
   readonly membership: Membership;
+  readonly settings: SettingsBook;
+  readonly #accessLog: AccessLog;
   readonly #options: RouterOptions;
   readonly #places: Places;
   readonly #observations: Observations;
@@ -57,6 +63,9 @@ export class Router {
 
   private constructor(options: RouterOptions) {
     this.#options = options;
+    this.#accessLog = new AccessLog({ ...options, directory: options.accessDirectory });
+    this.settings = new SettingsBook(routeSettingsDirectory(options.stateFile), this.#accessLog, options.log);
+    this.settings.reload(null);
     this.#observations = new Observations(options.clock);
     const surroundings = { ...options, inheritance: options.inheritance ?? NOTHING_INHERITED };
     this.#places = new Places({
@@ -349,6 +358,8 @@ export class Router {
     );
     this.#places.certificates.close();
     if (state === 'write') await Promise.all([this.#opened.close(), file.pause()]);
+    // A disk that hangs must not keep the router from its end.
+    await Promise.race([this.#accessLog.flush(), pause(this.#options.timers, 1_000)]);
   }
 
   /** The routes of this machine, and those of its region. */
@@ -368,7 +379,15 @@ export class Router {
       this.#emit({ kind: 'drained', route, incarnation, activation });
     };
     const faults = (): void => this.#emit({ kind: 'faults' });
-    return new LiveRoute(name, target, { clock, timers, log, observations: this.#observations, drained, faults });
+    return new LiveRoute(name, target, {
+      clock,
+      timers,
+      log,
+      observations: this.#observations,
+      settings: this.settings,
+      drained,
+      faults,
+    });
   }
 
   #named(name: string): readonly LiveRoute[] {

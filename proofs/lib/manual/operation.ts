@@ -102,6 +102,17 @@ export const shop: Chapter = [
   { page: 'docs/jobs.md', begins: 'idunn job list', shows: /nightly[^]*nothing to clear/ },
   { page: 'docs/logs.md', begins: 'idunn logs', before: 'idunn restart shop', shows: /ERROR: nothing[^]*working/ },
   {
+    page: 'docs/settings.md',
+    begins: 'idunn env set',
+    answers: { API_KEY: 'echo quince-jam-42' },
+    shows: /^(?![^]*quince)[^]*GREETING +Good morning[^]*LOG_LEVEL of shop: removed/,
+  },
+  {
+    page: 'docs/maintenance.md',
+    begins: 'idunn maintenance',
+    shows: /is in maintenance[^]*Maintenance of shop is off/,
+  },
+  {
     page: 'docs/migrations.md',
     begins: 'idunn down',
     before: `cd /srv/src/shop; curl -fsS -d before http://127.0.0.1:8100; idunn backup shop --to /root/shop.tar.gz

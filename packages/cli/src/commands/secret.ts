@@ -33,7 +33,7 @@ interface ValueOptions extends ChangeOptions {
   readonly raw?: boolean;
 }
 
-async function inFleet(
+export async function inFleet(
   environment: Environment,
   options: CommonOptions,
   act: (context: Context) => Promise<number>,
@@ -49,7 +49,7 @@ const invalid = (reason: string): Outcome<never> => refused(refusal('secret-inpu
 const tooLarge = (name: string): Outcome<never> =>
   refused(refusal('secret-too-large', `The value of ${name} has more than ${SECRET_LIMIT_BYTES} bytes.`));
 
-async function valueOf(environment: Environment, name: string, options: ValueOptions): Promise<Outcome<Buffer>> {
+export async function valueOf(environment: Environment, name: string, options: ValueOptions): Promise<Outcome<Buffer>> {
   if (options.generate === true) return ok(Buffer.from(randomBytes(GENERATED_BYTES).toString('hex')));
   const prompt: HiddenPrompt = { text: `Value of ${name} (hidden): `, endsWith: 'line' };
   const input = await environment.secretInput?.(prompt, SECRET_LIMIT_BYTES + 2);

@@ -14,6 +14,7 @@ import { isWindowWait, stageLines } from './rollout.ts';
 import { siteHead, siteLines } from './site.ts';
 import { healthMark, type Signs, type Style, signsOf } from './style.ts';
 import { table, widthOf } from './table.ts';
+import { isPollAmiss, maintenanceLines, pollLines } from './target-notes.ts';
 import { ago, besideSilence, plural, short, stageText, timeOf } from './words.ts';
 
 /**
@@ -136,6 +137,8 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
       ? []
       : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
     ...downLines(target, nowMs),
+    ...maintenanceLines(target, nowMs, style),
+    ...detail(pollLines(target, nowMs, style), isPollAmiss(target)),
     ...detail(askedLines(target, nowMs)),
     ...detail(transactionLines(target, style)),
     ...stagedLines(target, style),

@@ -351,6 +351,7 @@ export const plan = z.object({
   contracts: z.exactOptional(
     z.array(z.object({ id: z.string(), kind: z.string(), artifact: z.string(), path: z.string() })),
   ),
+  errorPages: z.exactOptional(z.object({ artifact: z.string(), path: z.string() })),
   graph: z.exactOptional(graphContract),
   rollout,
   deadlines,

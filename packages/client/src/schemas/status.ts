@@ -6,6 +6,7 @@ import { jobStatus } from './job.ts';
 import { machineAnswer, targetMachine } from './machine.ts';
 import { regionAnswer } from './region.ts';
 import { staged } from './rollout.ts';
+import { inMaintenance } from './route-settings.ts';
 import { staticStatus } from './site.ts';
 import { migrationAnswer } from './transaction.ts';
 
@@ -123,6 +124,22 @@ export const targetStatus = z.object({
       revision: z.string().nullable(),
       /** The region stopped it on this machine, and no operator did. */
       left: z.exactOptional(z.literal(true)),
+    }),
+  ),
+  /** Present while its route answers every request with 503. */
+  maintenance: z.exactOptional(inMaintenance),
+  /** Present where the binding has `source.poll`. */
+  poll: z.exactOptional(
+    z.object({
+      ref: z.string(),
+      everyMs: z.number(),
+      /** `paused`: the target is down, or has never served. `busy`: a command is at work on it. */
+      state: z.enum(['starting', 'watching', 'paused', 'busy', 'failing']),
+      /** The newest commit that the origin named. */
+      head: z.string().nullable(),
+      checkedAt: instant.nullable(),
+      /** While it is `failing`. */
+      refusal: z.exactOptional(refusal),
     }),
   ),
   /** Why its claim lets nothing of it start on this machine now. */

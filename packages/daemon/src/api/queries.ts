@@ -52,3 +52,5 @@ export const logsQuery = mainLogQuery.extend({
   since: z.iso.datetime({ offset: true, error: 'a time in ISO 8601' }).transform(Date.parse).optional(),
   follow: z.stringbool('true or false').optional(),
 });
+
+export const accessLogQuery = logsQuery.pick({ lines: true, since: true, follow: true });

@@ -15,6 +15,8 @@ import { machineChecks } from '../machines/checks.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import { newServiceRoutes } from '../new-service/routes.ts';
 import { packagesRoute } from '../registry/route.ts';
+import { routeSettingsRoutes } from '../routes/api.ts';
+import { variablesRoutes } from '../variables/routes.ts';
 import { adoptionRoute } from './adoption-route.ts';
 import { invalid, readBody, readQuery, send } from './answer.ts';
 import { artifactsRoute } from './artifacts-route.ts';
@@ -246,6 +248,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   logsRoutes(server, parts, knows, knowsProcess('idunn logs'));
   execRoutes(server, parts, knowsProcess('idunn exec'));
   secretsRoutes(server, parts, knows, knowsAtHome);
+  variablesRoutes(server, parts, knowsAtHome);
+  routeSettingsRoutes(server, parts, knows);
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);
   if (parts.graphViews !== undefined) graphRoute(server, parts.graphViews);

@@ -53,7 +53,11 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
       const dependencies = needs?.get(view.target);
       const commit = (view.admitted ?? view.static ?? view.down)?.revision ?? null;
       const commitSubject = commit === null ? undefined : parts.subjectOf?.(view.target, commit);
+      const maintenance = parts.routes.maintenanceOf(view.target);
+      const poll = parts.polling?.statusOf(view.target);
       const more = {
+        ...(maintenance && { maintenance }),
+        ...(poll && { poll }),
         ...(adoption && { adoption }),
         ...(dependencies && { dependencies }),
         ...(commitSubject && { commitSubject }),

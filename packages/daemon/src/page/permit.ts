@@ -54,6 +54,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/targets/:target/logs': ofPath,
   'GET /v1/targets/:target/logs/follow': ofPath,
   'GET /v1/targets/:target/logs/entries': ofPath,
+  'GET /v1/targets/:target/logs/access': ofPath,
+  // Whoever may take a target down may do this too.
+  'POST /v1/targets/:target/maintenance': ofPath,
   'GET /v1/verify/:target': ofPath,
   'POST /v1/plan': (asked) => (bringsArtifacts(asked.body) ? null : ofBody(asked)),
   'POST /v1/plan/rollback': ofBody,

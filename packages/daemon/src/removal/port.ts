@@ -17,6 +17,8 @@ interface RemovalDrivers extends StateDrivers {
   readonly packages: { readonly store: Pick<Drivers['packages']['store'], 'goneElsewhere'> };
   readonly workload: Pick<Drivers['workload'], 'retire' | 'clearManagers' | 'releaseUsers'>;
   readonly acme: Pick<Drivers['acme'], 'names' | 'remove'>;
+  readonly routeFiles?: Drivers['routeFiles'];
+  readonly routeSettings?: Pick<Drivers['routeSettings'], 'forget'>;
   readonly runner: Pick<Drivers['runner'], 'endAll'>;
   readonly subjects?: Pick<Drivers['subjects'], 'forget'>;
 }
@@ -53,6 +55,8 @@ export function createRemoval(ground: Ground, drivers: RemovalDrivers): RemovalP
       const caches = await gitCachesOf(join(directories.cache, 'git'), target);
       for (const path of [join(directories.logs, target), ...stops, ...caches]) await removeTree(path);
       drivers.subjects?.forget(target);
+      for (const path of drivers.routeFiles?.accessFiles(target) ?? []) await removeTree(path);
+      await drivers.routeSettings?.forget(target);
       await removeCertificates(store, drivers.acme, target);
       await removeTree(join(directories.state, 'pushes', target));
       await removeTree(grantFile(join(directories.state, 'migrations'), target));

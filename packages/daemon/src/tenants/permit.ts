@@ -52,6 +52,9 @@ export const TENANT_ROUTES: Readonly<Record<string, (asked: TenantRequest) => Su
   'GET /v1/targets/:target/logs': ofPath,
   'GET /v1/targets/:target/logs/follow': ofPath,
   'GET /v1/targets/:target/logs/entries': ofPath,
+  'GET /v1/targets/:target/logs/access': ofPath,
+  // Whoever may take a target down may do this too.
+  'POST /v1/targets/:target/maintenance': ofPath,
   'GET /v1/targets/:target/pushes': ofPath,
   'POST /v1/targets/:target/pushes': ofPath,
   'POST /v1/targets/:target/artifacts': ofPath,

@@ -178,6 +178,8 @@ export function fakeParts(engine: EngineApi): ApiParts {
     batchSettings: () => ({}),
     clock,
     secrets: { list: noSecrets, set: noSecrets, remove: noSecrets, rotateKey: noSecrets },
+    variables: { list: noFiles, change: noFiles },
+    routes: { maintenanceOf: () => undefined, setMaintenance: noFiles, accessLog: noFiles },
     pushes: {
       known: () => Promise.resolve(ok([])),
       take: () => Promise.resolve(refused(refusal('push-not-admitted', 'no pushes here'))),
@@ -337,3 +339,4 @@ const buildView = (build: string) =>
   ({ schema: 'idunn.build-view/v1', build, target: 'ghostlight', commit: 'c'.repeat(40) }) as const;
 
 const noSecrets = (): Promise<never> => Promise.reject(new Error('these parts keep no secrets'));
+const noFiles = (): Promise<never> => Promise.reject(new Error('these parts keep no files'));

@@ -82,6 +82,8 @@ export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<Ro
   look(): Promise<Outcome<RouterStatus>>;
   /** Reads every certificate file of every route again. */
   reloadCertificates(): Promise<Outcome<'reloaded'>>;
+  /** Reads the file with the settings of a target's route again; with `null`, of every target. */
+  reloadSettings(target: string | null): Promise<Outcome<'reloaded'>>;
   /** The router's counters, for metrics; `unknown` while it does not answer. */
   metrics(): Promise<Evidence<RouterMetrics>>;
   /** Ends the router itself: it stops listening and lets open requests end. */
@@ -265,6 +267,11 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     },
     async reloadCertificates() {
       return outcomeOf(await link.call('reload-certificates', {}, DURABLE_ANSWER_MS), ROUTER);
+    },
+    async reloadSettings(target) {
+      const answer = await link.call('reload-settings', { target }, DURABLE_ANSWER_MS);
+      if (!isUnknownTo(answer)) return outcomeOf(answer, ROUTER);
+      return refused(refusal('router-outdated', 'The running router is of another build, which knows no maintenance.'));
     },
     async metrics() {
       return evidence(await link.call('metrics', {}, ANSWER_MS));

@@ -32,6 +32,7 @@ import { replicasErrors } from './replicas.ts';
 import { rolloutsErrors } from './rollouts.ts';
 import { routerErrors } from './router.ts';
 import { secretsErrors } from './secrets.ts';
+import { settingsErrors } from './settings.ts';
 import { setupErrors } from './setup.ts';
 import { sharesErrors } from './shares.ts';
 import { siteFlipErrors } from './site-flips.ts';
@@ -63,6 +64,7 @@ export const catalogueByRoom = {
   adopt: adoptErrors,
   upgrade: upgradeErrors,
   secrets: secretsErrors,
+  settings: settingsErrors,
   router: routerErrors,
   certificates: certificatesErrors,
   attendant: attendantErrors,
@@ -109,6 +111,7 @@ const parts = {
   ...adoptErrors,
   ...upgradeErrors,
   ...secretsErrors,
+  ...settingsErrors,
   ...routerErrors,
   ...certificatesErrors,
   ...attendantErrors,

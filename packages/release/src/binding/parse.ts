@@ -4,6 +4,7 @@ import { refusedFaults } from '../configuration/fault.ts';
 import { unsupportedFaults } from '../configuration/features.ts';
 import { parseSections } from '../configuration/sections.ts';
 import { checkBinding } from './checks.ts';
+import { checkPoll } from './poll.ts';
 import { type Binding, bindingShape } from './schema.ts';
 import { unsupportedInBinding } from './unsupported.ts';
 
@@ -20,7 +21,12 @@ export function parseBinding(source: string | Uint8Array, file: string): Outcome
   const document = parseDocument(source, file);
   if (isFault(document)) return refusedFaults([document]);
   const { sections, faults } = parseSections(bindingShape, document);
-  const all = [...faults, ...unsupportedFaults(document, unsupportedInBinding), ...checkBinding(document, sections)];
+  const all = [
+    ...faults,
+    ...unsupportedFaults(document, unsupportedInBinding),
+    ...checkBinding(document, sections),
+    ...checkPoll(document, sections),
+  ];
   if (all.length > 0) return refusedFaults(all);
   return ok({ binding: sections as Binding, document, digest: digestBytes(source) });
 }

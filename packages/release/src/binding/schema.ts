@@ -58,6 +58,8 @@ const source = z.strictObject({
   ref: ref.optional().transform((named) => named ?? PUSHED_REF),
   ...accessShape,
   ...packageShape,
+  /** How often the origin is asked for a new commit of `ref`, which is then deployed. Left out: never. */
+  poll: span('1s', '1d').optional(),
   /** Whether commits may be pushed from a clone. */
   push: z.boolean().optional(),
   /** For all pushed commits of the target together. */
@@ -215,6 +217,7 @@ const route = z.strictObject({
   idle_ms: durationMs(DAY_MS).default(HOUR_MS),
   configuration: absolutePath.optional(),
   firewall: z.boolean().default(false),
+  access_log: z.boolean().optional(),
   hold_ms: durationMs(60_000).default(2_000),
   hold_requests: positive(100_000).default(1_024),
   hold_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),

@@ -12,9 +12,11 @@ export const isSecretReference = (value: unknown): value is SecretReference =>
   typeof value === 'object' && value !== null && 'secret' in value;
 
 export const wordOrSecret = z.union([word, reference], 'a text, or { secret = "NAME" }');
+/** The program gets the variable even if its recipe does not ask for it. */
+const always = z.boolean().optional();
 export const launchWordOrSecret = z.union(
-  [word, z.strictObject({ slot: slotName }), reference],
-  'a text, { slot = "…" } or { secret = "NAME" }',
+  [word, z.strictObject({ slot: slotName }), z.strictObject({ text: word, always }), reference.extend({ always })],
+  'a text, { slot = "…" }, { text = "…" } or { secret = "NAME" }',
 );
 
 /** `[secret.NAME]`: where the value comes from. */

@@ -39,6 +39,8 @@ export interface Plan {
   /** A gated program is tried on a copy of its state before its fence; `null` for every other. */
   readonly rehearsal: RehearsalContract | null;
   readonly route: RouteContract | null;
+  /** The directory of an artifact whose pages the router gives in the service's place. Absent: none. */
+  readonly errorPages?: { readonly artifact: string; readonly path: string };
   readonly capabilities: readonly PlannedCapability[];
   /** Documents that the next build is compared with. Absent: none. */
   readonly contracts?: readonly PlannedContract[];

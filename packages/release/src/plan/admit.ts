@@ -1,6 +1,6 @@
+import { slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import { isSecretReference } from '../binding/secrets.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { type Path } from '../configuration/path.ts';
@@ -103,7 +103,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
       not(path, ['environment'], `[environment] of the binding gives no value to ${name}`);
       return;
     }
-    for (const slot of isSecretReference(value) ? [] : slotsOf(value)) {
+    for (const slot of slotsOfVariable(value)) {
       const needs = slotNeeds(slot, declared) ?? operatorNeeds(slot, binding.operator_slot);
       if (needs !== null) not(path, ['environment', name], `${name} is bound to slot "${slot}", which needs ${needs}`);
     }

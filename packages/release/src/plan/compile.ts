@@ -1,4 +1,5 @@
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { givenVariables } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
@@ -27,6 +28,7 @@ import { checkHost } from './check-host.ts';
 import { checkRehearsal } from './check-rehearsal.ts';
 import { checkCompanions } from './companions.ts';
 import { checkRelations } from './declaration.ts';
+import { checkErrorPages, compileErrorPages } from './error-pages.ts';
 import { type GraphInputs, withGraph } from './graph.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
@@ -80,6 +82,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
+    ...checkErrorPages(asked, bound, machine),
     ...checkTransition(asked, bound, hostFacts),
     ...checkWritableHere(asked, bound, hostFacts),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),
@@ -117,6 +120,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
     rehearsal,
     capabilities: recipe.capability,
     ...compileContracts(recipe),
+    ...compileErrorPages(recipe),
     rollout,
     ...compileRegion(binding),
     ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners }))),
@@ -167,7 +171,7 @@ function unaskedIn(
   used: readonly SecretGrant[],
 ): Pick<Plan, 'unasked'> {
   const asked = new Set([
-    ...(service?.required_environment ?? []).map((name) => `environment.${name}`),
+    ...givenVariables(service?.required_environment ?? [], environment).map((name) => `environment.${name}`),
     ...used.map(({ name }) => `secret.${name}`),
     ...companions.map(({ id }) => `process.${id}`),
   ]);

@@ -1,3 +1,4 @@
+import { givenVariables } from '../binding/environment.ts';
 import type { Binding } from '../binding/schema.ts';
 import { partsOf, type TemplatePart } from '../configuration/slots.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -31,7 +32,10 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
   const { limits } = binding;
   const identity = compileIdentity(binding, host);
   const variables = Object.fromEntries(
-    service.required_environment.map((name) => [name, granted(binding.environment, name)]),
+    givenVariables(service.required_environment, binding.environment).map((name) => [
+      name,
+      granted(binding.environment, name),
+    ]),
   );
   const command = (asked: AskedProgram & Pick<typeof service, 'becomes' | 'args'>) => {
     const { becomes } = asked;
@@ -68,7 +72,10 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
     ...compileWritable(recipe),
     environment: Object.fromEntries(
-      Object.entries(withoutSecrets<TemplatePart>(variables)).map(([name, word]) => [name, launchValue(word, binding)]),
+      Object.entries(withoutSecrets<TemplatePart | { text: string }>(variables)).map(([name, word]) => [
+        name,
+        typeof word === 'object' && 'text' in word ? { literal: word.text } : launchValue(word, binding),
+      ]),
     ),
     secrets: compileSecrets(binding, variables, service.secrets),
     endpoint:

@@ -1,4 +1,5 @@
 import type { Digest, Outcome } from '@idunn/kernel';
+import type { Binding } from '../binding/schema.ts';
 import type { Declaration } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
@@ -33,6 +34,12 @@ export interface PlanOrder {
 
 /** Asked before a release is deleted, with its completion record if it has one. The release stays unless it agrees. */
 export type BeforeCollect = (release: Digest, sealed: SealedRelease | null) => Promise<boolean>;
+
+/** The release room of the machine that plans. */
+export interface ReleaseService extends Required<ReleasePort> {
+  /** Fetches the ref of a binding, and answers its newest commit. */
+  head(binding: Binding, signal: AbortSignal): Promise<Outcome<string>>;
+}
 
 /**
  * What the engine asks of the release room. Every call can be repeated: work that is already done and verified is

@@ -100,6 +100,8 @@ const service = z.strictObject({
   /** The program listens on a Unix socket, the slot `endpoint-socket`, and on no port. */
   socket: z.boolean().optional(),
   routed: z.boolean().default(false),
+  /** A directory of the service's artifact with the pages that the router gives in the service's place. */
+  error_pages: relativePathOrRoot.optional(),
 });
 
 /** A further process beside the service's own, with its environment and secrets. */

@@ -6,6 +6,7 @@ import { type ImageProgram, type LaunchProgram, type Plan } from '../model/plan.
 import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
+import { whyErrorPagesUnfit } from '../plan/error-pages.ts';
 import { regularFile } from './artifact.ts';
 
 /** What a build is made of. Nothing of a fleet, machine, binding or origin is in it. */
@@ -82,7 +83,7 @@ function sealedPrograms(plan: Plan, artifacts: readonly SealedArtifact[]): Outco
     const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
     if (!found.ok) return found;
   }
-  const unfit = whyDocumentsUnfit(plan, artifacts);
+  const unfit = whyDocumentsUnfit(plan, artifacts) ?? whyErrorPagesUnfit(plan, artifacts);
   return unfit === null ? program : refused(unfit);
 }
 

@@ -15,7 +15,7 @@ import type { Directories } from '../fleet/directories.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { createPackageSource, type PackageSource, type PackageSourceOptions } from '../package/source.ts';
 import type { OpenRegistry } from '../ports/registry-port.ts';
-import type { ReleasePort } from '../ports/release-port.ts';
+import type { ReleaseService } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import { createPrebuiltFiles } from '../prebuilt/files.ts';
@@ -89,7 +89,7 @@ export async function loadReleaseMover(options: LocalReleaseOptions): Promise<Re
 }
 
 /** The release room on this machine's own disk. */
-export function createLocalReleaseService(options: LocalReleaseOptions): Required<ReleasePort> {
+export function createLocalReleaseService(options: LocalReleaseOptions): ReleaseService {
   const { directories, machine, ids, clock, uid, ca } = options;
   const stages = stagesDirectory(directories.cache);
   const { digests = createDigestMemo(clock) } = options;

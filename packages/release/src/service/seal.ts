@@ -6,6 +6,7 @@ import { packageAltered } from '../package/manifest.ts';
 import { isPackagePlan } from '../package/source.ts';
 import { awaitsCarriedBuild } from '../plan/choices.ts';
 import { planDigest } from '../plan/compile.ts';
+import { differsOnlyInVariables } from '../plan/same-build.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { signedProvenance } from '../seal/provenance.ts';
@@ -112,7 +113,7 @@ async function lockfilesOf(
 
 /**
  * An authorization for one build, whose bytes are here: they take the place of what the steps would leave, and no step
- * is run. `null` when there is nothing to carry.
+ * is run. So do those of the release that serves, where only variables change. `null` when there is nothing to carry.
  */
 async function carriedBuild(
   ports: ReleaseServicePorts,
@@ -120,12 +121,20 @@ async function carriedBuild(
   stage: StageId,
   progress: ReleaseProgress,
 ): Promise<Outcome<Digest | null>> {
-  const build = plan.source.authorization?.build ?? null;
+  const build = plan.source.authorization?.build ?? (await servedBuild(ports, plan));
   if (build === null || (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan))) return ok(null);
   await ports.stages.spoil(stage);
   const placed = await ports.builds.place(build, stage, stagedArtifacts(plan));
   if (placed.ok && placed.value !== null) progress({ step: 'carried build', text: build });
   return placed;
+}
+
+/** The build that serves, if its files are intact and the plan's steps would be given exactly the same. */
+async function servedBuild(ports: ReleaseServicePorts, plan: AnyPlan): Promise<Digest | null> {
+  const served = plan.steps.length === 0 ? null : await ports.served(plan.target);
+  if (served === null || !differsOnlyInVariables(plan, served.plan)) return null;
+  const verified = await ports.releases.verify(served.release);
+  return verified.ok ? verified.value.build : null;
 }
 
 async function sealArtifacts(

@@ -10,11 +10,11 @@ import { compileAnyPlan, planDigest, servicePlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import { checkPlanForAgent } from '../plan/other-machine.ts';
 import { checkStages } from '../policy/share.ts';
-import type { Planned, PlanOrder, ReleasePort, ReleaseProgress } from '../ports/release-port.ts';
+import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import { withCredentials } from '../source/access.ts';
-import { selectSource } from '../source/selection.ts';
+import { selectSource, sourceRequest } from '../source/selection.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
@@ -34,7 +34,7 @@ export function onlyService(planned: Outcome<Planned<AnyPlan>>): Outcome<Planned
 }
 
 /** The release room's port over its own ports. Work for one target is done in order, work for others beside it. */
-export function createReleaseService(ports: ReleaseServicePorts): Required<ReleasePort> {
+export function createReleaseService(ports: ReleaseServicePorts): ReleaseService {
   const lanes = createLanes();
   const collector = createCollector(ports);
   const installedOf = (target: string) => ports.installed?.find(({ binding }) => binding.binding.target === target);
@@ -201,6 +201,12 @@ export function createReleaseService(ports: ReleaseServicePorts): Required<Relea
         else if (isPackagePlan(planned))
           await ports.packages.store.usedBy(planned.package.digest, sealed.value.release);
         return sealed;
+      }),
+
+    head: (binding, signal) =>
+      orDiskRefusal(`Reading ${binding.target}`, async () => {
+        const resolved = await source.resolve(sourceRequest(binding, 'ref-head', null), signal);
+        return resolved.ok ? ok(resolved.value.facts.commit) : resolved;
       }),
 
     declare: (order, signal) =>

@@ -44,6 +44,10 @@ const handlers: Handlers = {
     await router.reloadCertificates();
     return ok('reloaded');
   },
+  'reload-settings': ({ router }, ask) => {
+    router.settings.reload(ask.target);
+    return ok('reloaded');
+  },
   metrics: ({ router }) => ok(router.metrics()),
   stop: ({ stop }) => {
     stop();

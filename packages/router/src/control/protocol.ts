@@ -44,6 +44,12 @@ export const asks = {
   'take-observation': z.strictObject({ nonce }),
   'observe-stream': z.strictObject({ route }),
   'reload-certificates': z.strictObject({}),
+  'reload-settings': z.strictObject({
+    target: z
+      .string()
+      .regex(/^[\w-]{1,256}$/)
+      .nullable(),
+  }),
   metrics: z.strictObject({}),
   stop: z.strictObject({}),
   succeed: z.strictObject({ program: z.tuple([text], text), build: text }),
@@ -90,6 +96,7 @@ export interface Answers {
   readonly 'take-observation': MemberResponse | null;
   readonly 'observe-stream': RouteMember | null;
   readonly 'reload-certificates': 'reloaded';
+  readonly 'reload-settings': 'reloaded';
   readonly metrics: RouterMetrics;
   readonly stop: 'stopping';
   /** Never said: when the successor serves, the connection ends. */

@@ -8,7 +8,10 @@ const FORWARDED_FOR = '\nX-Forwarded-For: ';
  */
 export function clientAddress(lines: string, trusts: TrustsPeer): string {
   const from = lines.lastIndexOf(FORWARDED_FOR) + FORWARDED_FOR.length;
-  const hops = lines.slice(from, lines.indexOf('\r', from)).split(',').map(bareAddress);
+  const list = lines.slice(from, lines.indexOf('\r', from));
+  // Most requests pass no other proxy, and the access log asks for each.
+  if (!list.includes(',') && !list.includes(':')) return list;
+  const hops = list.split(',').map(bareAddress);
   return hops.findLast((hop, index) => hop !== '' && (index === 0 || !trusts(hop))) ?? hops.at(-1) ?? '';
 }
 

@@ -22,6 +22,7 @@ const STATUS = {
   'backend-unreachable': 502,
   'backend-answer-lost': 502,
   'route-without-member': 503,
+  'route-in-maintenance': 503,
   'route-connections-exhausted': 503,
   'request-hold-expired': 503,
   'request-hold-full': 503,
@@ -32,6 +33,8 @@ const STATUS = {
   'request-home-lost': 503,
   'backend-answer-late': 504,
 } as const satisfies Partial<Record<Code, number>>;
+
+const PAGE_LINES = 'Content-Type: text/html; charset=utf-8\r\nCache-Control: no-store\r\n';
 
 export type RefusalCode = keyof typeof STATUS;
 
@@ -48,7 +51,12 @@ export function refuse(client: ClientSide, code: RefusalCode): void {
     return answer(client, 200, `Content-Type: application/grpc\r\n${callEnd(code)}`, NO_BYTES);
   const { reason, remedy } = catalogue[code];
   const status = STATUS[code];
-  const again = status === 503 ? 'Retry-After: 1\r\n' : '';
+  const inMaintenance = code === 'route-in-maintenance';
+  const again = status === 503 ? `Retry-After: ${inMaintenance ? 60 : 1}\r\n` : '';
+  const hasPage = status === 502 || status === 503 || status === 504;
+  const page = hasPage ? client.pageFor?.(inMaintenance ? 'maintenance' : status) : undefined;
+  // Without the mark, another router passes the page on as it is.
+  if (page !== undefined) return answer(client, status, `${PAGE_LINES}${again}`, page);
   const mark = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
   const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}${mark}`;
   answer(client, status, lines, Buffer.from(`${JSON.stringify({ code, reason, remedy })}\n`));

@@ -58,7 +58,8 @@ export class Paths {
       return refuse(client, 'request-path-ambiguous');
     }
     const passed = CLAIMED_PREFIX.test(head.lines) ? without(head.lines, SPELLINGS) : head.lines;
-    route.accept(client, { ...head, target, lines: strips ? `${passed}X-Forwarded-Prefix: ${prefix}\r\n` : passed });
+    const lines = strips ? `${passed}X-Forwarded-Prefix: ${prefix}\r\n` : passed;
+    route.accept(client, { ...head, target, lines }, head.target);
   }
 
   /** A deployment asks for the health path as the service knows it, which may lie under another route's prefix. */

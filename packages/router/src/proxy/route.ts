@@ -23,7 +23,9 @@ import type { Observations } from './observations.ts';
 import { type RefusalCode, refuse } from './own-answer.ts';
 import { RouteCounts, type RouteMetrics } from './route-counts.ts';
 import { onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
+import { RoutedClient } from './routed-client.ts';
 import type { ServingRoute } from './serving-route.ts';
+import type { SettingsBook } from './settings-book.ts';
 import { RouteShare } from './share.ts';
 import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';
@@ -38,6 +40,7 @@ export interface RouteSurroundings {
   readonly timers: Timers;
   readonly log: Log;
   readonly observations: Observations;
+  readonly settings?: SettingsBook;
   readonly drained: (route: string, member: RouteMember) => void;
   /** Faults of our own have begun to repeat on a route, or are over. */
   readonly faults: () => void;
@@ -58,6 +61,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly leaving: LeavingMembers;
   readonly share: RouteShare = new RouteShare(this);
   readonly #drained: RouteSurroundings['drained'];
+  readonly #settings: SettingsBook | undefined;
   readonly clock: Clock;
   #served: Snapshot | null = null;
   #staged: Snapshot | null = null;
@@ -87,6 +91,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.line = new WaitingLine(surroundings.clock, surroundings.timers, this.budget, 0);
     this.leaving = new LeavingMembers(name, surroundings);
     this.#drained = surroundings.drained;
+    this.#settings = surroundings.settings;
   }
 
   get record(): RouteRecord {
@@ -245,8 +250,13 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   /** A request of a client, from the listener of the served snapshot. */
-  accept(client: ClientSide, head: RequestHead): void {
+  accept(from: ClientSide, head: RequestHead, asked: string = head.target): void {
     this.counts.accepted();
+    // A deployment checks its route in maintenance too, and is no visitor.
+    const isOwn = head.nonce !== null && this.observations.expects(this.name, head.nonce);
+    const settings = isOwn ? undefined : this.#settings?.of(this.target);
+    const client = settings === undefined ? from : new RoutedClient(from, head, asked, this, settings);
+    if (settings?.inMaintenance === true) return refuse(client, 'route-in-maintenance');
     if (this.contract === null) {
       this.counts.failed();
       return refuse(client, 'route-without-member');

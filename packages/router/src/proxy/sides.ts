@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import type { AnswerHead } from '../http/answer-head.ts';
 import type { Proxies } from '../http/peer.ts';
 import type { RequestHead } from '../http/request-head.ts';
+import type { PageName } from '../model/route-settings.ts';
 
 // The two sides of an exchange, whichever version of HTTP each speaks. A body travels as pieces of its content, without
 // framing. `trailers` is `null` while more is to come, and the trailer lines (mostly none) with the last piece. A head
@@ -21,6 +22,8 @@ export interface ClientSide {
   readonly isCall?: boolean;
   /** How often routers have passed the request on; left out: never. */
   readonly passes?: number;
+  /** The page that this client gets in place of the router's own JSON, if any. */
+  pageFor?(name: PageName): Buffer | undefined;
   listen(events: ClientEvents): void;
   /** Nothing of a body is delivered before this. */
   resume(): void;

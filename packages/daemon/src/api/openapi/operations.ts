@@ -1,6 +1,7 @@
 import * as s from '@idunn/client/schemas';
 import { z } from 'zod';
 import {
+  accessLogQuery,
   historyQuery,
   incidentsQuery,
   logsQuery,
@@ -108,6 +109,19 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
     cancelBatch: post('/v1/batches/:id/cancel', 'Cancel a batch', s.batchCancelRequest, s.batchAnswer),
     draftService: post('/v1/services/draft', 'Draft the files of a new service', s.serviceWishes, s.serviceDraft),
     addService: post('/v1/services', 'Write the binding of a draft', s.addServiceRequest, s.serviceDraft),
+    listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', s.variableList),
+    changeVariables: post(
+      '/v1/targets/:target/variables',
+      'Set or unset variables in the binding',
+      s.changeVariablesRequest,
+      s.variableChanges,
+    ),
+    setMaintenance: post(
+      '/v1/targets/:target/maintenance',
+      'Have a route answer 503, or serve again',
+      s.routeMaintenanceRequest,
+      s.routeMaintenance,
+    ),
     setStop: post('/v1/stops', 'Engage or clear a freeze or a hold', s.stopRequest, s.stopChange),
     adopt: post('/v1/adoptions', 'One action of an adoption', s.adoptionRequest, adopted),
   },
@@ -148,6 +162,10 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, ApiOper
       z.union([s.logLine, s.logEnd]),
       { query: logsQuery, as: 'application/x-ndjson' },
     ),
+    readAccessLog: get('/v1/targets/:target/logs/access', 'The requests of a route', s.accessLine, {
+      query: accessLogQuery,
+      as: 'application/x-ndjson',
+    }),
     exec: post('/v1/execs', 'Run a command beside a service', s.execRequest, s.execEvent, {
       as: 'application/x-ndjson',
     }),

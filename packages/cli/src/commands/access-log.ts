@@ -1,0 +1,60 @@
+import type { AccessLine } from '@idunn/client';
+import { openContext, refuse, withSuggestion } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { printJson, printLines } from '../render/print.ts';
+import { pastInstantMs } from '../when.ts';
+import type { LogsOptions } from './logs.ts';
+
+const LINES_DEFAULT = 100;
+
+type Entry = Exclude<AccessLine, { schema: 'idunn.access-end/v1' }>;
+
+/** `idunn logs TARGET --access`. The pattern is matched here, where it cannot stall the daemon. */
+export async function accessLog(environment: Environment, target: string, options: LogsOptions): Promise<number> {
+  const opened = await openContext(environment, options);
+  if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
+  const { client, json, server } = opened.value;
+  const { follow = false, grep, since } = options;
+  const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
+  const lines = options.lines ?? (since === undefined && grep === undefined ? LINES_DEFAULT : null);
+  const query = {
+    ...(sinceMs !== null && { since: new Date(sinceMs).toISOString() }),
+    ...(lines !== null && grep === undefined && { lines }),
+    follow,
+  };
+  const print = (entry: Entry): void =>
+    json ? printJson(environment, entry) : printLines(environment.out, [textOf(entry)]);
+  const stop = new AbortController();
+  const forget = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
+  try {
+    const read = await client.readAccessLog(target, query, stop.signal);
+    if (!read.ok) return refuse(environment, json, withSuggestion(read.refusal));
+    // Of the lines before the end marker, only the last ones that match are printed.
+    let limit = lines;
+    const last: Entry[] = [];
+    for await (const entry of read.value) {
+      if (entry.schema === 'idunn.access-end/v1') {
+        limit = null;
+        for (const kept of last) print(kept);
+      } else if (grep?.test(textOf(entry)) === false) continue;
+      else if (limit === null) print(entry);
+      else if (last.push(entry) > limit) last.shift();
+    }
+    return EXIT.done;
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && error.code === 'ECONNRESET')) throw error;
+    const why = server?.whyDown() ?? { code: 'daemon-unreachable', reason: 'the daemon broke off the log' };
+    return refuse(environment, json, { ...why, remedy: 'Run the command again; the router goes on writing the log.' });
+  } finally {
+    forget();
+  }
+}
+
+function textOf(entry: Entry): string {
+  if (entry.schema === 'idunn.access-gap/v1') {
+    return `${entry.at} (${entry.dropped} requests are missing: the disk of the log was too slow or full)`;
+  }
+  const { at, client, method, host, path, status, bytes, durationMs } = entry;
+  return [at, client || '-', method, host || '-', path, status, `${bytes}B`, `${durationMs.toFixed(1)}ms`].join(' ');
+}

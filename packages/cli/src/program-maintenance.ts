@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+import { targetName } from './arguments.ts';
+import type { Environment } from './edge/environment.ts';
+import { type Finish, reason } from './program-options.ts';
+
+export function maintenanceCommands(idunn: Command, environment: Environment, finish: Finish): void {
+  const maintenance = idunn
+    .command('maintenance')
+    .description('show visitors a maintenance page, or the service again');
+  for (const [verb, what] of [
+    ['on', 'answer every request with 503 and a page; the service runs on, and can be deployed'],
+    ['off', 'pass requests to the service again'],
+  ] as const) {
+    maintenance
+      .command(verb)
+      .description(what)
+      .argument('<target>', 'a target', targetName)
+      .addOption(reason)
+      .action(async (target: string, _options, command: Command) => {
+        const { setMaintenance } = await import('./commands/maintenance.ts');
+        finish(await setMaintenance(environment, target, verb === 'on', command.optsWithGlobals()));
+      });
+  }
+}

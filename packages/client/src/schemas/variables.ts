@@ -1,0 +1,69 @@
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+
+const name = z
+  .string()
+  .regex(/^[A-Za-z_]\w{0,127}$/, 'a name has up to 128 letters, digits and underscores, and no digit first')
+  .refine((text) => !text.startsWith('IDUNN_'), 'names that begin with IDUNN_ belong to Idunn');
+
+const value = z
+  .string()
+  .max(32_768, 'a value has at most 32,768 characters')
+  .refine((text) => text.isWellFormed() && !text.includes('\0'), 'a value is Unicode text without a NUL character');
+
+export const changeVariablesRequest = z.strictObject({
+  ...reasonShape,
+  /** A `value` of `null` takes the variable out. */
+  variables: z
+    .array(z.strictObject({ name, value: value.nullable() }))
+    .min(1)
+    .max(256)
+    .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
+  /** Stores the values as secrets. A variable that is a secret stays one without it. */
+  secret: z.boolean().optional(),
+  /** Also changes a variable that holds a slot. */
+  force: z.boolean().optional(),
+  /** The caller will deploy the answer's `ref`. The request is then refused while another command is at work. */
+  deploys: z.boolean().optional(),
+});
+export type ChangeVariablesRequest = z.infer<typeof changeVariablesRequest>;
+
+/** `value` is the text, the text with its slots in braces, or the name of the secret. */
+const setting = z.object({ kind: z.enum(['text', 'slots', 'secret']), value: z.string() });
+export type VariableSetting = z.infer<typeof setting>;
+
+export const variableList = z.object({
+  schema: z.literal('idunn.variables/v1'),
+  target: z.string(),
+  variables: z.array(
+    z.object({
+      name: z.string(),
+      /** What the binding says now. `null`: only the running release has the variable. */
+      setting: setting.nullable(),
+      /**
+       * `deployed`: the release that serves has this setting. `pending`: the next deployment changes it.
+       * `not-asked`: the recipe does not ask for it.
+       */
+      state: z.enum(['deployed', 'pending', 'not-asked']),
+    }),
+  ),
+});
+export type VariableList = z.infer<typeof variableList>;
+
+export const variableChanges = z.object({
+  schema: z.literal('idunn.variable-changes/v1'),
+  target: z.string(),
+  /** The binding, on the daemon's machine. */
+  file: z.string(),
+  changes: z.array(
+    z.object({
+      name: z.string(),
+      change: z.enum(['created', 'changed', 'unchanged', 'removed']),
+      before: setting.nullable(),
+      after: setting.nullable(),
+    }),
+  ),
+  /** The `ref` of an `up` that deploys what serves now. `null`: nothing serves. */
+  ref: z.string().nullable(),
+});
+export type VariableChanges = z.infer<typeof variableChanges>;

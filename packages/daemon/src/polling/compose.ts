@@ -1,0 +1,35 @@
+import { ok } from '@idunn/kernel';
+import { checkCommand } from '../api/ending-routes.ts';
+import type { ApiParts } from '../api/parts.ts';
+import { whyNotAlone } from '../batches/routes.ts';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import { type PollMeans, pollOnce } from './poll-once.ts';
+import { Poller } from './poller.ts';
+
+/** `api` is asked at each use, because the API shows the poller's status. */
+export function composePolling({ store, fleet, machine, log }: Ground, drivers: Drivers, api: () => ApiParts): Poller {
+  const { clock, timers, ids } = machine;
+  const means: PollMeans = {
+    store,
+    ids,
+    clock,
+    head: (binding, signal) => drivers.release.head(binding, signal),
+    async submit(command, signal) {
+      const checked = await checkCommand(api(), command, ok('known'));
+      if (!checked.ok) return checked;
+      return (await whyNotAlone(api(), command, signal)) ?? api().engine.submit(command);
+    },
+  };
+  return new Poller({
+    clock,
+    timers,
+    known: (target) => fleet.last.fleet.bindings.get(target)?.binding,
+    async read(target) {
+      const reading = await fleet.readFor(target);
+      return reading.ok ? ok(reading.value.fleet.bindings.get(target)?.binding ?? null) : reading;
+    },
+    poll: (binding, signal) => pollOnce(means, binding, signal),
+    log: (target, text) => log.warn({ part: 'polling', target }, text),
+  });
+}

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { blankTarget, type Command } from '@idunn/authority';
+import { ok, type RecordValue, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
+import type { Binding } from '@idunn/release';
+import { type PollMeans, pollOnce } from './poll-once.ts';
+
+const BINDING = { target: 'web', source: { ref: 'refs/heads/main' } } as Binding;
+
+/** `crashAt` counts the moments before and after each write and each command. */
+function worldOf(crashAt = -1) {
+  const admitted = { revision: 'old', release: 'sha256:old' };
+  const records = new Map<string, object>([
+    ['target', { ...blankTarget('web', 'here'), admitted, admissions: [admitted] }],
+  ]);
+  const operations = new Map<string, Command>();
+  let moments = 0;
+  const moment = (): void => assert.notEqual(moments++, crashAt, 'crash');
+  const effect = <T>(act: () => T): Promise<T> =>
+    Promise.resolve().then(() => {
+      moment();
+      const result = act();
+      moment();
+      return result;
+    });
+  const means: PollMeans = {
+    ids: randomIds,
+    clock: systemClock(),
+    head: () => Promise.resolve(ok('new')),
+    submit: (command) => effect(() => ok(operations.set(command.operationId, command))),
+    store: {
+      get: (key) =>
+        Promise.resolve(
+          records.has(key.kind) ? { key, generation: 7, value: records.get(key.kind) as RecordValue } : null,
+        ),
+      commit: ({ mutations }) =>
+        effect(() => {
+          for (const { key, next } of mutations) records.set(key.kind, next ?? {});
+          return { kind: 'committed', stateVersion: 1, generations: [] } as const;
+        }),
+    },
+  };
+  const poll = (more: Partial<PollMeans> = {}) =>
+    pollOnce({ ...means, ...more }, BINDING, new AbortController().signal);
+  return { records, operations, poll };
+}
+
+test('a commit is deployed by one operation, wherever the daemon dies', async () => {
+  for (let crashAt = 0; crashAt < 6; crashAt++) {
+    const { operations, poll } = worldOf(crashAt);
+    await assert.rejects(poll(), /crash/);
+    await poll();
+    await poll({ submit: () => assert.fail('it was tried already') });
+    const asked = [...operations.values()].map(({ actor, ifGeneration }) => [actor, ifGeneration]);
+    assert.deepEqual(asked, [['poll', 7]]);
+  }
+});
+
+test('a target that is taken down during the fetch stays down', async () => {
+  const { records, operations, poll } = worldOf();
+  const head: PollMeans['head'] = () => {
+    records.set('target', { ...blankTarget('web', 'here'), down: {} });
+    return Promise.resolve(ok('new'));
+  };
+  assert.deepEqual([await poll({ head }), operations.size], [ok('paused'), 0]);
+});
+
+test('a command that the engine did not take is asked for again, and a retained commit never', async () => {
+  const { operations, poll } = worldOf();
+  await poll({ head: () => Promise.resolve(ok('old')) });
+  assert.equal((await poll({ submit: () => Promise.resolve(refused(refusal('fleet-ending', 'soon'))) })).ok, false);
+  assert.equal(operations.size, 0);
+  await poll();
+  assert.equal(operations.size, 1);
+});

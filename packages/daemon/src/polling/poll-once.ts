@@ -1,0 +1,74 @@
+import { admissionsOf, type Command, flipsOf, keyOf, onDuty, servedSite, type TargetRecord } from '@idunn/authority';
+import { type Clock, type Ids, type Outcome, ok, type RecordStore, refusal, refused, risingId } from '@idunn/kernel';
+import type { Binding } from '@idunn/release';
+import { keyOfPoll, type PollRecord, pollSchema, SEEN_LIMIT } from './record.ts';
+
+export interface PollMeans {
+  readonly store: Pick<RecordStore, 'get' | 'commit'>;
+  readonly ids: Ids;
+  readonly clock: Clock;
+  head(binding: Binding, signal: AbortSignal): Promise<Outcome<string>>;
+  /** With the checks that an operator's `up` meets. */
+  submit(command: Command, signal: AbortSignal): Promise<Outcome<unknown>>;
+}
+
+/** `paused`: the target is down, or has never served. `busy`: a command is at work; the next poll goes on. */
+export type Polled = { readonly head: string } | 'paused' | 'busy';
+
+/** Asks the origin once, and deploys its head if that is a commit which was never tried. */
+export async function pollOnce(means: PollMeans, binding: Binding, signal: AbortSignal): Promise<Outcome<Polled>> {
+  const { target, source } = binding;
+  const before = await standingOf(means, target);
+  if (typeof before === 'string') return ok(before);
+  const head = await means.head(binding, signal);
+  if (!head.ok) return head;
+  // The fetch took time, in which somebody may have deployed, rolled back or taken the target down.
+  const standing = await standingOf(means, target);
+  if (typeof standing === 'string') return ok(standing);
+  const commit = head.value;
+  const held = await means.store.get(keyOfPoll(target));
+  const { seen, intent }: Pick<PollRecord, 'seen' | 'intent'> =
+    held === null ? { seen: [], intent: null } : pollSchema.parse(held.value);
+  if (seen.includes(commit)) return ok({ head: commit });
+
+  if (!standing.served.includes(commit)) {
+    const operationId = intent?.commit === commit ? intent.operationId : risingId(means.ids, means.clock, 'op');
+    if (operationId !== intent?.operationId) {
+      const intended = await keep(means, target, { seen, intent: { commit, operationId } });
+      if (!intended.ok) return intended;
+    }
+    const by = { actor: 'poll', tenant: 'local', reason: `a new commit on ${source.ref}` };
+    const asked = { kind: 'up', target, ref: commit, operationId, ifGeneration: standing.generation } as const;
+    const taken = await means.submit({ ...asked, ...by }, signal);
+    if (!taken.ok && taken.refusal.code === 'intake-uncertain') return ok('busy');
+    // Without its receipt, the command may have run long ago.
+    if (!taken.ok && taken.refusal.code !== 'operation-unknown') return taken;
+  }
+  const kept = await keep(means, target, { seen: [commit, ...seen].slice(0, SEEN_LIMIT), intent: null });
+  return kept.ok ? ok({ head: commit }) : kept;
+}
+
+async function standingOf(
+  { store }: PollMeans,
+  target: string,
+): Promise<{ readonly generation: number; readonly served: readonly string[] } | 'paused' | 'busy'> {
+  const held = await store.get(keyOf('target', target));
+  if (held === null) return 'paused';
+  const record = held.value as unknown as TargetRecord;
+  if (record.down !== undefined || (onDuty(record) ?? servedSite(record)) === null) return 'paused';
+  // So commits do not pile up behind a freeze or a rollout: afterwards only the newest is deployed.
+  if (record.queue.length > 0) return 'busy';
+  const served = [...admissionsOf(record), ...flipsOf(record)].map(({ revision }) => revision);
+  return { generation: held.generation, served };
+}
+
+async function keep(
+  { store }: PollMeans,
+  target: string,
+  what: Pick<PollRecord, 'seen' | 'intent'>,
+): Promise<Outcome<'kept'>> {
+  const next: PollRecord = { schema: 'idunn.poll/v1', target, ...what };
+  const result = await store.commit({ mutations: [{ key: keyOfPoll(target), expect: 'any', next }] });
+  if (result.kind === 'committed') return ok('kept');
+  return refused(refusal('store-write-failed', `What polling has seen of ${target} could not be recorded.`));
+}

@@ -1,0 +1,35 @@
+import { readAccessLog } from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
+import type { Drivers } from '../drivers.ts';
+import type { Ground } from '../ground.ts';
+import { redactThere } from '../machines/redact.ts';
+import { admittedDossier } from '../verify/dossier.ts';
+import type { RouteParts } from './api.ts';
+import { whyUnsupported } from './features.ts';
+
+export function routeParts({ store, fleet, machine }: Ground, drivers: Drivers): RouteParts {
+  const { routeSettings: keeper, routeFiles: files } = drivers;
+  return {
+    maintenanceOf: (target) => keeper.maintenanceOf(target),
+    setMaintenance: (...asked) => keeper.setMaintenance(...asked),
+    async accessLog(target, choice, signal) {
+      const why = whyUnsupported(target, await keeper.routeOf(target), 'access log');
+      if (why !== null) return refused(why);
+      if (fleet.last.fleet.bindings.get(target)?.binding.route?.access_log === false) {
+        const remedy = `Take the line out, and run idunn up ${target}.`;
+        return refused(refusal('log-absent', `The binding of ${target} has route.access_log = false.`, { remedy }));
+      }
+      // A webhook may have its token in its path.
+      const redact = async (text: string): Promise<string> => {
+        const admitted = await admittedDossier(store, target);
+        const activation = admitted?.body?.document.activation;
+        if (activation === undefined || admitted === null || admitted.plan.launch.secrets.length === 0) return text;
+        const remote = drivers.agents.at(admitted.plan.machine);
+        return remote === null
+          ? drivers.workload.redact(activation, text)
+          : redactThere(remote, target, activation, text);
+      };
+      return ok(readAccessLog({ files: files.accessFiles(target), timers: machine.timers, redact }, choice, signal));
+    },
+  };
+}

@@ -1,0 +1,72 @@
+import type { ChangeVariablesRequest, VariableList, VariableSetting } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { SECRET_NAME } from '@idunn/kernel/text';
+import {
+  type Binding,
+  type BoundVariable,
+  isAlwaysGiven,
+  type Plan,
+  slotsOfVariable,
+  type WrittenVariable,
+} from '@idunn/release';
+
+export const boundTo = ({ environment }: Binding, name: string): BoundVariable | null =>
+  Object.hasOwn(environment, name) ? (environment[name] ?? null) : null;
+
+export function settingOf(bound: BoundVariable | null): VariableSetting | null {
+  if (bound === null) return null;
+  if (typeof bound === 'string') return { kind: slotsOfVariable(bound).length > 0 ? 'slots' : 'text', value: bound };
+  if ('slot' in bound) return { kind: 'slots', value: `{${bound.slot}}` };
+  return 'text' in bound ? { kind: 'text', value: bound.text } : { kind: 'secret', value: bound.secret };
+}
+
+/** A binding's variables, held against the plan that serves. `hasNewValue`: secrets that changed since its start. */
+export function listVariables(
+  binding: Binding,
+  served: Plan | null,
+  hasNewValue: ReadonlySet<string>,
+): VariableList['variables'] {
+  const secrets = new Map(
+    (served?.launch.secrets ?? []).flatMap(({ name, variables = [] }) => variables.map((one) => [one, name] as const)),
+  );
+  const plain = new Map(Object.entries(served?.launch.environment ?? {}));
+  const stateOf = (name: string, bound: BoundVariable): VariableList['variables'][number]['state'] => {
+    const [setting, running] = [settingOf(bound), plain.get(name)];
+    if (served === null) return 'pending';
+    if (running === undefined && !secrets.has(name)) return isAlwaysGiven(bound) ? 'pending' : 'not-asked';
+    // What a slot came to is not compared: the plan holds it filled in.
+    const isSame =
+      setting?.kind === 'secret'
+        ? secrets.get(name) === setting.value && !hasNewValue.has(setting.value)
+        : setting?.kind === 'slots' ||
+          (running !== undefined && 'literal' in running && running.literal === setting?.value);
+    return isSame ? 'deployed' : 'pending';
+  };
+  const names = new Set([...Object.keys(binding.environment), ...plain.keys(), ...secrets.keys()]);
+  return [...names].toSorted().map((name) => {
+    const bound = boundTo(binding, name);
+    return { name, setting: settingOf(bound), state: bound === null ? 'pending' : stateOf(name, bound) };
+  });
+}
+
+/** What to write into the binding for one variable; `null` takes it out. */
+export function writtenFor(
+  binding: Binding,
+  { name, value }: ChangeVariablesRequest['variables'][number],
+  { secret = false, force = false }: Pick<ChangeVariablesRequest, 'secret' | 'force'>,
+): Outcome<WrittenVariable | null> {
+  const before = settingOf(boundTo(binding, name));
+  if (before?.kind === 'slots' && !force) {
+    const reason = `Idunn fills ${name} of ${binding.target} in at each start: it is ${JSON.stringify(before.value)}.`;
+    return refused(refusal('variable-has-slot', reason));
+  }
+  if (value === null) return ok(null);
+  // A password that is set again must not end up in the binding, which others can read.
+  if (!secret && before?.kind !== 'secret') return ok({ text: value });
+  if (value === '') {
+    const remedy = `For an empty text, run idunn env unset ${binding.target} ${name}, and set it without --secret.`;
+    return refused(refusal('secret-input-invalid', `${name} is a secret, which cannot be empty.`, { remedy }));
+  }
+  if (before?.kind === 'secret') return ok({ secret: before.value });
+  return ok({ secret: SECRET_NAME.test(name) ? name : `env.${name}` });
+}

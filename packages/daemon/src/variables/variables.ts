@@ -1,0 +1,112 @@
+import { isDeepStrictEqual } from 'node:util';
+import { askedEntry, onDuty, type Requester } from '@idunn/authority';
+import type { ChangeVariablesRequest, VariableChanges, VariableList } from '@idunn/client';
+import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import {
+  type BindingDocument,
+  createLanes,
+  isStaticBinding,
+  type Plan,
+  parseBinding,
+  pinnedRef,
+  rewriteBinding,
+  withVariable,
+} from '@idunn/release';
+import type { ApiParts } from '../api/parts.ts';
+import type { Ground } from '../ground.ts';
+import { readRecord, readServicePlan } from '../records.ts';
+import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
+
+export interface VariableParts {
+  list(target: string): Promise<Outcome<VariableList>>;
+  change(target: string, request: ChangeVariablesRequest, by: Requester): Promise<Outcome<VariableChanges>>;
+}
+
+/** Reads and edits `[environment]` of a binding. The file stays the only place where a setting is kept. */
+export function variableParts(
+  { fleet, store, machine }: Ground,
+  { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,
+): VariableParts {
+  const inTurn = createLanes();
+
+  async function bindingOf(target: string): Promise<Outcome<BindingDocument>> {
+    const reading = await fleet.readFor(target);
+    if (!reading.ok) return reading;
+    const bound = reading.value.fleet.bindings.get(target);
+    if (bound === undefined) return refused(refusal('target-not-bound', `No binding names ${target}.`));
+    if (!isStaticBinding(bound.binding)) return ok(bound);
+    const remedy = 'Give variables to its build in [runner.NAME.environment] of the binding.';
+    return refused(refusal('not-a-service', `${target} is a static release: it has no process.`, { remedy }));
+  }
+
+  async function standingOf(target: string): Promise<{ served: Plan | null; atWork: string | undefined }> {
+    const record = await readRecord(store, 'target', target);
+    const serving = record === null ? null : onDuty(record);
+    return { served: serving === null ? null : await readServicePlan(store, serving.plan), atWork: record?.queue[0] };
+  }
+
+  async function record(target: string, changes: VariableChanges['changes'], by: Requester): Promise<void> {
+    const atMs = machine.clock.wallMs();
+    const history = changes.flatMap(({ name, change }) =>
+      change === 'unchanged'
+        ? []
+        : askedEntry(by, { kind: `variable.${change}`, subject: target, atMs, body: { name } }),
+    );
+    const result = history.length === 0 ? null : await store.commit({ mutations: [], history });
+    if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);
+  }
+
+  const change: VariableParts['change'] = async (target, request, by) => {
+    const bound = await bindingOf(target);
+    if (!bound.ok) return bound;
+    const { binding, document } = bound.value;
+    const { served, atWork } = await standingOf(target);
+    // Queued behind a deployment, the commit that serves now would undo it.
+    if (request.deploys === true && atWork !== undefined) {
+      return refused(refusal('deployment-under-way', `${atWork} is at work on ${target}; nothing was changed.`));
+    }
+    let { text } = document;
+    const values: { name: string; value: string }[] = [];
+    for (const variable of request.variables) {
+      const written = writtenFor(binding, variable, request);
+      if (!written.ok) return written;
+      const { name, value } = variable;
+      const secret = written.value !== null && 'secret' in written.value ? written.value.secret : null;
+      if (secret !== null) values.push({ name: secret, value: Buffer.from(value ?? '').toString('base64') });
+      const [current] = listVariables(binding, served, new Set()).filter((one) => one.name === name);
+      const isDeployed = current?.state === 'deployed' && isDeepStrictEqual(current.setting, settingOf(written.value));
+      if (!isDeployed) text = withVariable(text, name, written.value);
+    }
+    const edited = parseBinding(text, document.file);
+    if (!edited.ok) return edited;
+    // The values come first, so that no binding names a secret that is not there.
+    const stored = values.length === 0 ? null : await secrets.set(target, { secrets: values }, by);
+    if (stored?.ok === false) return stored;
+    const renewed = (stored?.value.changes ?? []).flatMap((one) => (one.change === 'unchanged' ? [] : one.name));
+    const changes = request.variables.map(({ name }): VariableChanges['changes'][number] => {
+      const [before, after] = [settingOf(boundTo(binding, name)), settingOf(boundTo(edited.value.binding, name))];
+      const isSame = isDeepStrictEqual(before, after) && !(after?.kind === 'secret' && renewed.includes(after.value));
+      const how = before === null ? 'created' : after === null ? 'removed' : 'changed';
+      return { name, change: isSame ? 'unchanged' : how, before, after };
+    });
+    if (text !== document.text) {
+      const written = await rewriteBinding(bound.value, text);
+      if (!written.ok) return written;
+    }
+    await record(target, changes, by);
+    const ref = served === null ? null : pinnedRef(served);
+    return ok({ schema: 'idunn.variable-changes/v1', target, file: document.file, changes, ref });
+  };
+
+  return {
+    async list(target) {
+      const bound = await bindingOf(target);
+      if (!bound.ok) return bound;
+      const { served } = await standingOf(target);
+      const renewed = served === null ? [] : ((await compared(served)).difference?.changedSecrets ?? []);
+      const variables = listVariables(bound.value.binding, served, new Set(renewed));
+      return ok({ schema: 'idunn.variables/v1', target, variables });
+    },
+    change: (target, request, by) => inTurn(target, () => change(target, request, by)),
+  };
+}

@@ -1,0 +1,94 @@
+import { type FileHandle, open, stat } from 'node:fs/promises';
+import { pause, type Timers } from '@idunn/kernel';
+import { type AccessRecord, parseAccessLine } from '@idunn/router';
+
+export type { AccessRecord };
+
+const CHUNK_BYTES = 65_536;
+const FOLLOW_MS = 250;
+
+export interface AccessChoice {
+  /** Only the last so many of the lines that are there. */
+  readonly lines?: number | undefined;
+  readonly since?: number | undefined;
+  readonly follow?: boolean | undefined;
+}
+
+export interface AccessSource {
+  readonly files: readonly [current: string, earlier: string];
+  readonly timers: Timers;
+  /** Gets several paths at once. If it answers another number of lines, it has failed, and none is shown. */
+  readonly redact: (text: string) => Promise<string>;
+}
+
+/** An open file, and the beginning of a line whose end is not written yet. */
+interface Reading {
+  readonly file: FileHandle;
+  rest: string;
+}
+
+/** The requests in the order of their ends, in batches. One `end` follows those that were there. */
+export async function* readAccessLog(
+  { files: [current, earlier], timers, redact }: AccessSource,
+  { lines: last, since = 0, follow = false }: AccessChoice,
+  signal: AbortSignal,
+): AsyncGenerator<readonly AccessRecord[] | 'end'> {
+  const chosen = (lines: string[]): string[] => lines.filter((line) => Number.parseInt(line, 10) >= since);
+  async function records(lines: readonly string[]): Promise<AccessRecord[]> {
+    const parsed = lines.flatMap((line) => parseAccessLine(line) ?? []);
+    if (parsed.length === 0) return parsed;
+    // Only the paths: a secret that is a number must not take a time or a size away.
+    const paths = (await redact(parsed.map((one) => ('path' in one ? one.path : '')).join('\n'))).split('\n');
+    const shown = paths.length === parsed.length ? paths : [];
+    return parsed.map((one, at) => ('path' in one ? { ...one, path: shown[at] ?? '-' } : one));
+  }
+  let live = await opened(current);
+  const before = await opened(earlier);
+  try {
+    // Between the two opens, the current file may have become the earlier one.
+    const isOne = live !== null && (await before?.file.stat())?.ino === (await live.file.stat()).ino;
+    let kept: string[] = [];
+    for (const reading of [isOne ? null : before, live]) {
+      for await (const lines of linesOf(reading, signal)) {
+        if (last === undefined) yield await records(chosen(lines));
+        else kept = last === 0 ? [] : [...kept, ...chosen(lines)].slice(-last);
+      }
+    }
+    yield await records(kept);
+    yield 'end';
+    if (!follow) return;
+    while (!signal.aborted) {
+      await pause(timers, FOLLOW_MS);
+      // Asked first: a file that has lost its name gets no more lines, so none is missed.
+      const named = await stat(current).catch(() => null);
+      for await (const lines of linesOf(live, signal)) yield await records(lines);
+      if (named === null || named.ino === (await live?.file.stat())?.ino) continue;
+      await live?.file.close();
+      live = await opened(current);
+    }
+  } finally {
+    await Promise.all([live?.file.close(), before?.file.close()]);
+  }
+}
+
+async function opened(path: string): Promise<Reading | null> {
+  try {
+    return { file: await open(path), rest: '' };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}
+
+/** From where the last call stopped to the file's end. */
+async function* linesOf(reading: Reading | null, signal: AbortSignal): AsyncGenerator<string[]> {
+  if (reading === null) return;
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  while (!signal.aborted) {
+    const { bytesRead } = await reading.file.read(chunk);
+    if (bytesRead === 0) return;
+    const lines = (reading.rest + chunk.toString('latin1', 0, bytesRead)).split('\n');
+    reading.rest = lines.pop() ?? '';
+    yield lines;
+  }
+}

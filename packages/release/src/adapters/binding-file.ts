@@ -1,0 +1,26 @@
+import { chown, readFile, realpath, stat } from 'node:fs/promises';
+import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import { writeDurably } from './files.ts';
+
+/**
+ * Replaces the text of a binding, unless somebody has edited it since it was read. The file keeps its mode, owner and
+ * line ends, and a link stays a link.
+ */
+export async function rewriteBinding({ document }: BindingDocument, text: string): Promise<Outcome<'written'>> {
+  const failed = (why: string): Outcome<never> =>
+    refused(refusal('binding-not-written', `${document.file} was not changed: ${why}.`));
+  try {
+    const file = await realpath(document.file);
+    const [bytes, { mode, uid, gid }] = await Promise.all([readFile(file), stat(file)]);
+    const now = decodeText(bytes);
+    if (!('text' in now) || now.text !== document.text) return failed('somebody else is editing it');
+    await writeDurably(file, bytes.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text, mode & 0o777);
+    // Only root may name any group. Without it the new file is the daemon's, which can read it.
+    await chown(file, uid, gid).catch(() => undefined);
+    return ok('written');
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    return failed(error.message);
+  }
+}

@@ -1,0 +1,84 @@
+import { type AST, parseTOML } from 'toml-eslint-parser';
+
+/** What `idunn env set` writes. */
+export type WrittenVariable = { readonly text: string } | { readonly secret: string };
+
+const TABLE = 'environment';
+
+interface Pair {
+  readonly node: AST.TOMLKeyValue;
+  readonly path: readonly (string | number)[];
+}
+
+/**
+ * The text of a binding with one variable set, or with `null` taken out. All else stays as it is, comments included.
+ * The text must be valid TOML with Unix line ends, and the name a bare key.
+ */
+export function withVariable(text: string, name: string, value: WrittenVariable | null): string {
+  const { pairs, tables, commas } = partsOf(text);
+  const isOwn = ([table, key]: Pair['path']): boolean => table === TABLE && key === name;
+  const own = pairs.find(({ path }) => isOwn(path));
+  if (own?.path.length === 2 && value !== null) return splice(text, own.node.value.range, tomlOf(value));
+  const header = tables.find(({ resolvedKey }) => isOwn(resolvedKey));
+  // A variable may be spread over dotted keys or a table of its own. Each cut moves the places of the rest.
+  if (own !== undefined) return withVariable(withoutPair(text, own.node, commas), name, value);
+  if (header !== undefined) return withVariable(withoutLine(text, header.range), name, value);
+  if (value === null) return text;
+
+  const line = `${name} = ${tomlOf(value)}`;
+  const table = tables.find(({ resolvedKey }) => resolvedKey.length === 1 && resolvedKey[0] === TABLE);
+  if (table !== undefined) return afterLine(text, table.range[1], line);
+  const last = pairs.findLast(({ node, path }) => path[0] === TABLE && node.parent.type === 'TOMLTopLevelTable');
+  if (last === undefined) return `${text.replace(/\n?$/, '\n')}\n[${TABLE}]\n${line}\n`;
+  const inline = last.node.value;
+  if (last.path.length > 1 || inline.type !== 'TOMLInlineTable') {
+    return afterLine(text, last.node.range[1], `${TABLE}.${line}`);
+  }
+  const at = inline.body.at(-1)?.range[1] ?? inline.range[0] + 1;
+  return splice(text, [at, at], inline.body.length === 0 ? ` ${line} ` : `, ${line}`);
+}
+
+function partsOf(text: string): { pairs: Pair[]; tables: AST.TOMLTable[]; commas: AST.Token[] } {
+  const pairsIn = (base: Pair['path'], node: AST.TOMLKeyValue): Pair[] => {
+    const path = [...base, ...node.key.keys.map((key) => (key.type === 'TOMLBare' ? key.name : key.value))];
+    const inner = node.value.type === 'TOMLInlineTable' ? node.value.body : [];
+    return [{ node, path }, ...inner.flatMap((one) => pairsIn(path, one))];
+  };
+  const { body, tokens } = parseTOML(text, { tomlVersion: '1.1' });
+  const nodes = body[0].body;
+  return {
+    pairs: nodes.flatMap((node) =>
+      node.type === 'TOMLKeyValue' ? pairsIn([], node) : node.body.flatMap((one) => pairsIn(node.resolvedKey, one)),
+    ),
+    tables: nodes.filter((node) => node.type === 'TOMLTable'),
+    commas: tokens.filter(({ type, value }) => type === 'Punctuator' && value === ','),
+  };
+}
+
+function withoutPair(text: string, { range, parent }: AST.TOMLKeyValue, commas: readonly AST.Token[]): string {
+  if (parent.type !== 'TOMLInlineTable') return withoutLine(text, range);
+  const comma = commas.find(({ range: [at] }) => at >= range[1] && at < parent.range[1]);
+  const before = comma ?? commas.findLast(({ range: [at] }) => at > parent.range[0] && at < range[0]);
+  const cuts = before === undefined ? [range] : [range, before.range].toSorted((a, b) => b[0] - a[0]);
+  return cuts.reduce((rest, cut) => splice(rest, cut, ''), text);
+}
+
+/** A comment at the end of the line stays. */
+function withoutLine(text: string, [from, to]: AST.Range): string {
+  const [spaces = '', end] = /^[ \t]*(\n|$)?/.exec(text.slice(to)) ?? [];
+  const isBare = end !== undefined || to + spaces.length === text.length;
+  return splice(text, [isBare ? text.slice(0, from).lastIndexOf('\n') + 1 : from, to + spaces.length], '');
+}
+
+function afterLine(text: string, at: number, line: string): string {
+  const end = text.indexOf('\n', at);
+  return end === -1 ? `${text}\n${line}\n` : splice(text, [end, end], `\n${line}`);
+}
+
+const splice = (text: string, [from, to]: AST.Range, put: string): string => text.slice(0, from) + put + text.slice(to);
+
+/** A string of JSON is one of TOML too, once DEL is escaped. */
+const quoted = (text: string): string => JSON.stringify(text).replaceAll('\u007f', String.raw`\u007f`);
+
+const tomlOf = (value: WrittenVariable): string =>
+  `{ ${'text' in value ? `text = ${quoted(value.text)}` : `secret = ${quoted(value.secret)}`}, always = true }`;

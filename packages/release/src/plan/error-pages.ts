@@ -1,0 +1,63 @@
+import { posix } from 'node:path';
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import { OWN_NODE } from '../model/graph.ts';
+import type { Plan } from '../model/plan.ts';
+import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+import { regularFile } from '../seal/artifact.ts';
+
+/** The router keeps each page in memory. */
+const PAGE_LIMIT_BYTES = 262_144;
+const NAMES = ['502', '503', '504', 'maintenance'] as const;
+
+/** The router of this machine gives the pages, from the release on this machine. */
+export function checkErrorPages(
+  { recipe: { service }, document }: RecipeDocument,
+  { binding, document: bound }: BindingDocument,
+  machine: string,
+): readonly ConfigFault[] {
+  if (service?.error_pages === undefined) return [];
+  const not = (why: string, place: readonly string[]): ConfigFault[] => [
+    faultAt(document, ['service', 'error_pages'], 'invalid-value', `service.error_pages: ${why}`, bound.place(place)),
+  ];
+  const { route, node } = binding;
+  if (service.artifact === '') return not('name the artifact that holds the directory in service.artifact', ['route']);
+  if (route?.protocol !== 'http') return not('only an HTTP route has pages; take the line out', ['route']);
+  if (route.driver !== 'router') {
+    return not(`the driver "${route.driver}" has pages of its own; take the line out`, ['route', 'driver']);
+  }
+  if (node === OWN_NODE || node === machine) return [];
+  return not(`the release is on ${node}, where the router cannot read it; take the line out`, ['node']);
+}
+
+export const compileErrorPages = ({ service }: Recipe): Pick<Plan, 'errorPages'> =>
+  service?.error_pages === undefined ? {} : { errorPages: { artifact: service.artifact, path: service.error_pages } };
+
+/** The pages that a release holds, by their names without `.html`. */
+export function errorPagesIn(
+  { errorPages }: Pick<Plan, 'errorPages'>,
+  artifacts: readonly SealedArtifact[],
+): readonly (readonly [name: (typeof NAMES)[number], file: ArtifactFile])[] {
+  const files = artifacts.find(({ id }) => id === errorPages?.artifact)?.files ?? [];
+  return NAMES.flatMap((name) => {
+    const file = regularFile(files, posix.join(errorPages?.path ?? '', `${name}.html`));
+    return file === null ? [] : [[name, file] as const];
+  });
+}
+
+export function whyErrorPagesUnfit(
+  plan: Pick<Plan, 'errorPages'>,
+  artifacts: readonly SealedArtifact[],
+): Refusal | null {
+  if (plan.errorPages === undefined) return null;
+  const files = errorPagesIn(plan, artifacts).map(([, file]) => file);
+  const large = files.find(({ bytes }) => bytes > PAGE_LIMIT_BYTES);
+  if (large !== undefined) return refusal('error-pages-unusable', `${large.path} has ${large.bytes} bytes.`);
+  const { artifact, path } = plan.errorPages;
+  const none = `${path} of the artifact ${artifact}, which service.error_pages names, holds no page.`;
+  return files.length === 0 ? refusal('error-pages-unusable', none) : null;
+}

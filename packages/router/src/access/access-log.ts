@@ -1,0 +1,124 @@
+import { mkdir, open, rename } from 'node:fs/promises';
+import type { Clock, Timers } from '@idunn/kernel';
+import { type Log, whereOf } from '../log.ts';
+import { accessFiles } from './format.ts';
+
+export const ACCESS_LIMITS = {
+  /** A file that has grown beyond it replaces the one before. */
+  fileBytes: 8 * 1_048_576,
+  /** Of all targets together. While so much waits for the disk, further lines are dropped and counted. */
+  waitingBytes: 1_048_576,
+  /** Lines are written once so many bytes wait, or after so long. */
+  batchBytes: 65_536,
+  batchMs: 200,
+};
+
+export interface AccessLogOptions {
+  readonly directory: string;
+  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly limits?: typeof ACCESS_LIMITS;
+}
+
+interface Waiting {
+  text: string;
+  lines: number;
+  dropped: number;
+}
+
+/**
+ * The access logs of all targets. No request waits for it. One write is under way at a time, so a disk that hangs takes
+ * one thread of the pool, and the router's state has the others.
+ */
+export class AccessLog {
+  readonly #options: AccessLogOptions;
+  readonly #limits: typeof ACCESS_LIMITS;
+  #waiting = new Map<string, Waiting>();
+  #bytes = 0;
+  #withdrawTimer: (() => void) | null = null;
+  #writing: Promise<void> | null = null;
+  #isFailing = false;
+
+  constructor(options: AccessLogOptions) {
+    this.#options = options;
+    this.#limits = options.limits ?? ACCESS_LIMITS;
+  }
+
+  /** `line` is ASCII, and has its line end. */
+  add(target: string, line: string): void {
+    const waiting = this.#of(target);
+    if (this.#bytes >= this.#limits.waitingBytes) {
+      waiting.dropped++;
+      return;
+    }
+    waiting.text += line;
+    waiting.lines++;
+    this.#bytes += line.length;
+    this.#schedule();
+  }
+
+  /** Resolves once every line that was added is written, or has failed. */
+  async flush(): Promise<void> {
+    await this.#writing;
+    await (this.#writing ?? this.#write());
+  }
+
+  #of(target: string): Waiting {
+    const known = this.#waiting.get(target);
+    if (known !== undefined) return known;
+    const waiting = { text: '', lines: 0, dropped: 0 };
+    this.#waiting.set(target, waiting);
+    return waiting;
+  }
+
+  #schedule(): void {
+    if (this.#writing !== null || this.#bytes === 0) return;
+    if (this.#bytes >= this.#limits.batchBytes) void this.#write();
+    else this.#withdrawTimer ??= this.#options.timers.after(this.#limits.batchMs, () => void this.#write());
+  }
+
+  #write(): Promise<void> {
+    this.#withdrawTimer?.();
+    this.#withdrawTimer = null;
+    const batch = this.#waiting;
+    this.#waiting = new Map();
+    this.#bytes = 0;
+    this.#writing = this.#writeAll(batch).finally(() => {
+      this.#writing = null;
+      this.#schedule();
+    });
+    return this.#writing;
+  }
+
+  async #writeAll(batch: ReadonlyMap<string, Waiting>): Promise<void> {
+    const { clock, log } = this.#options;
+    const atMs = Math.trunc(clock.wallMs());
+    for (const [target, { text, lines, dropped }] of batch) {
+      try {
+        await this.#append(target, dropped === 0 ? text : `${text}${atMs}\tdropped ${dropped}\n`);
+        this.#isFailing = false;
+      } catch (error) {
+        if (!this.#isFailing) log.write('access-log-not-written', { target, error: whereOf(error) });
+        this.#isFailing = true;
+        this.#of(target).dropped += lines + dropped;
+      }
+    }
+  }
+
+  /** The file is opened for each batch: a successor writes it too for a while, and a removal deletes it. */
+  async #append(target: string, text: string): Promise<void> {
+    const { directory } = this.#options;
+    const [current, earlier] = accessFiles(directory, target);
+    const file = await open(current, 'a', 0o600).catch(async () => {
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      return open(current, 'a', 0o600);
+    });
+    try {
+      await file.appendFile(text, 'latin1');
+      if ((await file.stat()).size >= this.#limits.fileBytes) await rename(current, earlier);
+    } finally {
+      await file.close();
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import { dirname, join } from 'node:path';
+
+/**
+ * An access log has one line for each request, with tabs between the fields: the wall clock at its end in milliseconds,
+ * client, method, host, path, status, bytes of the body, and microseconds. A line of two fields counts dropped ones.
+ */
+export type AccessRecord =
+  | {
+      readonly atMs: number;
+      readonly client: string;
+      readonly method: string;
+      readonly host: string;
+      readonly path: string;
+      readonly status: number;
+      readonly bytes: number;
+      readonly durationMs: number;
+    }
+  | { readonly atMs: number; readonly dropped: number };
+
+/** No target's name has a dot, so none has a directory of logs by this name. */
+export const accessDirectory = (routerLog: string): string => join(dirname(routerLog), 'router.access');
+
+/** The file that is written, and the one before it. */
+export function accessFiles(directory: string, target: string): readonly [current: string, earlier: string] {
+  const file = join(directory, `${target}.log`);
+  return [file, `${file}.1`];
+}
+
+/** `null` for a line that a full disk or a crash has cut. */
+export function parseAccessLine(line: string): AccessRecord | null {
+  const [, lostAt, dropped] = /^(\d{13})\tdropped (\d+)$/.exec(line) ?? [];
+  if (dropped !== undefined) return { atMs: Number(lostAt), dropped: Number(dropped) };
+  if (!/^\d{13}(?:\t[^\t]*){4}(?:\t\d+){3}$/.test(line)) return null;
+  const [at, client = '', method = '', host = '', path = '', status, bytes, took] = line.split('\t');
+  const numbers = { status: Number(status), bytes: Number(bytes), durationMs: Number(took) / 1_000 };
+  return { atMs: Number(at), client, method, host, path, ...numbers };
+}

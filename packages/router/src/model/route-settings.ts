@@ -1,0 +1,44 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { z } from 'zod';
+
+const page = z.base64().exactOptional();
+
+const schema = z.object({
+  schema: z.literal('idunn.route-settings/v1'),
+  /** Present while every request is answered 503. */
+  maintenance: z.object({ since: z.string(), actor: z.string(), reason: z.string().exactOptional() }).exactOptional(),
+  /** The service's own pages, as their bytes. */
+  pages: z.object({ 502: page, 503: page, 504: page, maintenance: page }).exactOptional(),
+  accessLog: z.literal(false).exactOptional(),
+});
+
+/**
+ * What holds for a target's route whichever build serves. The daemon writes one file for each target that has any, and
+ * the router reads it. It is no part of a snapshot, so a change needs no switch.
+ */
+export type RouteSettings = z.infer<typeof schema>;
+export type PageName = 502 | 503 | 504 | 'maintenance';
+
+export const routeSettingsDirectory = (stateFile: string): string => join(dirname(stateFile), 'route-settings');
+
+export const routeSettingsFile = (directory: string, target: string): string => join(directory, `${target}.json`);
+
+/** `null`: the target has no file. It throws for a file that cannot be read. */
+export function readRouteSettings(directory: string, target: string): RouteSettings | null {
+  return unlessMissing(() => schema.parse(JSON.parse(readFileSync(routeSettingsFile(directory, target), 'utf8'))));
+}
+
+export const targetsWithRouteSettings = (directory: string): readonly string[] =>
+  (unlessMissing(() => readdirSync(directory)) ?? []).flatMap((name) =>
+    name.endsWith('.json') ? basename(name, '.json') : [],
+  );
+
+function unlessMissing<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}

@@ -1,0 +1,150 @@
+import type { Clock } from '@idunn/kernel';
+import type { AccessLog } from '../access/access-log.ts';
+import type { AnswerHead } from '../http/answer-head.ts';
+import type { RequestHead } from '../http/request-head.ts';
+import type { PageName } from '../model/route-settings.ts';
+import { clientAddress } from './client-key.ts';
+import type { ClientEvents, ClientSide, Detached } from './sides.ts';
+import type { TrustsPeer } from './trusted-proxies.ts';
+
+/** As nginx logs a client that left before its answer began. */
+const CLIENT_GONE = 499;
+const PATH_CHARACTERS = 1_024;
+const NAME_CHARACTERS = 255;
+/** Queries, fragments and path parameters hold tokens (F30). */
+const PATH_END = /[?#;]/;
+const UNPRINTABLE = /[^!-~]/g;
+/** A client that asks for JSON and not for HTML is a program, which can read the router's own answer. */
+const ASKS_FOR_JSON = /^accept:(?![^\r]*html)[^\r]*json/im;
+
+export interface ClientRoute {
+  readonly target: string;
+  readonly clock: Clock;
+  readonly trusts: TrustsPeer;
+}
+
+/** What a request needs of its route's settings. */
+export interface ClientSettings {
+  readonly pages: ReadonlyMap<PageName, Buffer>;
+  readonly accessLog: AccessLog | null;
+}
+
+/** Stands between a client and its exchange. It enters the answer in the access log, and knows the route's pages. */
+export class RoutedClient implements ClientSide, ClientEvents {
+  readonly isCall: boolean;
+  readonly passes: number;
+  readonly #client: ClientSide;
+  readonly #head: RequestHead;
+  readonly #asked: string;
+  readonly #route: ClientRoute;
+  readonly #settings: ClientSettings;
+  readonly #begunMs: number;
+  #events: ClientEvents | null = null;
+  #status = CLIENT_GONE;
+  #bytes = 0;
+  #isOver = false;
+
+  /** `asked` is the target as the client sent it, with its prefix. */
+  constructor(client: ClientSide, head: RequestHead, asked: string, route: ClientRoute, settings: ClientSettings) {
+    this.isCall = client.isCall === true;
+    this.passes = client.passes ?? 0;
+    this.#client = client;
+    this.#head = head;
+    this.#asked = asked;
+    this.#route = route;
+    this.#settings = settings;
+    this.#begunMs = route.clock.monotonicMs();
+  }
+
+  get halfClosed(): boolean {
+    return this.#client.halfClosed;
+  }
+
+  pageFor(name: PageName): Buffer | undefined {
+    const page = this.#settings.pages.get(name);
+    return page === undefined || ASKS_FOR_JSON.test(this.#head.lines) ? undefined : page;
+  }
+
+  listen(events: ClientEvents): void {
+    this.#events = events;
+    this.#client.listen(this);
+  }
+
+  resume(): void {
+    this.#client.resume();
+  }
+
+  pause(): void {
+    this.#client.pause();
+  }
+
+  inform(head: AnswerHead): void {
+    this.#client.inform(head);
+  }
+
+  answer(head: AnswerHead, rest?: 'unwanted'): void {
+    this.#status = head.status;
+    this.#client.answer(head, rest);
+  }
+
+  write(piece: Buffer, trailers: string | null): boolean {
+    this.#bytes += piece.length;
+    // Before the last piece, with which the client goes on to its next request.
+    if (trailers !== null) this.#end();
+    return this.#client.write(piece, trailers);
+  }
+
+  abort(): void {
+    this.#end();
+    this.#client.abort();
+  }
+
+  upgrade(head: AnswerHead): Detached {
+    if (this.#client.upgrade === undefined) throw new Error('a client that cannot upgrade has offered to');
+    this.#status = head.status;
+    this.#end();
+    return this.#client.upgrade(head);
+  }
+
+  requestBody(piece: Buffer, trailers: string | null): void {
+    this.#events?.requestBody(piece, trailers);
+  }
+
+  requestMalformed(): void {
+    this.#events?.requestMalformed();
+  }
+
+  clientDrained(): void {
+    this.#events?.clientDrained();
+  }
+
+  clientHalfClosed(): void {
+    this.#events?.clientHalfClosed();
+  }
+
+  clientGone(): void {
+    this.#end();
+    this.#events?.clientGone();
+  }
+
+  faulted(error: unknown): void {
+    this.#events?.faulted(error);
+  }
+
+  #end(): void {
+    const { accessLog } = this.#settings;
+    if (this.#isOver || accessLog === null) return;
+    this.#isOver = true;
+    const { target, clock, trusts } = this.#route;
+    const { method, host, lines } = this.#head;
+    const end = this.#asked.search(PATH_END);
+    const path = this.#asked.slice(0, end === -1 ? PATH_CHARACTERS : Math.min(end, PATH_CHARACTERS));
+    const who = `${word(clientAddress(lines, trusts))}\t${method}\t${word(host)}`;
+    const tookUs = Math.round((clock.monotonicMs() - this.#begunMs) * 1_000);
+    const bytes = method === 'HEAD' ? 0 : this.#bytes;
+    accessLog.add(target, `${Math.trunc(clock.wallMs())}\t${who}\t${path}\t${this.#status}\t${bytes}\t${tookUs}\n`);
+  }
+}
+
+/** A field's value may hold tabs, and bytes beyond ASCII. */
+const word = (text: string): string => text.slice(0, NAME_CHARACTERS).replace(UNPRINTABLE, '?');

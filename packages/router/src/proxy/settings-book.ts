@@ -1,0 +1,75 @@
+import type { AccessLog } from '../access/access-log.ts';
+import { type Log, whereOf } from '../log.ts';
+import {
+  type PageName,
+  type RouteSettings,
+  readRouteSettings,
+  targetsWithRouteSettings,
+} from '../model/route-settings.ts';
+import type { ClientSettings } from './routed-client.ts';
+
+export interface LiveSettings extends ClientSettings {
+  readonly inMaintenance: boolean;
+}
+
+const MAINTENANCE_PAGE = Buffer.from(`<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Down for maintenance</title>
+<body style="font-family: system-ui, sans-serif; margin: 20vh auto; max-width: 32rem; padding: 0 1rem">
+<h1>Down for maintenance</h1>
+<p>This site will be back soon. Please try again later.</p>
+</body>
+</html>
+`);
+
+/** The settings of each target's route, as their files were last read. */
+export class SettingsBook {
+  readonly #directory: string;
+  readonly #accessLog: AccessLog;
+  readonly #log: Log;
+  readonly #defaults: LiveSettings;
+  readonly #settings = new Map<string, LiveSettings>();
+
+  constructor(directory: string, accessLog: AccessLog, log: Log) {
+    this.#directory = directory;
+    this.#accessLog = accessLog;
+    this.#log = log;
+    this.#defaults = { inMaintenance: false, pages: new Map(), accessLog };
+  }
+
+  of(target: string): LiveSettings {
+    return this.#settings.get(target) ?? this.#defaults;
+  }
+
+  /** Reads the file of one target, or with `null` of all. A file that cannot be read changes nothing. */
+  reload(only: string | null): void {
+    const attempt = (target: string | null, read: () => void): void => {
+      try {
+        read();
+      } catch (error) {
+        this.#log.write('route-settings-unreadable', { target, error: whereOf(error) });
+      }
+    };
+    attempt(only, () => {
+      const all = (): Set<string> => new Set([...this.#settings.keys(), ...targetsWithRouteSettings(this.#directory)]);
+      for (const target of only === null ? all() : [only]) attempt(target, () => this.#read(target));
+    });
+  }
+
+  #read(target: string): void {
+    const settings = readRouteSettings(this.#directory, target);
+    if (settings === null) this.#settings.delete(target);
+    else this.#settings.set(target, this.#liveOf(settings));
+  }
+
+  #liveOf({ maintenance, pages: own = {}, accessLog }: RouteSettings): LiveSettings {
+    const pages = new Map<PageName, Buffer>();
+    for (const name of [502, 503, 504, 'maintenance'] as const) {
+      if (own[name] !== undefined) pages.set(name, Buffer.from(own[name], 'base64'));
+    }
+    pages.set('maintenance', pages.get('maintenance') ?? pages.get(503) ?? MAINTENANCE_PAGE);
+    return { inMaintenance: maintenance !== undefined, pages, accessLog: accessLog === false ? null : this.#accessLog };
+  }
+}

@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import { realpathSync } from 'node:fs';
+import { readFile, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { VariableList } from '@idunn/client';
+import { addAttended } from './lib/attended.ts';
+import { makeFleet } from './lib/fleet.ts';
+import { json } from './lib/world.ts';
+
+const NODE = realpathSync(process.execPath);
+
+const server = (version: string): string => `import { createServer } from 'node:http';
+import { readFileSync } from 'node:fs';
+if (process.env.BREAK) process.exit(1);
+const built = readFileSync(new URL('built', import.meta.url), 'utf8');
+createServer((_, response) => response.end(JSON.stringify({ ...process.env, built, version: '${version}' })))
+  .listen(Number(process.env.PORT), '127.0.0.1');
+process.on('SIGTERM', () => process.exit(0));
+`;
+
+test('env changes a variable of the commit that serves, without a commit or a build', async (t) => {
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  const port = Number(new URL(fleet.url).port) + 18;
+  await addAttended(fleet, {
+    target: 'shop',
+    files: {
+      'server.mjs': server('one'),
+      'build.mjs': `import { writeFileSync } from 'node:fs';\nwriteFileSync('shop/built', crypto.randomUUID());\n`,
+    },
+    service:
+      'path = "server.mjs"\ninterpreter = "node"\nrequired_environment = ["PORT"]\nprotocol = "http"\nrouted = true',
+    health: 'kind = "http"\npath = "/"\ninterval_ms = 200',
+    recipe:
+      '[runner.build]\nprograms = ["node"]\n[[step]]\nid = "b"\nprofile = "build"\nargv = ["node", "shop/build.mjs"]\n',
+    interpreter: { name: 'node', path: NODE },
+    port,
+    binding: `[runner.build]\nkind = "host-native"\nallowed_programs = { node = "${NODE}" }
+[environment]\n# Idunn chooses it.\nPORT = "{endpoint-port}"\nIDLE = "not asked for" # by hand\n`,
+  });
+  const binding = join(fleet.directory, 'bindings/shop.toml');
+  await writeFile(binding, (await readFile(binding, 'utf8')).replaceAll('\n', '\r\n'));
+  const { mode } = await stat(binding);
+  const served = (): Promise<Record<string, string>> => json(`http://127.0.0.1:${port}`, '/');
+  const idunn = async (expected: number, ...words: string[]): Promise<string> => {
+    const { code, out, err } = await fleet.idunn(...words);
+    assert.equal(code, expected, out + err);
+    return out + err;
+  };
+  const states = async (): Promise<Record<string, string>> => {
+    const { variables } = JSON.parse(await idunn(0, 'env', 'list', 'shop', '--json')) as VariableList;
+    return Object.fromEntries(variables.map(({ name, state }) => [name, state]));
+  };
+
+  assert.match(await idunn(0, 'env', 'set', 'shop', 'EMPTY='), /shop is not running\. idunn up shop/);
+  await idunn(0, 'up', 'shop');
+  const first = await served();
+  assert.deepEqual([first['EMPTY'], first['IDLE']], ['', undefined]);
+  await fleet.commit({ 'shop/server.mjs': server('two') });
+
+  await t.test('a value stays text, and the file keeps its comments, line ends and mode', async () => {
+    const odd = `a=b {endpoint-port} "c" 'd' \\n\n$HOME`;
+    await idunn(0, 'env', 'set', 'shop', `ODD=${odd}`);
+    const { ODD, version, built } = await served();
+    assert.deepEqual([ODD, version, built], [odd, 'one', first['built']]);
+    assert.match(await readFile(binding, 'utf8'), /# Idunn chooses it\.\r\n.*\r\n.*# by hand\r\nEMPTY = .*\r\nODD = /);
+    assert.equal((await stat(binding)).mode, mode);
+    await idunn(0, 'verify', 'shop');
+  });
+
+  await t.test('a secret is in neither the binding nor any output, and stays a secret', async () => {
+    let said = await idunn(0, 'env', 'set', 'shop', '_KEY=quince-jam-1', '--secret');
+    said += await idunn(0, 'env', 'set', 'shop', '_KEY=quince-jam-2', '--no-restart');
+    assert.equal((await served())['_KEY'], 'quince-jam-1');
+    const expected = { EMPTY: 'deployed', IDLE: 'not-asked', ODD: 'deployed', PORT: 'deployed', _KEY: 'pending' };
+    assert.deepEqual(await states(), expected);
+    said += await idunn(0, 'env', 'set', 'shop', '_KEY=quince-jam-3', '--json');
+    const { _KEY, built } = await served();
+    assert.deepEqual([_KEY, built], ['quince-jam-3', first['built']]);
+    said += (await idunn(0, 'env', 'list', 'shop')) + (await idunn(0, 'history', 'shop', '--full'));
+    assert.doesNotMatch(said + (await readFile(binding, 'utf8')), /quince/);
+  });
+
+  await t.test('a change that does not start leaves the old process, and says what is saved', async () => {
+    const said = await idunn(5, 'env', 'set', 'shop', 'BREAK=yes');
+    assert.match(said, /saved, but not deployed.*\n {2}BREAK {2}yes\nTo undo it:\n {2}idunn env unset shop BREAK\n/);
+    assert.equal((await served())['BREAK'], undefined);
+    assert.equal((await states())['BREAK'], 'pending');
+    await idunn(0, 'env', 'unset', 'shop', 'BREAK');
+  });
+
+  await t.test('a rollback brings back the old value, and leaves the binding', async () => {
+    await idunn(0, 'env', 'set', 'shop', 'EMPTY=full');
+    await idunn(0, 'rollback', 'shop');
+    assert.deepEqual([(await served())['EMPTY'], (await states())['EMPTY']], ['', 'pending']);
+  });
+
+  await t.test('a slot, a wrong word and a deployment under way change nothing', async () => {
+    const before = await readFile(binding, 'utf8');
+    assert.match(await idunn(3, 'env', 'set', 'shop', 'A=1', 'PORT=5000'), /variable-has-slot/);
+    assert.doesNotMatch(await idunn(2, 'env', 'set', 'shop', 'A=two', 'words'), /words/);
+    await idunn(0, 'freeze', 'engage', 'shop', '--reason', 'a test');
+    await idunn(4, 'up', 'shop', '--detach');
+    assert.match(await idunn(3, 'env', 'set', 'shop', 'A=1'), /deployment-under-way/);
+    assert.equal(await readFile(binding, 'utf8'), before);
+  });
+});
