@@ -62,7 +62,10 @@ let isHealthy = false;
 
 const program = begin(orders);
 const withdrawTimeout = machine.after(orders.timeoutMs, () =>
-  end(false, { ...newest, said: `${newest.said}; ${orders.timeoutMs} ms are over` }),
+  end(false, {
+    ...newest,
+    said: `${newest.said}; ${orders.timeoutMs} ms are over (rehearsal.timeout_ms in the binding)`,
+  }),
 );
 program.on('error', (error) => end(false, bad(`it cannot be started: ${error.message}`)));
 program.on('exit', (code, signal) => {

@@ -11,7 +11,16 @@ import { keyAnswer, logReader } from '@idunn/drivers';
 import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { peerOf, sharedRead } from '@idunn/kernel/ownership';
-import { builderIdOf, type Fleet, fleetOn, loginOf } from '@idunn/release';
+import {
+  builderIdOf,
+  explicitWaits,
+  type Fleet,
+  fleetOn,
+  isStaticPlan,
+  loginOf,
+  longestHoldMs,
+  withRehearsalTime,
+} from '@idunn/release';
 import { readHistory } from './api/history.ts';
 import { readIncidents } from './api/incidents.ts';
 import type { ApiParts } from './api/parts.ts';
@@ -155,6 +164,13 @@ export function apiParts(
       if (!planned.ok) return planned;
       const revoked = whySourceRevoked(engine.releases, planned.value.plan);
       return revoked === null ? ok(planned.value.plan) : refused(revoked);
+    },
+    waitsOf(plan) {
+      if (isStaticPlan(plan)) return null;
+      const bound = ground.fleet.last.fleet.bindings.get(plan.target);
+      const explicit = bound === undefined ? [] : explicitWaits(bound);
+      const { route, rehearsal } = withRehearsalTime(plan, explicit);
+      return { holdMs: route && longestHoldMs(route, explicit), rehearsalMs: rehearsal?.timeoutMs ?? null };
     },
     policyOf: (plan) => plannedPolicy(ground, plan),
     async outdatedPlan(target) {

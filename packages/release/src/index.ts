@@ -96,6 +96,7 @@ export {
 } from './plan/host-facts.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, withCommandSecrets } from './plan/secrets.ts';
+export { explicitWaits, LONG_HOLD_MS, longestHoldMs, withRehearsalTime } from './plan/waits.ts';
 export { namesPath, wayToState } from './plan/way-to-state.ts';
 export * from './policy/policy.ts';
 export { type ShareKind, shareOf } from './policy/share.ts';

@@ -6,7 +6,7 @@ export const LIMITS = {
   contractHoldMs: 60_000,
   contractHoldRequests: 65_536,
   contractHoldBytes: 1_073_741_824,
-  /** The longest hold; it ends by itself then. */
+  /** The longest hold, and the longest wait in a long hold; it ends by itself then. */
   holdTermMs: 120_000,
   /** The longest that a share stands without a renewal. */
   shareTermMs: 120_000,

@@ -1,6 +1,6 @@
 import type { Server } from 'node:net';
 import { dirname } from 'node:path';
-import type { RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
+import type { HoldOptions, RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
 import { type Clock, type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { AccessLog } from './access/access-log.ts';
 import { Lanes } from './lanes.ts';
@@ -218,10 +218,10 @@ export class Router {
     return fault === null ? ok('identified') : refused(fault);
   }
 
-  hold(name: string, termMs: number): Outcome<'held'> {
+  hold(name: string, termMs: number, options?: HoldOptions): Outcome<'held'> {
     const route = this.#routes.get(name);
     if (route === undefined || route.served === null) return unknownRoute(name);
-    route.hold(termMs);
+    route.hold(termMs, options);
     return ok('held');
   }
 
@@ -283,8 +283,16 @@ export class Router {
     return ok('shunned');
   }
 
-  switchReport(name: string): SwitchReport | null {
-    return this.#routes.get(name)?.counts.report() ?? null;
+  /** With `withinMs`, only of a switch that began no longer ago. */
+  switchReport(name: string, withinMs?: number): SwitchReport | null {
+    const route = this.#routes.get(name);
+    if (route === undefined) return null;
+    const agoMs = route.clock.monotonicMs() - (route.counts.switchBeganMs ?? Number.NEGATIVE_INFINITY);
+    return withinMs !== undefined && agoMs > withinMs ? null : route.counts.report();
+  }
+
+  openOlderThan(name: string, ageMs: number): number | null {
+    return this.#routes.get(name)?.olderThan(ageMs).length ?? null;
   }
 
   expectObservation(route: string, nonce: string): Outcome<'registered'> {

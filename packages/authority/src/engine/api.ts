@@ -6,6 +6,7 @@ import type { BackPhase, OutcomeName, Phase, SitePhase } from '../model/phase.ts
 import type { MigrationView } from '../records/migration.ts';
 import type { Preconditions } from '../records/preconditions.ts';
 import type { Requester } from '../records/requester.ts';
+import type { ExpectedPause } from '../records/transaction.ts';
 import type { UpRequest } from '../records/up.ts';
 import type { BatchesApi } from './batches-api.ts';
 import type { MovesApi, RegionTrouble } from './moves-api.ts';
@@ -101,6 +102,7 @@ export interface TransactionView {
   }[];
   readonly waitingOn: WaitNote | null;
   readonly migration?: MigrationView;
+  readonly pause?: ExpectedPause;
   readonly incarnation: IncarnationKey | null;
   readonly revision: string | null;
   /** What was read before each irreversible step (I8); `admittedAt: null` held. ISO 8601. */
@@ -128,11 +130,14 @@ export interface TransactionResult {
     readonly longestHoldMs: number;
     /** Nobody counted: the numbers say nothing. */
     readonly measured?: false;
+    readonly cut?: number;
+    readonly full?: number;
   };
   /** Of a static release: the target's newest flip when the transaction ended. */
   readonly static?: FlipView;
   readonly refusal: Refusal | null;
   readonly migration?: MigrationView;
+  readonly pause?: ExpectedPause;
 }
 
 /** Something that a person should look at has begun, or has ended by itself. */
@@ -166,6 +171,8 @@ export type TransactionEvent = {
       readonly phase: Phase | BackPhase | SitePhase;
       readonly tookMs: number | null;
       readonly note: string | null;
+      /** Once, before the incumbent is stopped. */
+      readonly pause?: ExpectedPause;
     }
   | { readonly event: 'wait'; readonly wait: WaitNote | null }
   | { readonly event: 'progress'; readonly step: string; readonly text: string }

@@ -46,6 +46,7 @@ export function applyPersist(
   const next: TransactionRecord = {
     ...changed,
     ...stagingAfter(decision),
+    ...(decision.pause && { pause: decision.pause }),
     begunAt,
     state: decision.state,
     since: decision.entered.length === 0 ? tx.since : now,
@@ -173,6 +174,7 @@ function concluded(
     requests: result.requests ?? { held: 0, failed: 0, longestHoldMs: 0, measured: false },
     refusal: result.refusal,
     ...migrationView(tx.migration),
+    ...(tx.pause && { pause: tx.pause }),
   };
 }
 

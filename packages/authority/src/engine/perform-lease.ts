@@ -82,7 +82,7 @@ export async function confirm(
   const [rows, served, report] = await Promise.all([
     state === null ? ok(null) : durableRows(context.machine.lease, state),
     route === null ? null : router.read(route.name),
-    route === null ? null : router.switchReport(route.name),
+    route === null ? null : router.switchReport(route.name, effect.heldWithinMs),
   ]);
   if (!rows.ok) return rows;
   if (served !== null && served.kind !== 'seen') return refused(refusal('route-unreadable', whyNot(served)));

@@ -1,5 +1,5 @@
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import { type Plan, withRehearsalTime } from '@idunn/release';
 import type { EffectOf } from '../decisions/steps/effects.ts';
 import { type Performing, planOf } from './performing.ts';
 
@@ -22,7 +22,7 @@ export async function migration(
   const change = { plan: await planOf(context, subject), release: subject.release, from, migrations };
   if (effect.kind === 'rehearse-migration') {
     const begunMs = ports.clock.monotonicMs();
-    const passed = await port.rehearse(change, signal);
+    const passed = await port.rehearse({ ...change, plan: withRehearsalTime(change.plan, effect.explicit) }, signal);
     return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
   }
   const { id, epoch, keepsSchema } = effect;

@@ -1,5 +1,5 @@
 import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isStaticPlan, type Plan, startKindOf } from '@idunn/release';
+import { isStaticPlan, type Plan, startKindOf, withRehearsalTime } from '@idunn/release';
 import { standsAlone } from '../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../decisions/steps/effects.ts';
 import type { ChannelPort } from '../ports/channel-port.ts';
@@ -9,6 +9,7 @@ import { emptyRoute } from './empty-route.ts';
 import { erase } from './erase.ts';
 import { Journal } from './journal.ts';
 import { compareContracts } from './perform-contracts.ts';
+import { awaitRequests, holdRoute } from './perform-hold.ts';
 import { confirm, lease, speak } from './perform-lease.ts';
 import { accepting, migration, readState } from './perform-migration.ts';
 import { eraseSites, performSite } from './perform-site.ts';
@@ -80,7 +81,9 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       return route === null ? unfit(effect) : ports.route.stage(target, route, effect.members);
     }
     case 'hold-route':
-      return ports.route.hold(effect.route, effect.termMs);
+      return holdRoute(context, effect);
+    case 'await-requests':
+      return awaitRequests(context, effect);
     case 'share':
       return share(ports, effect);
     case 'release-route':
@@ -257,7 +260,7 @@ async function handle(
 async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
   const { ports, machine, target, signal } = context;
   const { subject } = effect;
-  const { launch, state, health, rehearsal } = await planOf(context, subject);
+  const { launch, state, health, rehearsal } = withRehearsalTime(await planOf(context, subject), effect.explicit);
   if (state === null || rehearsal === null) return unfit(effect);
   const begunMs = ports.clock.monotonicMs();
   const { release } = subject;

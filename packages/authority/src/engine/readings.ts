@@ -43,6 +43,7 @@ export function planAtHand(run: TransactionRun, plans: DeployEvidence['plans']):
 
 const QUIET: ReadonlySet<Effect['kind']> = new Set([
   'hold-route',
+  'await-requests',
   'share',
   'relinquish',
   'grant',

@@ -38,9 +38,10 @@ export function phaseEvents(
   const fresh = after.log.slice(-entered.length);
   const previous = after.log.at(-entered.length - 1);
   if (previous !== undefined && before.log.length > 0) events.push(ended(previous));
+  const announced = before.pause === undefined && after.pause !== undefined ? { pause: after.pause } : {};
   fresh.forEach((line, index) => {
     if (!shown.includes(line.phase))
-      events.push({ event: 'phase', phase: line.phase as Phase, tookMs: null, note: line.note });
+      events.push({ event: 'phase', phase: line.phase as Phase, tookMs: null, note: line.note, ...announced });
     if (index < fresh.length - 1) events.push(ended(line));
   });
   return events;
@@ -83,6 +84,7 @@ export function transactionView(
     })),
     waitingOn: waiting === null ? null : noteOf(waiting, now),
     ...migrationView(tx.migration),
+    ...(tx.pause && { pause: tx.pause }),
     incarnation: incarnation ?? tx.result?.incarnation ?? null,
     revision: revision ?? tx.result?.revision ?? null,
     freezes: tx.freezes.map(({ phase, record, admittedAt }) => ({

@@ -74,6 +74,26 @@ export interface RouteObservation {
   readonly body: string | null;
 }
 
+export interface HoldOptions {
+  /**
+   * Each request may wait so long in place of the contract's `holdMs`. The built-in router keeps to that after the term
+   * too, for requests that no member takes: until a publication, a release, a hold without it, or so long a silence.
+   */
+  readonly waitMs?: number;
+  /** Requests that a member has had for so long are closed now, so that they do not delay its exit. */
+  readonly cutAfterMs?: number;
+}
+
+export interface SwitchCounts {
+  readonly held: number;
+  readonly failed: number;
+  readonly longestHoldMs: number;
+  /** Of the failed, those that a member had and did not finish. Absent where there were none, or nobody can tell. */
+  readonly cut?: number;
+  /** Of the failed, those that found the hold full. Absent likewise. */
+  readonly full?: number;
+}
+
 export interface RouteCapabilities {
   /** `hold` makes new requests wait. Without it, requests that arrive during a handover may fail. */
   readonly holdsRequests: boolean;
@@ -105,7 +125,7 @@ export interface RoutePort extends Partial<SharePort> {
   /** Renders, validates and acknowledges a snapshot with exactly these members, not yet served. */
   stage(target: string, contract: RouteContract, members: readonly RouteMember[]): Promise<Outcome<Staged>>;
   /** Holds new requests for at most `termMs`; the hold ends by itself towards the last acknowledged snapshot. */
-  hold(route: string, termMs: number): Promise<Outcome<'held'>>;
+  hold(route: string, termMs: number, options?: HoldOptions): Promise<Outcome<'held'>>;
   /** Ends a hold towards what is served now. */
   release(route: string): Promise<Outcome<'released'>>;
   /** Serves the staged snapshot and lets held requests go. A repeat after a lost answer is harmless. */
@@ -119,15 +139,15 @@ export interface RoutePort extends Partial<SharePort> {
   observe(route: string, path: string | null, host?: string): Promise<Evidence<RouteObservation>>;
   /** Requests still open towards an incarnation that is no longer a member. */
   open(route: string, incarnation: IncarnationKey): Promise<Evidence<number>>;
+  /** Requests that the members have had for at least `ageMs`, without streams. `absent`: this proxy cannot tell. */
+  openOlderThan?(route: string, ageMs: number): Promise<Evidence<number>>;
   /** Removes the target's route. */
   remove(route: string): Promise<Outcome<'removed'>>;
   /**
    * Requests held and failed since the first hold after the last call, or after a release: a switch and its way back,
-   * for the outcome line.
+   * for the outcome line. With `withinMs` it is seen only if that hold is known to be no older.
    */
-  switchReport(
-    route: string,
-  ): Promise<Evidence<{ readonly held: number; readonly failed: number; readonly longestHoldMs: number }>>;
+  switchReport(route: string, withinMs?: number): Promise<Evidence<SwitchCounts>>;
   /**
    * Begins the drain of an incarnation that left: answers how many requests are open towards it now. Those still open
    * after `withinMs` are closed by the proxy, streams included; `drained` follows as soon as none is open. Before

@@ -75,6 +75,8 @@ export const targetSchema = z.strictObject({
   rollouts: z.exactOptional(z.array(nameSchema).max(ROLLOUT_LIMIT).readonly()),
   /** Why Idunn aborted the newest rollout in its stages. It keeps an incident open until the next command begins. */
   abortedRollout: z.exactOptional(z.string()),
+  /** Waits that the binding set to their default's value when a deployment last read it. Absent until it had any. */
+  explicitWaits: z.exactOptional(z.array(nameSchema).max(8).readonly()),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first; the first one is at work. */

@@ -28,7 +28,13 @@ const requestsSchema = z.strictObject({
   failed: z.int().nonnegative(),
   longestHoldMs: z.number().nonnegative(),
   measured: z.exactOptional(z.literal(false)),
+  cut: z.exactOptional(z.int().nonnegative()),
+  full: z.exactOptional(z.int().nonnegative()),
 });
+
+/** How long nobody is expected to serve, `null` if nothing was measured, and how long a request may wait. */
+const pauseSchema = z.strictObject({ expectedMs: z.number().nullable(), holdMs: z.number() });
+export type ExpectedPause = z.infer<typeof pauseSchema>;
 
 /** A deployment. Each state carries exactly what is known in it. */
 export const deployStateSchema = z.discriminatedUnion('phase', [
@@ -114,6 +120,7 @@ export const resultSchema = z.strictObject({
   static: flipResultSchema.exactOptional(),
   refusal: refusalSchema.nullable(),
   migration: migrationViewSchema.exactOptional(),
+  pause: pauseSchema.exactOptional(),
 });
 
 /** Entries of a transaction's own log; the oldest are dropped beyond it, the history keeps them all. */
@@ -157,6 +164,8 @@ export const transactionSchema = z.strictObject({
   state: deployStateSchema,
   /** Absent unless the deployment changes the state. */
   migration: migrationSchema.exactOptional(),
+  /** Absent unless the incumbent has a route and stops before the candidate starts. */
+  pause: pauseSchema.exactOptional(),
   /** Absent unless a policy gave the deployment stages. It changes in one commit with the rollout's record. */
   staging: z.enum(['stages', 'promoting', 'skipped']).exactOptional(),
   /** When the state's phase was entered, and the clock of its deadline. */

@@ -147,7 +147,7 @@ export function sentenceOf(because: Leaving): string {
     case 'interrupted':
       return 'No longer following; nothing was stopped.';
     case 'timeout':
-      return 'Timed out while following; nothing was stopped.';
+      return 'Timed out while following (--timeout); nothing was stopped.';
     case 'daemon-gone':
       return `The daemon has not answered for ${duration(GIVE_UP_MS)}; the next one resumes the work.`;
     case 'server-gone':

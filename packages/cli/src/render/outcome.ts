@@ -2,6 +2,7 @@ import type { CommandRequest, OutcomeEvent } from '@idunn/client';
 import { migrationOutcome } from './migration.ts';
 import { renderRefusal } from './refusal.ts';
 import { replicasHeadline } from './replicas.ts';
+import { failedRequestLines, failedRequests } from './requests.ts';
 import { siteHeadline } from './site.ts';
 import { type Style, signsOf } from './style.ts';
 import { duration, plural, short } from './words.ts';
@@ -14,7 +15,8 @@ export function renderOutcome(event: OutcomeEvent, style: Style, request?: Comma
   const ofSite = siteHeadline(event, style, request);
   if (ofSite !== null) return [ofSite, ...reason];
   if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
-  return [endHeadline(event, style, request) ?? headline(event, style), ...migrationOutcome(event), ...reason];
+  const first = endHeadline(event, style, request) ?? headline(event, style);
+  return [first, ...failedRequestLines(event), ...migrationOutcome(event), ...reason];
 }
 
 /** Of `idunn down` and `idunn remove`; `null` where the usual sentence fits. */
@@ -48,7 +50,8 @@ function headline(event: OutcomeEvent, style: Style): string {
   const target = style.bold(event.target);
   const build = event.revision === null ? '' : ` at ${short(event.revision)}`;
   const took = duration(event.durationMs);
-  const good = style.good(`${signs.yes} ${event.outcome}:`);
+  const good =
+    failedRequests(event) > 0 ? style.note(`! ${event.outcome}:`) : style.good(`${signs.yes} ${event.outcome}:`);
   const bad = style.bad(`${signs.no} ${event.outcome}:`);
   switch (event.outcome) {
     case 'admitted':

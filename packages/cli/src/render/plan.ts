@@ -1,5 +1,6 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { graphRows } from './graph.ts';
+import { openRequestsOf } from './requests.ts';
 import { policyRows } from './rollout.ts';
 import { credentialOf, secretOf } from './secrets.ts';
 import type { Style } from './style.ts';
@@ -72,16 +73,13 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
     ...transitionRows(plan),
     ...stateChangeRows(plan),
-    ['route', route === null ? 'none' : routeOf(route)],
+    ['route', route === null ? 'none' : routeOf(route, plan.waits?.holdMs ?? route.holdMs)],
     ...(plan.replicas === undefined ? [] : [['replicas', String(plan.replicas)] satisfies [string, string]]),
     ...graphRows(plan),
     ['start', startOf(plan)],
     ['health', healthOf(plan)],
-    ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal)] satisfies [string, string]]),
-    [
-      'rollout',
-      `${rolloutOf(plan)}, handover within ${duration(deadlines.handoverMs)}, drain ${duration(plan.drainMs)}`,
-    ],
+    ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal, plan)] satisfies [string, string]]),
+    ['rollout', `${rolloutOf(plan)}, handover within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
   ];
 }
 
@@ -153,8 +151,12 @@ function healthOf({ health }: PlanAnswer): string {
   );
 }
 
-const rehearsalOf = ({ timeoutMs, copyLimitBytes, network }: NonNullable<PlanAnswer['rehearsal']>): string =>
-  `on a copy of the state of at most ${bytes(copyLimitBytes)}, healthy within ${duration(timeoutMs)}` +
+const rehearsalOf = (
+  { timeoutMs, copyLimitBytes, network }: NonNullable<PlanAnswer['rehearsal']>,
+  { waits }: PlanAnswer,
+): string =>
+  `on a copy of the state of at most ${bytes(copyLimitBytes)}, ` +
+  `healthy within ${duration(waits?.rehearsalMs ?? timeoutMs)}` +
   (network ? ', with the network' : '');
 
 function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
@@ -226,8 +228,8 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
 const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
 
-function routeOf(route: NonNullable<PlanAnswer['route']>): string {
-  const { name, listen, prefixes, stripPrefix, holdMs, serviceProtocol, tls, limits = {} } = route;
+function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs): string {
+  const { name, listen, prefixes, stripPrefix, serviceProtocol, tls, limits = {} } = route;
   return [
     `${name} on ${listen.host}:${listen.port}`,
     ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),

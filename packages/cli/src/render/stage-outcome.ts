@@ -4,6 +4,7 @@ import { printable } from './print.ts';
 import type { TransactionProgress } from './progress.ts';
 import { renderRefusal } from './refusal.ts';
 import { replicasHeadline } from './replicas.ts';
+import { failedRequestLines } from './requests.ts';
 import { type Style, signsOf } from './style.ts';
 import { duration, plural } from './words.ts';
 
@@ -85,9 +86,9 @@ function headline({ course, request = 'up' }: TransactionProgress, event: Outcom
 }
 
 /** What the clients noticed. */
-function requestLines({ requests }: OutcomeEvent, style: Style): string[] {
-  const { held, failed, longestHoldMs, measured } = requests;
+function requestLines(event: OutcomeEvent, style: Style): string[] {
+  const { held, failed, longestHoldMs, measured } = event.requests;
   if (measured === false) return [];
-  if (failed > 0) return [`  ${style.note(`${plural(failed, 'request')} failed.`)}`];
+  if (failed > 0) return failedRequestLines(event).map((line) => `  ${style.note(line)}`);
   return held === 0 ? [] : [`  ${plural(held, 'request')} waited up to ${seconds(longestHoldMs)}; none failed.`];
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { instant, waitNote } from './common.ts';
-import { transactionResult } from './transaction.ts';
+import { expectedPause, transactionResult } from './transaction.ts';
 
 /** `replica`: of a transaction of a further replica. */
 const where = { at: instant, target: z.string(), replica: z.exactOptional(z.int()), transaction: z.string() };
@@ -14,6 +14,8 @@ export const engineEvent = z.discriminatedUnion('event', [
     phase: z.string(),
     tookMs: z.number().nullable(),
     note: z.string().nullable(),
+    /** Once, before the old version is stopped. */
+    pause: z.exactOptional(expectedPause),
   }),
   z.object({ ...where, event: z.literal('wait'), wait: waitNote.nullable() }),
   z.object({ ...where, event: z.literal('progress'), step: z.string(), text: z.string() }),

@@ -397,6 +397,8 @@ export const plan = z.object({
   region: z.exactOptional(
     z.object({ warmCopies: z.int(), group: z.string().nullable(), filesEveryMs: z.number().nullable() }),
   ),
+  /** How long a request may wait for this deployment, and its rehearsal may take. Only a preview has it. */
+  waits: z.exactOptional(z.object({ holdMs: z.number().nullable(), rehearsalMs: z.number().nullable() })),
   /** The policy that the binding names. Only the preview of a deployment has it. */
   policy: z.exactOptional(plannedPolicy),
   /** What the deployment would do to the state as it is now. Only the preview of a plan with `transition` has it. */
@@ -434,6 +436,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 export const staticPlan = plan
   .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true, contracts: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, region: true, transition: true, stateChange: true })
+  .omit({ waits: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),
     site: z.object({

@@ -14,6 +14,14 @@ export const migrationAnswer = z.object({
   backup: z.string().nullable(),
 });
 
+/** The old version stops before the new one starts, and requests wait meanwhile. */
+export const expectedPause = z.object({
+  /** From the rehearsal; `null` where none ran. */
+  expectedMs: z.number().nullable(),
+  /** How long a request may wait. */
+  holdMs: z.number(),
+});
+
 /** How a transaction ended. Durations in milliseconds. */
 export const transactionResult = z.object({
   outcome: outcomeName,
@@ -31,11 +39,16 @@ export const transactionResult = z.object({
     failed: z.int(),
     longestHoldMs: z.number(),
     measured: z.exactOptional(z.literal(false)),
+    /** Of the failed, those that a process had begun and did not finish. */
+    cut: z.exactOptional(z.int()),
+    /** Of the failed, those that found the hold full. */
+    full: z.exactOptional(z.int()),
   }),
   /** Of a static release: the target's newest flip when the transaction ended. */
   static: z.exactOptional(flip),
   refusal: refusal.nullable(),
   migration: z.exactOptional(migrationAnswer),
+  pause: z.exactOptional(expectedPause),
 });
 
 export const transactionAnswer = z.object({
@@ -56,6 +69,7 @@ export const transactionAnswer = z.object({
   ),
   waitingOn: waitNote.nullable(),
   migration: z.exactOptional(migrationAnswer),
+  pause: z.exactOptional(expectedPause),
   incarnation: incarnationKey.nullable(),
   revision: z.string().nullable(),
   /**

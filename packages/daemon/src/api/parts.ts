@@ -92,6 +92,8 @@ export interface ApiParts {
   compared(plan: AnyPlan): Promise<DeepReadonly<AnyPlanAnswer>>;
   /** What a deployment of the plan would do to the state now; `null` for a plan without `transition`. */
   stateChange(plan: AnyPlan): Promise<DeepReadonly<NonNullable<PlanAnswer['stateChange']>> | null>;
+  /** The waits that follow from the plan and today's binding; `null` for a static release. */
+  waitsOf?(plan: AnyPlan): NonNullable<PlanAnswer['waits']> | null;
   /** The policy that a deployment of the plan would meet now. */
   policyOf?(plan: AnyPlan): Promise<DeepReadonly<PlannedPolicy> | null>;
   /** The plan of a static release that is retained. */

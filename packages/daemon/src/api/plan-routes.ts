@@ -1,5 +1,6 @@
 import { planRequest, rollbackPlanRequest } from '@idunn/client/schemas';
 import { type Outcome, ok } from '@idunn/kernel';
+import type { AnyPlan } from '@idunn/release';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { readBody, send } from './answer.ts';
 import type { ApiParts } from './parts.ts';
@@ -23,6 +24,11 @@ export function planRoutes(
     return send(reply, await ask(gone.signal));
   }
 
+  async function preview(plan: AnyPlan): ReturnType<ApiParts['compared']> {
+    const waits = parts.waitsOf?.(plan);
+    return { ...(await parts.compared(plan)), ...(waits && { waits }) };
+  }
+
   server.post('/v1/plan', async (request, reply) => {
     const body = readBody(planRequest, request.body);
     if (!body.ok) return send(reply, body);
@@ -35,7 +41,7 @@ export function planRoutes(
       const stateChange = await parts.stateChange(planned.value);
       const policy = await parts.policyOf?.(planned.value);
       const more = { ...(stateChange !== null && { stateChange }), ...(policy && { policy }) };
-      return ok({ ...(await parts.compared(planned.value)), ...more });
+      return ok({ ...(await preview(planned.value)), ...more });
     });
   });
   server.post('/v1/plan/rollback', async (request, reply) => {
@@ -44,7 +50,7 @@ export function planRoutes(
     const { target, to } = body.value;
     return answer(reply, target, async (signal) => {
       const planned = await parts.rollbackPlan(target, to, signal);
-      return planned.ok ? ok(await parts.compared(planned.value)) : planned;
+      return planned.ok ? ok(await preview(planned.value)) : planned;
     });
   });
   server.get<{ Params: { target: string } }>('/v1/targets/:target/releases', async ({ params: { target } }, reply) =>

@@ -1,5 +1,5 @@
 import type { RoutePort, Staged } from '@idunn/authority';
-import { digestJson, type Outcome, ok, seen, unknown } from '@idunn/kernel';
+import { absent, digestJson, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { ListenAddress, RouteContract } from '@idunn/release';
 import { nameToAsk, type Snapshot } from '@idunn/router';
 import type { ProxyDriver, RegionFront } from '../proxies/port.ts';
@@ -110,11 +110,12 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
       if (!isBehind(route)) return haproxy.remove(route);
       return !removed.ok || edges.has(target ?? '') ? removed : haproxy.remove(route);
     },
-    hold: (route, termMs) => portOf(route).hold(route, termMs),
+    hold: (route, termMs, more) => portOf(route).hold(route, termMs, more),
     release: (route) => portOf(route).release(route),
     open: (route, incarnation) => portOf(route).open(route, incarnation),
     drain: (route, incarnation, withinMs) =>
       portOf(route).drain?.(route, incarnation, withinMs) ?? portOf(route).open(route, incarnation),
-    switchReport: (route) => portOf(route).switchReport(route),
+    openOlderThan: async (route, ageMs) => portOf(route).openOlderThan?.(route, ageMs) ?? absent,
+    switchReport: (route, withinMs) => portOf(route).switchReport(route, withinMs),
   };
 }

@@ -257,10 +257,10 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
       }),
     publish: (staged) => whenCalm((book) => publish(book, staged)),
     remove: (route) => whenCalm((book) => remove(book, route)),
-    async hold(route, termMs) {
+    async hold(route, termMs, { waitMs = 0 } = {}) {
       const held = await inTurn(async (book) => {
         if ((recordOf(book, route)?.served ?? null) !== null)
-          return inWorker((worker) => switches.hold(worker, route, termMs));
+          return inWorker((worker) => switches.hold(worker, route, termMs, waitMs));
         return refused(refusal('route-unknown', `HAProxy serves no route ${route}.`));
       });
       if (!held.ok) return held;

@@ -1,5 +1,5 @@
 import type { RouteMember } from '@idunn/authority';
-import type { RouteContract } from '@idunn/release';
+import { longestHoldMs, type RouteContract } from '@idunn/release';
 import { addressText, OBSERVE_HEADER, type Snapshot } from '@idunn/router';
 import { frontends, ownAnswers, under } from './frontends.ts';
 import {
@@ -81,7 +81,7 @@ function backend(site: HaproxySite, contract: RouteContract): readonly string[] 
   if (contract.protocol === 'tcp') {
     return [
       ...head,
-      `tcp-request inspect-delay ${holdMs + 1_000}`,
+      `tcp-request inspect-delay ${longestHoldMs(contract) + 1_000}`,
       'tcp-request content set-var(txn.now) date(0,ms)',
       `tcp-request content ${hold}`,
       'tcp-request content reject if { var(txn.full) -m found }',
@@ -149,7 +149,8 @@ core.register_action('${stemOf(site)}_hold', { 'http-req', 'tcp-req' }, function
   add(txn, route .. '_held', 1)
   add(txn, route .. '_waiting', 1)
   local from, waited = txn.f:date(0, 'ms'), 0
-  while from + waited < get(txn, route .. '_until') and waited < tonumber(longest) do
+  while from + waited < get(txn, route .. '_until')
+      and waited < math.max(tonumber(longest), get(txn, route .. '_wait')) do
     core.msleep(waited < 200 and 4 or 20)
     waited = txn.f:date(0, 'ms') - from
   end

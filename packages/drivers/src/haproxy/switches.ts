@@ -40,14 +40,15 @@ export class Switches {
     return [...this.#holds].find(([other, untilMs]) => other !== route && untilMs > nowMs)?.[0];
   }
 
-  async hold(worker: number, route: string, termMs: number): Promise<Outcome<number>> {
+  async hold(worker: number, route: string, termMs: number, waitMs: number): Promise<Outcome<number>> {
     const variables = variablesOf(this.#site, route);
     const rows = this.#counted.get(route)?.worker === worker ? null : await this.#stat(worker, route);
     if (rows?.ok === false) return rows;
     if (rows !== null) this.#counted.set(route, { worker, faults: faultsIn(rows.value) });
     const reset = rows === null ? [] : COUNTS.map((count) => `set var ${variables}_${count} int(0)`);
     this.#holds.set(route, this.#time.clock.monotonicMs() + termMs);
-    const told = await this.#master.tell(worker, ...reset, `set var ${variables}_until date(${termMs},ms)`);
+    const times = [`set var ${variables}_wait int(${waitMs})`, `set var ${variables}_until date(${termMs},ms)`];
+    const told = await this.#master.tell(worker, ...reset, ...times);
     return told.ok ? ok(worker) : told;
   }
 

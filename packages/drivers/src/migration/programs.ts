@@ -197,7 +197,8 @@ export class MigrationPrograms {
     child.value.once('exit', (code, name) =>
       resolve(code === 0 ? null : `ended with ${code === null ? name : `exit code ${code}`}`),
     );
-    const cancel = options.timers.after(timeoutMs, () => resolve(`was killed after ${timeoutMs} ms (timeout_ms)`));
+    const late = `was killed after ${timeoutMs} ms (its timeout_ms in the recipe)`;
+    const cancel = options.timers.after(timeoutMs, () => resolve(late));
     signal.addEventListener('abort', withdrawn);
     if (signal.aborted) withdrawn();
     return promise.finally(() => {

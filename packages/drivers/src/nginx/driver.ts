@@ -183,11 +183,11 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         const followed = await unlessOff(snapshot, await follow(next));
         return followed.ok ? ok({ stage: snapshot.stage, generation: snapshot.generation }) : followed;
       }),
-    async hold(route, termMs) {
+    async hold(route, termMs, more) {
       const served = servedOf(route);
       if (served === null) return refused(refusal('route-unknown', `nginx has no route ${route}.`));
       await holds.listen();
-      holds.begin(served.contract, termMs);
+      holds.begin({ ...served.contract, holdMs: more?.waitMs ?? served.contract.holdMs }, termMs);
       return ok('held');
     },
     release(route) {
@@ -229,7 +229,8 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
         const kept = await keep(next);
         return kept.ok ? ok('removed') : kept;
       }),
-    switchReport: (route) => Promise.resolve(seen({ ...holds.takeTally(route) })),
+    // The counts of a hold that this daemon did not begin have died with the last one.
+    switchReport: async (route, withinMs) => (withinMs === undefined ? seen({ ...holds.takeTally(route) }) : absent),
     close: () => holds.close(),
   };
 }

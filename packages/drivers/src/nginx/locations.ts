@@ -1,4 +1,4 @@
-import type { RouteContract } from '@idunn/release';
+import { longestHoldMs, type RouteContract } from '@idunn/release';
 import { OBSERVE_HEADER } from '@idunn/router';
 import type { NginxPlaces } from './places.ts';
 import { block, pattern, quoted, shortDigest, word } from './words.ts';
@@ -55,7 +55,7 @@ export function locationsOf(places: NginxPlaces, contract: RouteContract, token:
       `if (!-f ${quoted(places.holdMark(name))}) { return 204; }`,
       `proxy_pass "http://unix:${quoted(places.holdSocket).slice(1, -1)}:/${name}";`,
       'proxy_pass_request_headers off; proxy_pass_request_body off; proxy_set_header Content-Length "";',
-      `proxy_cache off; proxy_read_timeout ${contract.holdMs + HOLD_SLACK_MS}ms;`,
+      `proxy_cache off; proxy_read_timeout ${longestHoldMs(contract) + HOLD_SLACK_MS}ms;`,
       // A daemon that is dead or hangs holds nothing.
       'error_page 500 502 504 = @.idunn-go;',
     ]),

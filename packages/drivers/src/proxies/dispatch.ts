@@ -104,7 +104,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
       return (await proxy(name)).publish({ ...staged, stage: staged.stage.slice(name.length + 1) });
     },
     read: (route) => portOf(route).read(route),
-    hold: (route, termMs) => portOf(route).hold(route, termMs),
+    hold: (route, termMs, more) => portOf(route).hold(route, termMs, more),
     release: (route) => portOf(route).release(route),
     observe: (route, path, host) => portOf(route).observe(route, path, host),
     open: (route, incarnation) => portOf(route).open(route, incarnation),
@@ -117,7 +117,8 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
       return refused(refusal('route-cannot-share', `${carrierOf(route)} carries route ${route}.`));
     },
     tally: async (route) => portOf(route).tally?.(route) ?? absent,
-    switchReport: (route) => portOf(route).switchReport(route),
+    openOlderThan: async (route, ageMs) => portOf(route).openOlderThan?.(route, ageMs) ?? absent,
+    switchReport: (route, withinMs) => portOf(route).switchReport(route, withinMs),
     remove,
     subscribe: (listener) => void listeners.add(listener),
     close() {

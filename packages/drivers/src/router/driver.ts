@@ -69,7 +69,7 @@ export interface RegionLink {
   subscribe(listener: (heard: StampHeard) => void): void;
 }
 
-type Offered = 'drain' | 'subscribe' | 'share' | 'tally';
+type Offered = 'drain' | 'openOlderThan' | 'subscribe' | 'share' | 'tally';
 
 /** The route port on the built-in router. */
 export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<RoutePort, Offered>> {
@@ -208,8 +208,9 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       const reason = `The running router is of another build and cannot serve route ${contract.name}.`;
       return refused(refusal('router-outdated', `${reason} ${staged.refusal.reason}`));
     },
-    async hold(route, termMs) {
-      return outcomeOf(await link.call('hold', { route, termMs }, ANSWER_MS), ROUTER);
+    async hold(route, termMs, more) {
+      const answer = await link.call('hold', { route, termMs, ...more }, ANSWER_MS);
+      return outcomeOf(isUnknownTo(answer) ? await link.call('hold', { route, termMs }, ANSWER_MS) : answer, ROUTER);
     },
     async release(route) {
       return outcomeOf(await link.call('release', { route }, ANSWER_MS), ROUTER);
@@ -247,6 +248,9 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     async open(route, incarnation) {
       return evidence(await link.call('open', { route, incarnation }, ANSWER_MS));
     },
+    async openOlderThan(route, ageMs) {
+      return evidence(await link.call('open-older', { route, ageMs }, ANSWER_MS));
+    },
     async drain(route, incarnation, withinMs) {
       return evidence(await link.call('drain', { route, incarnation, withinMs }, ANSWER_MS));
     },
@@ -262,8 +266,9 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     async remove(route) {
       return outcomeOf(await link.call('remove', { route }, DURABLE_ANSWER_MS), ROUTER);
     },
-    async switchReport(route) {
-      return evidence(await link.call('switch-report', { route }, ANSWER_MS));
+    async switchReport(route, withinMs) {
+      const ask = withinMs === undefined ? { route } : { route, withinMs };
+      return evidence(await link.call('switch-report', ask, ANSWER_MS));
     },
     async reloadCertificates() {
       return outcomeOf(await link.call('reload-certificates', {}, DURABLE_ANSWER_MS), ROUTER);

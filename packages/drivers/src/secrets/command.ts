@@ -58,7 +58,8 @@ export async function runSecretCommand(
       // What is left of its group is another user's.
     }
   };
-  const withdraw = timers.after(timeoutMs, () => giveUp(`did not end within ${timeoutMs} ms`));
+  const late = `did not end within ${timeoutMs} ms (secret.${name}.timeout_ms in the binding)`;
+  const withdraw = timers.after(timeoutMs, () => giveUp(late));
   child.stdout?.on('data', (chunk: Buffer) => {
     output = Buffer.concat([output, chunk]);
     if (output.length > SECRET_LIMIT_BYTES) giveUp(`printed more than ${SECRET_LIMIT_BYTES} bytes`);

@@ -108,19 +108,19 @@ export const routerErrors = entries({
   },
   'request-hold-expired': {
     reason: 'The request was held during a switch and reached the route’s time limit.',
-    remedy: 'Send the request again.',
+    remedy: 'Send the request again. The limit is route.hold_ms in the binding.',
     blame: 'system',
     retry: 'retryable',
   },
   'request-hold-full': {
     reason: 'The service is being switched, and its route has reached its limit of held requests or bytes.',
-    remedy: 'Send the request again.',
+    remedy: 'Send the request again. The limits are route.hold_requests and route.hold_bytes in the binding.',
     blame: 'system',
     retry: 'retryable',
   },
   'request-cut-at-drain': {
     reason: 'The member that had the request left its route and did not answer before the end of its drain.',
-    remedy: 'Send the request again if it is safe to repeat.',
+    remedy: 'Send the request again if it is safe to repeat. The limit is rollout.drain_ms in the binding.',
     blame: 'system',
     retry: 'retryable',
   },

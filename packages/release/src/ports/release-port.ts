@@ -13,6 +13,8 @@ export type ReleaseProgress = (note: { readonly step: string; readonly text: str
 export interface Planned<P extends AnyPlan = Plan> {
   readonly plan: P;
   readonly fetchMs: number;
+  /** See `explicitWaits`; absent where there are none. */
+  readonly explicitWaits?: readonly string[];
 }
 
 /** What a requester chose about the build of one deployment. */

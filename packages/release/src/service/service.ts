@@ -9,6 +9,7 @@ import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
 import { compileAnyPlan, planDigest, servicePlan } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import { checkPlanForAgent } from '../plan/other-machine.ts';
+import { explicitWaits } from '../plan/waits.ts';
 import { checkStages } from '../policy/share.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
@@ -102,7 +103,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     // A package was judged when it was resolved.
     const isOwn = policy.value !== null && chosen.value.package === undefined;
     const trusted = isOwn ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
-    return trusted.ok ? accepted(other, { plan: chosen.value, fetchMs }) : trusted;
+    const explicit = explicitWaits(bound);
+    const planned = { plan: chosen.value, fetchMs, ...(explicit.length > 0 && { explicitWaits: explicit }) };
+    return trusted.ok ? accepted(other, planned) : trusted;
   }
 
   async function materialize(

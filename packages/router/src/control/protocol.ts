@@ -31,15 +31,21 @@ export const asks = {
   stage: z.strictObject({ target: route, contract: contractSchema, members: membersSchema }),
   identify: z.strictObject({ processes: z.record(route, processSchema) }),
   publish: z.strictObject({ stage: z.string().max(256), generation: z.int() }),
-  hold: z.strictObject({ route, termMs: z.int().min(1).max(LIMITS.holdTermMs) }),
+  hold: z.strictObject({
+    route,
+    termMs: z.int().min(1).max(LIMITS.holdTermMs),
+    waitMs: z.int().min(1).max(LIMITS.holdTermMs).exactOptional(),
+    cutAfterMs: z.int().min(0).exactOptional(),
+  }),
   release: z.strictObject({ route }),
   remove: z.strictObject({ route }),
   open: z.strictObject({ route, incarnation }),
+  'open-older': z.strictObject({ route, ageMs: z.number().min(0) }),
   drain: z.strictObject({ route, incarnation, withinMs: z.int().min(0).max(LIMITS.drainMs) }),
   shun: z.strictObject({ route, activations: z.array(route).max(LIMITS.membersPerRoute) }),
   share: z.strictObject({ route, order: shareSchema.nullable() }),
   tally: z.strictObject({ route }),
-  'switch-report': z.strictObject({ route }),
+  'switch-report': z.strictObject({ route, withinMs: z.number().min(0).exactOptional() }),
   'expect-observation': z.strictObject({ route, nonce }),
   'take-observation': z.strictObject({ nonce }),
   'observe-stream': z.strictObject({ route }),
@@ -87,6 +93,7 @@ export interface Answers {
   readonly release: 'released';
   readonly remove: 'removed';
   readonly open: number | null;
+  readonly 'open-older': number | null;
   readonly drain: number | null;
   readonly shun: 'shunned';
   readonly share: 'shared';

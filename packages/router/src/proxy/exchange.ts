@@ -52,6 +52,13 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#placement = this.#nonce === null ? route.share.request(head) : null;
   }
 
+  get sentAtMs(): number | null {
+    const answer = this.#answer;
+    const isStream =
+      answer !== null && (this.#tunnel !== null || this.#client.isCall === true || isEventStream(answer));
+    return isStream ? null : this.#begunMs + (this.#waiter?.waitedMs ?? 0);
+  }
+
   begin(): void {
     this.#client.listen(this);
     const { framing } = this.#head;
@@ -94,7 +101,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     const mayRepeat = head.rejectedBeforeEffect && this.#body.replayable;
     if (refusal !== null) this.#refuse(refusal);
     else if (mayRepeat && this.#placement?.handBack() === true) this.#redispatch();
-    else if (mayRepeat && !this.#sentAgain) this.#rejected(head);
+    else if (mayRepeat && this.#maySendAgain) this.#rejected(head);
     else this.#relay(head, this.#member);
   }
 
@@ -160,7 +167,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (next !== 'none') return this.#refuse(next);
     const code = failure === 'unreachable' ? 'backend-unreachable' : 'backend-answer-lost';
     this.#route.log.write(code, { route: this.#route.name, error: because });
-    const mayWait = failure === 'unreachable' && !this.#sentAgain && this.#body.replayable && this.#route.switchPending;
+    const mayWait =
+      failure === 'unreachable' && this.#maySendAgain && this.#body.replayable && this.#route.switchPending;
     if (!mayWait || this.#awaitSwitch(() => this.#refuse(code)) === 'full') this.#refuse(code);
   }
 
@@ -198,6 +206,11 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   /** Made on demand: most exchanges never need it. */
   get #guard(): FaultBarrier {
     return guardedBy((error) => this.faulted(error));
+  }
+
+  /** Once, but in a long hold until its time is over: each term that ends sends it to the old member again. */
+  get #maySendAgain(): boolean {
+    return !this.#sentAgain || this.#route.holdsLong;
   }
 
   get #isWaiting(): boolean {
@@ -325,10 +338,11 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (this.#over) return this.#abort();
     this.#placement?.refused(isFailure(code) ? 'failed' : 'clientErrors');
     if (this.#answer !== null) {
+      if (isFailure(code) && this.sentAtMs !== null) this.#route.counts.brokeOff();
       const takesTrailers = this.#client.isCall === true && typeof this.#answer.framing !== 'number';
       return takesTrailers ? this.#finish(NO_BYTES, callEnd(code)) : this.#abort();
     }
-    if (isFailure(code)) this.#route.counts.failed();
+    if (isFailure(code)) this.#route.counts.failed(code);
     this.#close();
     refuse(this.#client, code);
   }

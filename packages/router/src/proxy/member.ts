@@ -50,6 +50,10 @@ export class Member implements Upstream {
     return this.#open.length;
   }
 
+  sentUntil(untilMs: number): readonly Open[] {
+    return this.#open.filter(({ sentAtMs }) => sentAtMs !== null && sentAtMs <= untilMs);
+  }
+
   /** A connection under way. */
   connect(): Socket {
     return this.address.connect((absence) => this.markAbsent(absence));

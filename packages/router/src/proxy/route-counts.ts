@@ -1,8 +1,9 @@
-export interface SwitchReport {
-  readonly held: number;
-  readonly failed: number;
-  readonly longestHoldMs: number;
-}
+import type { SwitchCounts } from '@idunn/authority';
+import type { RefusalCode } from './own-answer.ts';
+
+export type SwitchReport = SwitchCounts;
+
+const noCounts = () => ({ held: 0, failed: 0, longestHoldMs: 0, cut: 0, full: 0 });
 
 /** The upper bounds of the buckets of `AnswerCounts`. */
 const LATENCY_BOUNDS_MS = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000];
@@ -37,7 +38,9 @@ export interface RouteMetrics {
 /** What a route has counted since the router's start, and in its last switch. */
 export class RouteCounts {
   readonly totals = { requests: 0, failed: 0, held: 0 };
-  #switch = { held: 0, failed: 0, longestHoldMs: 0 };
+  #switch = noCounts();
+  /** `null` until the first hold. */
+  switchBeganMs: number | null = null;
   #switchIsOver = true;
   #answers: { boundsMs: number[]; buckets: number[]; sumMs: number; serverErrors: number } | undefined;
 
@@ -63,9 +66,20 @@ export class RouteCounts {
     this.totals.requests++;
   }
 
-  failed(): void {
+  failed(code?: RefusalCode): void {
     this.totals.failed++;
     this.#switch.failed++;
+    if (code === 'request-cut-at-drain' || code === 'backend-answer-lost') this.#switch.cut++;
+  }
+
+  /** An answer had begun and did not end. The totals have counted it as answered. */
+  brokeOff(): void {
+    this.#switch.failed++;
+    this.#switch.cut++;
+  }
+
+  foundNoRoom(): void {
+    this.#switch.full++;
   }
 
   held(): void {
@@ -78,8 +92,10 @@ export class RouteCounts {
   }
 
   /** One that failed, the holds after it and the way back are one switch to its clients. */
-  beginSwitch(): void {
-    if (this.#switchIsOver) this.#switch = { held: 0, failed: 0, longestHoldMs: 0 };
+  beginSwitch(nowMs: number): void {
+    if (!this.#switchIsOver) return;
+    this.#switch = noCounts();
+    this.switchBeganMs = nowMs;
     this.#switchIsOver = false;
   }
 
@@ -90,6 +106,7 @@ export class RouteCounts {
   /** Since the first hold of this switch; whoever asks has seen the end of it. */
   report(): SwitchReport {
     this.endSwitch();
-    return { ...this.#switch };
+    const { cut, full, ...counts } = this.#switch;
+    return { ...counts, ...(cut > 0 && { cut }), ...(full > 0 && { full }) };
   }
 }

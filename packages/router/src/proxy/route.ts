@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { RouteMember } from '@idunn/authority';
+import type { HoldOptions, RouteMember } from '@idunn/authority';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { RouteContract, RouteLimits } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
@@ -18,6 +18,7 @@ import { Budget } from './budget.ts';
 import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
 import { LeavingMembers } from './leaving-members.ts';
+import { LongHold } from './long-hold.ts';
 import { Member, type MemberRoute, sameMember } from './member.ts';
 import type { Observations } from './observations.ts';
 import { type RefusalCode, refuse } from './own-answer.ts';
@@ -31,7 +32,7 @@ import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';
 import { type PassedStream, Stream, Streams } from './stream.ts';
 import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
-import type { Upstream } from './upstream.ts';
+import type { Open, Upstream } from './upstream.ts';
 import { WaitingLine } from './waiting-line.ts';
 
 /** What every route of the router shares. */
@@ -60,6 +61,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly counts = new RouteCounts();
   readonly leaving: LeavingMembers;
   readonly share: RouteShare = new RouteShare(this);
+  readonly #longHold: LongHold;
   readonly #drained: RouteSurroundings['drained'];
   readonly #settings: SettingsBook | undefined;
   readonly clock: Clock;
@@ -90,6 +92,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.faults = new Faults(surroundings.timers, surroundings.faults);
     this.line = new WaitingLine(surroundings.clock, surroundings.timers, this.budget, 0);
     this.leaving = new LeavingMembers(name, surroundings);
+    this.#longHold = new LongHold(surroundings.timers, () => this.line.letGo('expired'));
     this.#drained = surroundings.drained;
     this.#settings = surroundings.settings;
   }
@@ -202,11 +205,15 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   /** A new member may be expected. */
   get switchPending(): boolean {
-    return !this.#passesOn && (this.holding || this.staged !== null || this.#edge?.moving === true);
+    return !this.#passesOn && (this.holding || this.holdsLong || this.staged !== null || this.#edge?.moving === true);
+  }
+
+  get holdsLong(): boolean {
+    return this.#longHold.waitMs > 0;
   }
 
   get holdMs(): number {
-    return this.contract?.holdMs ?? 0;
+    return Math.max(this.contract?.holdMs ?? 0, this.#longHold.waitMs);
   }
 
   get idleMs(): number {
@@ -284,6 +291,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.share.switched(this.#members);
     this.#applyContract();
     this.#stopHolding();
+    this.#longHold.end();
     if (this.#members.length === 0) this.counts.endSwitch();
     this.line.letGo('switched');
     for (const member of before) if (!this.#members.includes(member)) this.leaving.add(member);
@@ -301,10 +309,13 @@ export class LiveRoute implements ServingRoute, MemberRoute {
    * Holds new requests for `termMs` from now; the hold ends by itself towards what is served then. A repeat begins
    * anew.
    */
-  hold(termMs: number): void {
-    this.counts.beginSwitch();
+  hold(termMs: number, { waitMs, cutAfterMs }: HoldOptions = {}): void {
+    this.counts.beginSwitch(this.clock.monotonicMs());
     this.#stopHolding();
     if (this.#passesOn) return;
+    if (waitMs === undefined) this.#longHold.giveUp();
+    else this.#longHold.renew(waitMs);
+    if (cutAfterMs !== undefined) for (const request of this.olderThan(cutAfterMs)) request.cut();
     this.#endHold = this.timers.after(termMs, () => {
       this.log.write('hold-ended-by-term', { route: this.name, termMs, waiting: this.line.length });
       this.#letGo();
@@ -314,11 +325,13 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   /** Nothing is switched after all. */
   release(): void {
     this.counts.endSwitch();
-    this.#letGo();
+    const wasHolding = this.holding || this.holdsLong;
+    if (this.vacant) this.#longHold.giveUp();
+    this.#longHold.end();
+    if (wasHolding) this.#letGo();
   }
 
   #letGo(): void {
-    if (this.#endHold === null) return;
     this.#stopHolding();
     this.line.letGo('released');
   }
@@ -355,6 +368,12 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return [...this.#members, ...this.share.members, ...this.leaving.all]
       .filter((member) => member.identity.incarnation === incarnation)
       .reduce((sum, member) => sum + member.open, 0);
+  }
+
+  /** The requests that the members have had for at least so long, without streams. */
+  olderThan(ageMs: number): readonly Open[] {
+    const untilMs = this.clock.monotonicMs() - ageMs;
+    return this.#members.flatMap((member) => member.sentUntil(untilMs));
   }
 
   /** A candidate that is to drain has no share any more. */

@@ -30,6 +30,8 @@ export interface ServingRoute {
   readonly switchPending: boolean;
   /** Every member has as many connections as it may, or others wait for the next free one. */
   readonly saturated: boolean;
+  /** A deployment is under way that requests may wait for beyond the contract's time. */
+  readonly holdsLong: boolean;
   readonly holdMs: number;
   readonly idleMs: number;
   readonly limits: RouteLimits;

@@ -36,6 +36,7 @@ export class Stream implements Open {
   readonly #placement: Placement | null;
   #over = false;
   index = 0;
+  readonly sentAtMs = null;
 
   /** `mayBeOwn`: it may be Idunn's own observation, which no share concerns. */
   constructor(route: ServingRoute, client: Socket, proxyProtocol: boolean, mayBeOwn: boolean, passed?: PassedStream) {

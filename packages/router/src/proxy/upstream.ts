@@ -9,6 +9,8 @@ import type { Backend, BackendEvents } from './sides.ts';
 export interface Open {
   /** Its place in its member's list, which only the member writes. */
   index: number;
+  /** `null` for a stream, which does not end by itself and whose client connects again. */
+  readonly sentAtMs: number | null;
   /** The drain is about to end: what lives on beyond one answer is told. */
   notice(): void;
   cut(): void;

@@ -14,13 +14,17 @@ export interface WaitOptions {
   readonly expired: () => void;
 }
 
-/** The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. */
+/**
+ * The waits of one request or stream in its route's line. However often it waits, it waits `holdMs` in all. The time of
+ * a long hold stays its own after the switch, where it may still have to wait for a connection.
+ */
 export class Waiter {
   readonly #route: ServingRoute;
   readonly #guard: FaultBarrier;
   readonly #placement: Placement | null;
   #waiting: Waiting | null = null;
   #waitedMs = 0;
+  #limitMs = 0;
   #wasHeld = false;
 
   constructor(route: ServingRoute, guard: FaultBarrier, placement: Placement | null) {
@@ -34,11 +38,16 @@ export class Waiter {
     return this.#waiting?.awaits ?? null;
   }
 
+  get waitedMs(): number {
+    return this.#waitedMs;
+  }
+
   get leftMs(): number {
-    return Math.max(0, this.#route.holdMs - this.#waitedMs);
+    return Math.max(0, Math.max(this.#limitMs, this.#route.holdMs) - this.#waitedMs);
   }
 
   enter({ awaits, bytes, withinMs = this.leftMs, go, expired }: WaitOptions): 'waiting' | 'full' {
+    this.#limitMs = Math.max(this.#limitMs, this.#route.holdMs);
     const waiting: Waiting = {
       awaits,
       bytes,
@@ -47,11 +56,15 @@ export class Waiter {
         this.#waiting = null;
         this.#waitedMs += waitedMs;
         if (awaits === 'switch') this.#route.counts.waited(this.#waitedMs);
-        if (departure === 'expired') expired();
+        const hasMoreTime = this.#route.holdsLong && this.#route.holdMs > this.#limitMs;
+        if (departure === 'expired' && !hasMoreTime) expired();
         else go();
       }),
     };
-    if (this.#route.line.enter(waiting) === 'full') return 'full';
+    if (this.#route.line.enter(waiting) === 'full') {
+      this.#route.counts.foundNoRoom();
+      return 'full';
+    }
     this.#waiting = waiting;
     if (awaits === 'switch' && !this.#wasHeld) this.#route.counts.held();
     this.#wasHeld ||= awaits === 'switch';

@@ -98,6 +98,7 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         (): Outcome<'held'> => {
           const route = routeOf(name);
           if (route.isTold) route.report = { held: 0, failed: 0, longestHoldMs: 0 };
+          if (route.isTold || route.heldSinceMs === undefined) route.heldSinceMs = world.time.nowMs;
           route.isTold = false;
           route.holdUntilMs = world.time.monotonicMs + termMs;
           return ok('held');
@@ -165,9 +166,10 @@ export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string,
         const tally = world.traffic.tally(name);
         return tally === null ? absent : seen(tally);
       }),
-    switchReport: (name) =>
+    switchReport: (name, withinMs) =>
       life.read(() => {
         const route = routeOf(name);
+        if (withinMs !== undefined && world.time.nowMs - (route.heldSinceMs ?? -Infinity) > withinMs) return absent;
         route.isTold = true;
         return seen({ ...route.report });
       }),

@@ -22,6 +22,8 @@ const plannedJob = ({ cron, overlap, timeoutMs }: SimulatedJob): PlannedJob => (
 });
 
 export interface TargetShape {
+  /** Its binding leaves `route.hold_ms` out. */
+  readonly defaultHold?: true;
   readonly stores: number;
   readonly routed: boolean;
   /** A proxy of the operator's carries the route. */
@@ -185,7 +187,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
           redirect: null,
           proxyProtocol: false,
           idleMs: 3_600_000,
-          holdMs: 400,
+          holdMs: shape.defaultHold === true ? 2_000 : 400,
           holdRequests: 1_000,
           holdBytes: 1_000_000,
           ...(shape.proxied === undefined ? {} : { proxy: { driver: 'nginx' } as const }),

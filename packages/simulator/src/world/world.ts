@@ -29,6 +29,8 @@ export interface Route {
   generation: number;
   /** By the monotonic clock. */
   holdUntilMs: number;
+  /** When the hold began that `report` counts from. */
+  heldSinceMs?: number;
   held: { readonly request: number; readonly since: number }[];
   report: { held: number; failed: number; longestHoldMs: number };
   /** The next hold begins another report. */

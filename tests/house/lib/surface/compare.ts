@@ -142,8 +142,9 @@ function counterpart(one: Inside, now: readonly Inside[]): Inside | undefined {
     alternativesOf(steps(other).get(step)?.tree ?? []).some((one) => one === tag);
   const tagged = now.filter((other) => tags.every(([step, { tree }]) => hasTag(other, step, tree)));
   const names = [...steps(one).keys()];
+  const closestFirst = tagged.toSorted((a, b) => steps(a).size - steps(b).size);
   return (
-    tagged.find((other) => names.every((name) => steps(other).has(name))) ??
+    closestFirst.find((other) => names.every((name) => steps(other).has(name))) ??
     tagged[0] ??
     (now.length === 1 ? now[0] : undefined)
   );

@@ -8,7 +8,7 @@ import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
 import { passStages } from '../rollout/stages.ts';
-import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { deadlineMs, isPast, nextLookMs, overdue, overdueIn } from '../steps/deadline.ts';
 import { type Decision, enter, type Persist, wait } from '../steps/decision.ts';
 import { effectKey, publicationKey } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -23,10 +23,12 @@ export function* publishExpected(
   e: DeployEvidence,
   { subject }: StateOf<'expected-published'>,
 ): Fallible<Decision> {
-  const untilMs = deadlineMs(tx, 'expected-published', planOf(e, subject.plan));
+  const plan = planOf(e, subject.plan);
+  const untilMs = deadlineMs(tx, 'expected-published', plan);
   const effect = { kind: 'publish-expected', subject } as const;
   if (isPast(e, untilMs)) {
-    yield fail(late(e, [effectKey(effect)], 'The observer did not acknowledge Expected in time.'));
+    const why = late(e, [effectKey(effect)], 'The observer did not acknowledge Expected in time.');
+    yield fail(overdue(why, plan, 'startMs'));
   }
   const published = attempt(e, effect, { what: 'the observer’s acknowledgement', untilMs });
   const { request } = tx;
@@ -63,7 +65,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
       yield* passPromotionGate(at);
     }
   }
-  if (isPast(e, untilMs)) yield fail(tooLate(tx, e, state));
+  if (isPast(e, untilMs)) yield fail(overdueIn(tooLate(tx, e, state), plan, state.phase));
   if (state.phase === 'activation-issued') yield* awaitDisk(at);
   if (tx.migration !== undefined) return yield* intendMigration(at, tx.migration);
   if (state.phase === 'activation-issued' && stopsFirst(e, plan)) return yield* prepareStop(at);
@@ -105,7 +107,11 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
     publicationKey(id, {}),
     publicationKey(id, { gate: 'waiting' }),
   ];
-  if (state.phase !== 'activation-observed') return late(e, steps, 'The candidate was not seen to run in time.');
+  const isScript = state.phase === 'candidate-started' && plan.launch.becomes !== undefined;
+  const unseen = isScript
+    ? 'The start script did not reach its exec within deadlines.start_ms and deadlines.warming_ms together.'
+    : 'The candidate was not seen to run in time.';
+  if (state.phase !== 'activation-observed') return late(e, steps, unseen);
   return neverWarmed(e, state.subject, id);
 }
 

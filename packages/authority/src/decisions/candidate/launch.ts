@@ -8,7 +8,7 @@ import { observerAway } from '../checks/receipt.ts';
 import { otherThanLaunched } from '../checks/sealed.ts';
 import { isGated } from '../checks/strategy.ts';
 import { spend } from '../recovery/clearing.ts';
-import { isPast, LOOK_AGAIN_MS } from '../steps/deadline.ts';
+import { isPast, LOOK_AGAIN_MS, overdue } from '../steps/deadline.ts';
 import { act, earliest, type Wait, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, isRunning, planOf, slotOf } from '../steps/evidence.ts';
 import {
@@ -138,7 +138,9 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
   if (judged.kind !== 'silent') return { kind: 'warm', launch };
   // Silence proves nothing while the observer that would relay the presence is away (I10).
   const isLate = isPast(e, muteAtMs);
-  if (isLate && (alone || observerAway(e, launch.id) === null)) yield fail(neverWarmed(e, subject, launch.id));
+  if (isLate && (alone || observerAway(e, launch.id) === null)) {
+    yield fail(overdue(neverWarmed(e, subject, launch.id), plan, 'warmingMs'));
+  }
   if (alone || plan.state !== null) yield* connectEarly(e, launch, alone);
   const untilMs = earliest([at.untilMs, isLate ? null : muteAtMs]);
   // No event announces that a program has replaced itself.

@@ -1,6 +1,13 @@
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
-import { type AnyPlan, awaitsCarriedBuild, type BuildChoices, type Planned, whyIncomplete } from '@idunn/release';
+import {
+  type AnyPlan,
+  awaitsCarriedBuild,
+  type BuildChoices,
+  type Planned,
+  whyIncomplete,
+  withRehearsalTime,
+} from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
 import { type Admitted, servedSite } from '../../records/target.ts';
@@ -19,11 +26,12 @@ import { forecast, planMigration, rehearseMigration } from '../migration/prepari
 import { passFreeze } from '../operator/freeze.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
-import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
+import { drainAhead, pauseNote, pauseOf } from './pause.ts';
 
 /** How long a deployment of the admitted plan waits for evidence that it still serves. */
 const UNCHANGED_WORD_MS = 5_000;
@@ -49,11 +57,13 @@ export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Dige
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   yield* failOn(whyNotMoved(e));
-  const { plan, fetchMs } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
+  const { plan, fetchMs, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   const { digest, extra } = planRecord(tx, plan);
-  const change = { ...moved(e, plan), ...(yield* planMigration(tx, e, plan, digest)) };
+  const waits = (explicitWaits ?? e.target.explicitWaits) && { explicitWaits: explicitWaits ?? [] };
+  const target = waits && { target: { ...moved(e, plan).target, ...waits } };
+  const change = { ...moved(e, plan), ...target, ...(yield* planMigration(tx, e, plan, digest)) };
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, foreignMs: fetchMs, extra });
 }
 
@@ -74,7 +84,8 @@ export function* checkedPlan(
   if (isPast(e, untilMs)) yield fail(whyUnplanned(e));
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', untilMs, failFast: true };
-  const { plan, fetchMs, otherSecrets } = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
+  const { otherSecrets, ...planned } = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
+  const { plan } = planned;
   yield* failOn(whyNotThere(e, plan));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {
@@ -97,7 +108,7 @@ export function* checkedPlan(
   if (claim.kind === 'unknown') {
     yield wait(claim.because, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'claim-unreadable' });
   }
-  return { plan, fetchMs };
+  return planned;
 }
 
 /** A commit that was named and the same commit as the head of its ref run alike. */
@@ -143,7 +154,9 @@ export function* materialize(
   { plan }: StateOf<'materialized'>,
 ): Fallible<Decision> {
   const untilMs = deadlineMs(tx, 'materialized', planOf(e, plan));
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The source and its inputs were not fetched in time.'));
+  if (isPast(e, untilMs)) {
+    yield fail(outOfTime('The source and its inputs were not fetched in time.', planOf(e, plan), 'materializeMs'));
+  }
   const what = 'the exact tree and its pinned inputs';
   const { fetchMs } = yield* attempt(e, { kind: 'materialize', plan }, { what, untilMs, failFast: true });
   return enter({ phase: 'sealed', plan, subject: null }, { foreignMs: fetchMs });
@@ -161,14 +174,18 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   yield* awaitObserverUp(e);
   yield* awaitDisclosure(e, null);
   const freeze = yield* passFreeze(tx, e, 'sealed');
-  const note = [compared, migration && forecast(migration, planOf(e, subject.plan))].filter(Boolean).join('; ');
-  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs, note: note || undefined });
+  const plan = planOf(e, subject.plan);
+  const pause = pauseOf(tx, e, plan, migration?.expectedGapMs ?? (plan.rehearsal === null ? null : foreignMs));
+  const drainedMs = yield* drainAhead(e, plan, pause);
+  const note = [compared, migration && forecast(migration), pause && pauseNote(pause)].filter(Boolean).join('; ');
+  const told = { note: note || undefined, ...(pause && { pause }) };
+  return enter({ phase: 'expected-published', subject }, { freeze, foreignMs: foreignMs + drainedMs, ...told });
 }
 
 function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const plan = planOf(e, state.plan);
   const untilMs = deadlineMs(tx, 'sealed', plan);
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The build was not sealed in time.'));
+  if (isPast(e, untilMs)) yield fail(outOfTime('The build was not sealed in time.', plan, 'sealMs'));
   const what = 'the recipe’s steps and the seal';
   const { release, stepsMs } = yield* attempt(e, { kind: 'seal', plan: state.plan }, { what, untilMs, failFast: true });
   const expected = deriveExpected({ plan, planDigest: state.plan, sealed: release });
@@ -196,16 +213,17 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
  * Returns the milliseconds that it took.
  */
 function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible<number> {
-  const plan = planOf(e, subject.plan);
+  const explicit = e.target.explicitWaits;
+  const plan = withRehearsalTime(planOf(e, subject.plan), explicit);
   if (plan.rehearsal === null) return 0;
   const untilMs = deadlineMs(tx, 'sealed', plan);
   // A passed rehearsal stays valid, however long the later steps wait.
   if (e.answers['rehearse']?.outcome.ok !== true && isPast(e, untilMs)) {
-    yield fail(refusal('phase-deadline', 'The rehearsal did not end in time.'));
+    yield fail(outOfTime('The rehearsal did not end in time.', plan, 'sealMs'));
   }
   const seconds = Math.round(plan.rehearsal.timeoutMs / 1_000);
   const what = `the rehearsal on a copy of the state; the build is refused unless it is healthy within ${seconds} s`;
-  return (yield* attempt(e, { kind: 'rehearse', subject }, { what, untilMs, failFast: true })).tookMs;
+  return (yield* attempt(e, { kind: 'rehearse', subject, explicit }, { what, untilMs, failFast: true })).tookMs;
 }
 
 function* awaitObserverUp(e: DeployEvidence): Steps {

@@ -21,7 +21,7 @@ import { passFreeze } from '../operator/freeze.ts';
 import { late } from '../recovery/failing.ts';
 import { announce } from '../region/announce.ts';
 import { passStages } from '../rollout/stages.ts';
-import { isPast } from '../steps/deadline.ts';
+import { isPast, overdue } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf, slotOf } from '../steps/evidence.ts';
 import { attempt, bestEffort, type Fallible, fail, failOn, type Steps, together } from '../steps/steps.ts';
@@ -57,7 +57,7 @@ export function* prepareHandover(
   if (e.rollout !== undefined) yield* passStages({ ...at, phase: 'warming', checkCandidate: () => checkCandidate(at) });
   if (isPast(e, at.untilMs)) {
     yield* passPromotionGate(at);
-    yield fail(lateness(at));
+    yield fail(overdue(lateness(at), at.plan, 'warmingMs'));
   }
   yield* checkCandidate(at);
   yield* passPromotionGate(at);

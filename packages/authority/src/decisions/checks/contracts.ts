@@ -3,7 +3,7 @@ import type { ContractComparison } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { deadlineMs, isPast } from '../steps/deadline.ts';
+import { deadlineMs, isPast, outOfTime } from '../steps/deadline.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail } from '../steps/steps.ts';
 
@@ -26,7 +26,7 @@ export function* passContracts(
   const effect = { kind: 'compare-contracts', old: old.incarnation, subject, allowed } as const;
   const untilMs = deadlineMs(tx, 'sealed', planOf(e, subject.plan));
   if (answerTo(e, effect)?.outcome.ok !== true && isPast(e, untilMs)) {
-    yield fail(refusal('phase-deadline', 'The contracts were not compared in time.'));
+    yield fail(outOfTime('The contracts were not compared in time.', planOf(e, subject.plan), 'sealMs'));
   }
   const compared = yield* attempt(e, effect, { what: 'the comparison of the contracts', untilMs, failFast: true });
   const { pair, verdicts } = compared;

@@ -2,7 +2,7 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import { clashOf, hardDependencies, needText } from '@idunn/readiness';
 import { nodeOf, type Plan } from '@idunn/release';
 import { isAfterBoot, type TransactionRecord } from '../../records/transaction.ts';
-import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { isPast, nextLookMs, overdue } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
@@ -60,7 +60,7 @@ export function* passPromotionGate(at: AtGate): Fallible {
 }
 
 /** Only the observer's word or a probe makes a provider Ready (I4). A change of a provider wakes the transaction. */
-function* awaitProviders({ e, plan, untilMs }: AtGate, gate: 'start' | 'promotion'): Fallible {
+function* awaitProviders({ tx, e, plan, untilMs }: AtGate, gate: 'start' | 'promotion'): Fallible {
   for (const need of plan.graph?.dependencies ?? []) {
     if (need.kind === 'optional' || (need.kind === 'required' && gate === 'start')) continue;
     const { providers = {} } = e.graph ?? {};
@@ -69,7 +69,8 @@ function* awaitProviders({ e, plan, untilMs }: AtGate, gate: 'start' | 'promotio
     const path = `${plan.target} → needs ${needText(need)} → ${why}`;
     const remedy = `idunn graph ${plan.target} shows what blocks it`;
     if (isPast(e, untilMs)) {
-      yield fail(refusal('dependency-not-ready', `${path}.`, { remedy: `${remedy}; deploy again once it is Ready.` }));
+      const late = refusal('dependency-not-ready', `${path}.`, { remedy: `${remedy}; deploy again once it is Ready.` });
+      yield fail(overdue(late, plan, tx.state.phase === 'warming' ? 'warmingMs' : 'startMs'));
     }
     // A provider that is Ready again before its actor has looked wakes nobody.
     yield wait(`a provider: ${path}`, remedy, { untilMs, wakeAtMs: nextLookMs(e) });

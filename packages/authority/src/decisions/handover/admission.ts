@@ -17,6 +17,7 @@ import type { Confirmation } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { repeat, retryForever, type Steps } from '../steps/steps.ts';
 import { currentLaunch, type HandoverContext } from './progress.ts';
+import { earlierHoldWithinMs } from './route-hold.ts';
 import { firstWriteDueMs, writeGapMs } from './write-gap.ts';
 
 /** The steps since the fence logged nothing, to keep the write gap short. One commit logs their phases now. */
@@ -50,7 +51,9 @@ const ownActivationMs = (e: DeployEvidence): number => {
 export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): Steps<Confirmation> {
   const { e, plan, untilMs } = h;
   const { subject, launch } = h.handover.successor;
-  const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id } as const;
+  const heldWithinMs = earlierHoldWithinMs(h);
+  const earlier = heldWithinMs === null ? {} : { heldWithinMs };
+  const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id, ...earlier } as const;
   const what = 'lease and route, each read again';
   const read = yield* retryForever(e, effect, { what, untilMs });
   const row = read.rows === null ? null : agreedPosition(seen(read.rows));
@@ -67,7 +70,8 @@ export function admit(h: HandoverContext, epoch: number | null, { report }: Conf
   const launch = currentLaunch(h);
   const replica = replicaOf(handover.successor.subject, launch, epoch, handover.echoed.includes(launch.id));
   // The proxy counts requests only from a hold on.
-  const counted = report !== null && e.answers['hold-route']?.outcome.ok === true ? { requests: report } : {};
+  const wasHeld = e.answers['hold-route']?.outcome.ok === true || earlierHoldWithinMs(h) !== null;
+  const counted = report !== null && wasHeld ? { requests: report } : {};
   const admitted = { ...replica, ...admissionOf(h), runningSince: e.now };
   if (state.phase === 'returning') {
     const restored = e.target.stranded === null ? { admitted } : { stranded: replica };

@@ -20,7 +20,7 @@ import {
   together,
 } from '../steps/steps.ts';
 import type { HandoverContext } from './progress.ts';
-import { letFinish } from './route-hold.ts';
+import { graceMs, letFinish } from './route-hold.ts';
 
 const REMEDY = 'idunn doctor; after the deadline the handover is given up';
 const waitingFor = ({ untilMs }: HandoverContext, what: string): RetryOptions => ({ what, remedy: REMEDY, untilMs });
@@ -111,9 +111,8 @@ function* stopTree(h: HandoverContext, activation: string): Steps {
 }
 
 function endOf(h: HandoverContext, activation: string): EffectOf<'end-process'> {
-  const { state, deadlines } = h.plan;
-  const graceMs = state === null ? deadlines.stopMs : deadlines.relinquishMs;
-  return { kind: 'end-process', activation, handle: predecessor(h, activation)?.handle ?? null, graceMs };
+  const handle = predecessor(h, activation)?.handle ?? null;
+  return { kind: 'end-process', activation, handle, graceMs: graceMs(h.plan) };
 }
 
 const predecessor = ({ handover }: HandoverContext, activation: string | null): Replica | undefined =>

@@ -1,12 +1,14 @@
 import { type Refusal, refusal } from '@idunn/kernel';
+import type { PhaseDeadlines } from '@idunn/release';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
 import { keptApart } from '../checks/lease-at-hand.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { readRows } from '../checks/rows.ts';
 import { handoverStandsAlone } from '../checks/strategy.ts';
+import { isExpired } from '../operator/withdrawing.ts';
 import { abandon } from '../recovery/abandon.ts';
-import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { isPast, nextLookMs, overdue } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
 import { decideBy, type Steps } from '../steps/steps.ts';
@@ -45,7 +47,16 @@ function leftBehind(h: HandoverContext): { readonly position: LeasePosition; rea
 }
 
 export function* checkDeadline(h: HandoverContext): Steps {
-  if (isPast(h.e, h.untilMs)) yield decideBy(abandon(h, lateness(h, h.progress), !mayAbort(h)));
+  if (!isPast(h.e, h.untilMs)) return;
+  const why = lateness(h, h.progress);
+  yield decideBy(abandon(h, isExpired(h.tx) ? why : overdue(why, h.plan, missedDeadline(h)), !mayAbort(h)));
+}
+
+/** The deadlines of a handover add up. This one is for the step that it has not finished. */
+function missedDeadline({ e, handover, progress }: HandoverContext): keyof PhaseDeadlines {
+  if (progress.at === 'granted') return e.marks.reached['route-published'] === undefined ? 'readyMs' : 'routeMs';
+  if (progress.at !== 'relaunched') return 'handoverMs';
+  return handover.successor.launch.step === 'current' ? 'warmingMs' : 'startMs';
 }
 
 /** Explains a missed deadline by how far the handover came. */

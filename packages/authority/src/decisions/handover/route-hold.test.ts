@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
+import { LONG_HOLD_MS } from '@idunn/release';
 import type { DeployState } from '../../records/transaction.ts';
-import { answered, laterBy, OLD } from '../../testing/samples.ts';
+import { answered, laterBy, NEW, OLD, TARGET } from '../../testing/samples.ts';
 import { type Effect, effectKey } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { asked, atGate, GATED, gated, gone, hold, look, step } from '../testing/stopping.ts';
+import { FINISH_MS, graceMs } from './route-hold.ts';
 
 const inFlight: Effect = { kind: 'in-flight', route: 'app', incarnation: OLD.subject.incarnation };
 
@@ -40,4 +42,28 @@ test('F25, I12: whoever is served yet is let finish behind a hold that lasts, no
   assert.equal(told(laterBy(500).monotonicMs), 'end-process', 'a proxy that is slow over its answer');
   const ending = { running: ['end-process act-old'] };
   assert.equal(told(laterBy(10).monotonicMs, ending), 'wait', 'it was asked to end');
+});
+
+const route = { ...(NEW.plan.route ?? assert.fail()), holdMs: 2_000 };
+const DEFAULTS = Object.fromEntries(Object.entries(GATED).map(([digest, plan]) => [digest, { ...plan, route }]));
+
+function holdIn(tx: typeof gated, more: Partial<DeployEvidence> = {}) {
+  const decision = step({ plans: DEFAULTS, ...more }, tx);
+  return decision.kind === 'act' && decision.effect.kind === 'hold-route'
+    ? decision.effect
+    : assert.fail(decision.kind);
+}
+
+test('by default requests wait out the whole handover, and the term covers the stop', () => {
+  const { waitMs, termMs } = holdIn(gated);
+  assert.deepEqual([waitMs, termMs], [LONG_HOLD_MS, 2_000 + FINISH_MS + graceMs(NEW.plan)]);
+  const explicit = holdIn(gated, { target: { ...TARGET, explicitWaits: ['route.hold_ms'] } });
+  assert.deepEqual([explicit.waitMs, explicit.termMs], [undefined, 2_000]);
+});
+
+test('nobody waits long for a program that has crashed, or for a handover that is stuck', () => {
+  assert.equal(holdIn({ ...gated, request: { kind: 'continuity', cause: 'died' } }).waitMs, undefined);
+  const stuck = { ...gated, state: { ...gated.state, stuck: refusal('candidate-exited', 'Again.') } as DeployState };
+  const answers = answered([holdIn(gated), 'held'], [inFlight, 2]);
+  assert.equal(holdIn(stuck, { answers }).waitMs, undefined, 'a long hold is ended');
 });

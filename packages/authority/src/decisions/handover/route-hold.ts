@@ -1,25 +1,62 @@
+import { LONG_HOLD_MS, longestHoldMs, type Plan } from '@idunn/release';
 import { handoverEndsFirst } from '../checks/strategy.ts';
-import { isPast } from '../steps/deadline.ts';
+import { isPast, sinceMs } from '../steps/deadline.ts';
 import { act, type Decision, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, retryAfter, type Steps } from '../steps/steps.ts';
 import type { HandoverContext } from './progress.ts';
 
-const holdOf = ({ e, plan }: HandoverContext): EffectOf<'hold-route'> | null =>
-  plan.route === null || !can(e).holdsRequests
-    ? null
-    : { kind: 'hold-route', route: plan.route.name, termMs: plan.route.holdMs };
+/** The time between SIGTERM and SIGKILL inside a handover. */
+export const graceMs = ({ state, deadlines }: Plan): number =>
+  state === null ? deadlines.stopMs : deadlines.relinquishMs;
+
+/** The way back launches the incumbent once. A program that needs more launches than this is unlikely to stay up. */
+const HOPEFUL_RELAUNCHES = 2;
+
+/** Somebody served, and a successor is expected. Clients of a program that keeps crashing get their 503 soon. */
+const isWorthWaiting = ({ kind, state, handover }: HandoverContext): boolean =>
+  kind !== 'restart' &&
+  state.stuck === null &&
+  handover.relaunches <= HOPEFUL_RELAUNCHES &&
+  (kind === 'return' || handover.predecessors.length > 0);
+
+/** The term stays short, because it also keeps requests from a member that could serve them if the daemon dies. */
+function holdOf(h: HandoverContext): EffectOf<'hold-route'> | null {
+  const { e, plan } = h;
+  if (plan.route === null || !can(e).holdsRequests) return null;
+  const { name, holdMs } = plan.route;
+  const hold = { kind: 'hold-route', route: name, termMs: holdMs } as const;
+  if (!isWorthWaiting(h)) return hold;
+  const waitMs = longestHoldMs(plan.route, e.target.explicitWaits);
+  const long = waitMs > holdMs ? { waitMs } : null;
+  if (!handoverEndsFirst(e, h.handover)) return { ...hold, ...long };
+  // Nothing renews the hold while a process stops.
+  const stopMs = FINISH_MS + graceMs(plan);
+  const covering = long && { ...long, termMs: Math.min(holdMs + stopMs, LONG_HOLD_MS) };
+  return { ...hold, ...covering, cutAfterMs: Math.max(plan.drainMs, stopMs) };
+}
+
+const stopsNobody = ({ e, handover }: HandoverContext): boolean =>
+  handover.move?.from.activation === null && !handoverEndsFirst(e, handover);
+
+/** How long ago an engine that has died may have begun this handover's hold; `null` if none can have. */
+export function earlierHoldWithinMs(h: HandoverContext): number | null {
+  const { tx, e, handover } = h;
+  const hold = holdOf(h);
+  const isHeld = handover.move === null ? handoverEndsFirst(e, handover) : !stopsNobody(h);
+  if (hold === null || !isHeld || answerTo(e, hold) !== undefined || tx.begunAt === null) return null;
+  return sinceMs(tx.begunAt, e.now);
+}
 
 /**
  * The router holds new requests while the lease moves, because an incumbent that has stopped writing would reject them.
  * A router that cannot hold costs 503s, not safety.
  */
 export function* holdRoute(h: HandoverContext): Steps {
-  const { e, handover } = h;
+  const { e } = h;
   const effect = holdOf(h);
-  const stopsNobody = handover.move?.from.activation === null && !handoverEndsFirst(e, handover);
-  if (effect === null || stopsNobody) return;
+  if (effect === null || stopsNobody(h)) return;
   const held = answerTo(e, effect);
   // Publishing a route ends its hold.
   if (held?.outcome.ok === true && wasLetGo(e, held.atMs)) yield act(effect);
@@ -28,17 +65,18 @@ export function* holdRoute(h: HandoverContext): Steps {
 
 /**
  * If the incumbent stops first, the gap lasts as long as the candidate's start. Idunn renews the hold meanwhile, so
- * that a late request waits as long as an early one. If the daemon dies, the hold expires.
+ * that a late request waits as long as an early one. It also ends a long hold that is no longer worth it.
  */
 export function keepHolding(h: HandoverContext, decision: Decision): Decision {
   const effect = holdOf(h);
-  if (decision.kind !== 'wait' || effect === null || h.untilMs === null) return decision;
-  if (!handoverEndsFirst(h.e, h.handover)) return decision;
+  if (decision.kind !== 'wait' || effect === null) return decision;
   const held = answerTo(h.e, effect);
   if (held?.outcome.ok !== true || wasLetGo(h.e, held.atMs)) return decision;
+  const again = decision.reached === undefined ? act(effect) : { ...act(effect), reached: decision.reached };
+  if ('waitMs' in held.effect && effect.waitMs === undefined) return again;
+  if (h.untilMs === null || !handoverEndsFirst(h.e, h.handover)) return decision;
   const dueMs = held.atMs + Math.max(1, Math.floor(effect.termMs / 2));
-  if (h.e.now.monotonicMs < dueMs) return { ...decision, wakeAtMs: Math.min(decision.wakeAtMs ?? dueMs, dueMs) };
-  return decision.reached === undefined ? act(effect) : { ...act(effect), reached: decision.reached };
+  return isPast(h.e, dueMs) ? again : { ...decision, wakeAtMs: Math.min(decision.wakeAtMs ?? dueMs, dueMs) };
 }
 
 const wasLetGo = (e: DeployEvidence, sinceMs: number): boolean =>

@@ -42,7 +42,11 @@ export function afterEnd(
 export const isUnfinished = ({ outcome }: EndedRun): boolean => outcome === 'cut-off' || outcome === 'unknown';
 
 function judge({ stopping, since, timeoutMs }: RunningRun, end: RunEnd): Pick<EndedRun, 'outcome' | 'detail'> {
-  if (stopping === 'timed-out') return { outcome: stopping, detail: `it passed its limit of ${timeoutMs} ms` };
+  if (stopping === 'timed-out')
+    return {
+      outcome: stopping,
+      detail: `it passed its limit of ${timeoutMs} ms (timeout_ms of the job in the recipe)`,
+    };
   if (stopping === 'replaced') return { outcome: stopping, detail: 'its next time came' };
   if ('refusal' in end) {
     const { code, reason } = end.refusal;

@@ -7,7 +7,7 @@ import { stopPredecessors } from '../handover/fence.ts';
 import type { HandoverContext } from '../handover/progress.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { expiredBy } from '../operator/withdrawing.ts';
-import { isPast } from '../steps/deadline.ts';
+import { isPast, outOfTime, overdue } from '../steps/deadline.ts';
 import { type Decision, type Persist, persist } from '../steps/decision.ts';
 import { attempt, decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
 import {
@@ -52,7 +52,8 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   const { tx, e, untilMs } = h;
   if (tx.withdrawal !== null && migration.step !== 'ran') yield fail(expiredBy(tx.withdrawal.actor, named(migration)));
   if (migration.step !== 'ran') yield* passPermit({ tx, e, subject: h.handover.successor.subject }, 'restart');
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', `Time ran out in ${named(migration)}.`));
+  const limit = migration.step === 'ran' ? 'handoverMs' : 'sealMs';
+  if (isPast(e, untilMs)) yield fail(outOfTime(`Time ran out in ${named(migration)}.`, h.plan, limit));
   if (migration.step === 'rehearsed') return yield* fenceAndBackUp(h, migration);
   yield* holdRoute(h);
   if (migration.step === 'ran') return yield* recordSchema(h, migration);
@@ -74,7 +75,8 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   if (!isVacant(h)) {
     const fenceMs = tx.clock.startedAt.monotonicMs + plan.deadlines.handoverMs + 2 * plan.deadlines.stopMs;
     const fencing = { ...h, untilMs: fenceMs };
-    if (isPast(e, fenceMs)) yield fail(refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.'));
+    const late = refusal('fence-not-proven', 'The incumbent was not fenced by the deadline.');
+    if (isPast(e, fenceMs)) yield fail(overdue(late, plan, 'handoverMs'));
     if (progress.at === 'unreadable') yield awaitRows(fencing, progress.detail);
     yield* stopCompanions(fencing);
     yield* holdRoute(fencing);

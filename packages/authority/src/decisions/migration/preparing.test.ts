@@ -5,8 +5,8 @@ import type { LeaseRows } from '../../ports/lease-port.ts';
 import { answered, evidence, NEW, NOW, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';
 import { checkedPlan } from '../candidate/preparing.ts';
 import { decideBy } from '../steps/steps.ts';
-import { CUT, MIGRATION, planWith, stepOf } from '../testing/migration.ts';
-import { forecast, migrationFor, planMigration } from './preparing.ts';
+import { CUT, planWith, stepOf } from '../testing/migration.ts';
+import { migrationFor, planMigration } from './preparing.ts';
 
 function planned(
   read: Evidence<LeaseRows>,
@@ -59,13 +59,6 @@ test('the same build runs its program for every release again after a down, and 
     decideBy(planMigration(transaction({ phase: 'planned' }), evidence({ answers, target }), plan, OLD.subject.plan));
   const down = { last: OLD.subject, actor: 'ada', tenant: 'local', at: NOW };
   assert.deepEqual([runs(TARGET), runs({ ...TARGET, admitted: null, down })], [false, true]);
-});
-
-test('the forecast warns of a gap that outlasts the hold', () => {
-  const plan = planWith([]);
-  const holdMs = plan.route?.holdMs ?? assert.fail();
-  const warns = (expectedGapMs: number) => forecast({ ...MIGRATION, expectedGapMs }, plan).includes('route.hold_ms');
-  assert.deepEqual([warns(holdMs), warns(holdMs + 1)], [false, true]);
 });
 
 test('a deployment of the admitted build does not wait for a restart that waits for its migration', () => {

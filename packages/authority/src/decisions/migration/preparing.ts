@@ -7,7 +7,7 @@ import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareStop } from '../candidate/stopping.ts';
-import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
+import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { type Decision, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, repeat } from '../steps/steps.ts';
@@ -109,19 +109,15 @@ export function* rehearseMigration(
   const plan = planOf(e, subject.plan);
   const sealMs = deadlineMs(tx, 'sealed', plan);
   const untilMs = sealMs === null ? null : sealMs + limitMs(plan, migration, 'run') + limitMs(plan, migration, 'start');
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The rehearsal of the migration did not end in time.'));
+  if (isPast(e, untilMs)) yield fail(outOfTime('The rehearsal of the migration did not end in time.', plan, 'sealMs'));
   const what = `the rehearsal of ${named(migration)} on a copy of the state`;
-  const effect = { kind: 'rehearse-migration', subject, from, migrations } as const;
+  const effect = { kind: 'rehearse-migration', subject, from, migrations, explicit: e.target.explicitWaits } as const;
   const { expectedGapMs, tookMs } = yield* attempt(e, effect, { what, untilMs, failFast: true });
   yield persist(tx.state, { migration: { ...migration, step: 'rehearsed', expectedGapMs }, foreignMs: tookMs });
 }
 
-export function forecast(migration: Migration, { route }: Plan): string {
-  const gapMs = Math.ceil(migration.expectedGapMs ?? 0);
-  const said = `${named(migration)}: expected gap ${gapMs} ms`;
-  if (route === null || gapMs <= route.holdMs) return said;
-  return `${said}, longer than route.hold_ms (${route.holdMs}), so requests will fail`;
-}
+export const forecast = (migration: Migration): string =>
+  `${named(migration)}: expected gap ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
 
 export function named({ kind, from, to }: Migration): string {
   if (kind === 'fresh-root') return `the fresh root of ${to} in place of ${from}`;

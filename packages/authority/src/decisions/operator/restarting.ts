@@ -3,6 +3,7 @@ import { deployableOf } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { issue } from '../candidate/candidate.ts';
+import { drainAhead, pauseNote, pauseOf } from '../candidate/pause.ts';
 import { passPermit } from '../checks/permit.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
@@ -19,7 +20,12 @@ export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallibl
   yield* failOn(whyUnfit(e.target, planOf(e, replica.plan), null));
   yield* awaitOtherRestart(tx, e);
   const freeze = yield* passFreeze(tx, e, 'planned');
-  return { ...issue(tx, e, deployableOf(replica)), freeze };
+  const plan = planOf(e, replica.plan);
+  const pause = pauseOf(tx, e, plan, null);
+  const foreignMs = yield* drainAhead(e, plan, pause);
+  const issued = { ...issue(tx, e, deployableOf(replica)), freeze };
+  if (pause === undefined) return issued;
+  return { ...issued, pause, foreignMs, entered: issued.entered.map((line) => ({ ...line, note: pauseNote(pause) })) };
 }
 
 /** Continuity's restart may go on for ever. This wait has a deadline, so that it does not block the queue. */

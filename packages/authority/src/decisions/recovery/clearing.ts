@@ -5,7 +5,7 @@ import { type Deployable, type Launch, launchOf } from '../../records/replica.ts
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
-import { isPast } from '../steps/deadline.ts';
+import { bindingFile, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { ask, BEST_EFFORT_ATTEMPTS, bestEffort, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
@@ -71,7 +71,8 @@ export function* awaitRequests(
   if (open === 0) return;
   const what = `${open ?? 'an unknown number of'} requests of ${incarnation} to end`;
   const wakeAtMs = Math.min(retryAtMs(answered), answered.atMs + 250, untilMs);
-  yield retryAfter(e, effect, wait(what, 'they are ended at the deadline', { untilMs, wakeAtMs }));
+  const remedy = `they are ended at the deadline, rollout.drain_ms in ${bindingFile(tx.target)}`;
+  yield retryAfter(e, effect, wait(what, remedy, { untilMs, wakeAtMs }));
 }
 
 /** Stops a launch and waits for its observed exit. With `wholeTree`, every child process must be seen gone too. */

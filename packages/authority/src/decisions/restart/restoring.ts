@@ -47,7 +47,10 @@ export function flagOverdue(tx: TransactionRecord, e: DeployEvidence, next: Deci
   const failMs = failedAfterMs === null ? null : endMs + failedAfterMs;
   if (isPast(e, failMs)) {
     const tookMs = Math.round(e.now.monotonicMs - tx.clock.startedAt.monotonicMs);
-    const why = refusal('restart-overdue', `It was given up after ${tookMs} ms.`);
+    const why = refusal(
+      'restart-overdue',
+      `It was given up after ${tookMs} ms (continuity.failed_after_ms in the binding).`,
+    );
     if ('launch' in state) return decideBy(abort(e, state, why));
     if ('passage' in state && state.passage !== null && !isTorn(e, state.passage)) {
       return decideBy(abortHandover(e, state.passage.successor, why));

@@ -4,7 +4,7 @@ import type { Deployable } from '../../records/replica.ts';
 import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';
 import { isRevoked } from '../checks/permit.ts';
-import { isPast } from '../steps/deadline.ts';
+import { isPast, overdueIn } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
 import { planOf, type RolloutEvidence } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
@@ -30,7 +30,8 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
   if (checked.done !== true) {
     const { value: held } = checked;
     if (held.kind !== 'wait' || !isPast(e, at.untilMs)) return yield held;
-    return yield fail(refusal('phase-deadline', `The rollout could not begin in time: it waited for ${held.what}.`));
+    const why = refusal('phase-deadline', `The rollout could not begin in time: it waited for ${held.what}.`);
+    return yield fail(overdueIn(why, at.plan, at.phase));
   }
   if (policy.kind !== 'seen' || policy.value.rollout === undefined) throw new Error('the checks need a policy');
   yield { ...first(at, admitted, { ...policy.value, rollout: policy.value.rollout }, kind.value), ...checked.value };

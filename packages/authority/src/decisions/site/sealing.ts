@@ -3,7 +3,7 @@ import type { StaticPlan } from '@idunn/release';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { passFreeze } from '../operator/freeze.ts';
-import { isPast, nextLookMs } from '../steps/deadline.ts';
+import { isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { type Decision, enter, persist, wait } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn } from '../steps/steps.ts';
@@ -16,7 +16,7 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   const { startedAt, frozenSince, pausedMs } = tx.clock;
   const spanMs = plan.deadlines.materializeMs + plan.deadlines.sealMs;
   const untilMs = frozenSince === null ? startedAt.monotonicMs + pausedMs + spanMs : null;
-  if (isPast(e, untilMs)) yield fail(refusal('phase-deadline', 'The release was not sealed and checked in time.'));
+  if (isPast(e, untilMs)) yield fail(outOfTime('The release was not sealed and checked in time.', plan, 'sealMs'));
   const long = (what: string) => ({ what, untilMs, failFast: true });
   const { site } = state;
   if (site === null) {

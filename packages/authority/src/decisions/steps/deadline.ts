@@ -1,8 +1,9 @@
-import type { Moment } from '@idunn/kernel';
+import { type Moment, type Refusal, refusal } from '@idunn/kernel';
 import type { PhaseDeadlines, Plan } from '@idunn/release';
 import { countedFromMs, UNNOTICED_MS } from '../../model/machine-evidence.ts';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
+import { targetOf } from '../../model/replica-name.ts';
 import type { Handover } from '../../records/handover.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
 import type { CommonEvidence, DeployEvidence } from './evidence.ts';
@@ -13,6 +14,27 @@ export const PLAN_DEADLINE_MS = 120_000;
 export const LOOK_AGAIN_MS = 500;
 
 export const nextLookMs = (e: CommonEvidence): number => e.now.monotonicMs + LOOK_AGAIN_MS;
+
+/** The file of a target's binding, from the fleet's directory. */
+export const bindingFile = (target: string): string => `bindings/${targetOf(target)}.toml`;
+
+/** Adds the setting whose time ran out, its value and its file to a refusal's remedy. */
+export function overdue(why: Refusal, plan: Pick<Plan, 'target' | 'deadlines'>, name: keyof PhaseDeadlines): Refusal {
+  const setting = `deadlines.${name.replace(/Ms$/, '_ms')} = ${plan.deadlines[name]}`;
+  return { ...why, remedy: `${why.remedy} The time limit was ${setting} in ${bindingFile(plan.target)}.` };
+}
+
+export const outOfTime = (reason: string, ...limit: [Pick<Plan, 'target' | 'deadlines'>, keyof PhaseDeadlines]) =>
+  overdue(refusal('phase-deadline', reason), ...limit);
+
+/** `overdue` for the phase's own deadline. */
+export function overdueIn(why: Refusal, plan: Plan, phase: Phase): Refusal {
+  const name = phaseRow(phase).deadline.at(-1);
+  return name === undefined ? why : overdue(why, plan, name);
+}
+
+/** A start script is seen to run only at its `exec`, so its own work gets the time that a program has to warm. */
+const scriptMs = ({ launch, deadlines }: Plan): number => (launch.becomes === undefined ? 0 : deadlines.warmingMs);
 
 const total = (deadlines: PhaseDeadlines, names: readonly (keyof PhaseDeadlines)[]): number =>
   names.reduce((sum, name) => sum + deadlines[name], 0);
@@ -31,7 +53,8 @@ export function spanEndMs(tx: TransactionRecord, phase: Phase, plan: Plan | null
   const { deadline } = phaseRow(phase);
   const spanMs = phase === 'planned' ? PLAN_DEADLINE_MS : plan === null ? 0 : total(plan.deadlines, deadline);
   if (spanMs === 0) return null;
-  return tx.clock.startedAt.monotonicMs + tx.clock.pausedMs + spanMs;
+  const scriptsMs = phase === 'candidate-started' && plan !== null ? scriptMs(plan) : 0;
+  return tx.clock.startedAt.monotonicMs + tx.clock.pausedMs + spanMs + scriptsMs;
 }
 
 /**

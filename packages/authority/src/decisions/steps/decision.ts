@@ -6,7 +6,7 @@ import type { Migration, OpenCut } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import type { TargetRecord } from '../../records/target.ts';
-import type { DeployState, ResultRecord } from '../../records/transaction.ts';
+import type { DeployState, ExpectedPause, ResultRecord } from '../../records/transaction.ts';
 import type { Effect } from './effects.ts';
 
 /** One line of the transaction's log. `atMs` is set if the phase was reached before it could be recorded. */
@@ -30,6 +30,7 @@ export interface Persist {
   readonly entered: readonly Entered[];
   readonly target?: Partial<TargetRecord>;
   readonly migration?: Migration;
+  readonly pause?: ExpectedPause;
   /** The rollout's next record, from which the transaction's `staging` follows. */
   readonly rollout?: RolloutRecord;
   readonly staging?: 'skipped';

@@ -11,7 +11,7 @@ import type { MigrationBackup, MigrationEnd, MigrationGrant } from '../../ports/
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { ReplicaOrder } from '../../ports/replica-port.ts';
 import type { Replaced, ReplaceRequest, VerifiedBackup } from '../../ports/restore-port.ts';
-import type { RouteMember, RouteState, Staged } from '../../ports/route-port.ts';
+import type { HoldOptions, RouteMember, RouteState, Staged, SwitchCounts } from '../../ports/route-port.ts';
 import type { ShareOrder, Tally } from '../../ports/share-port.ts';
 import type { Exit, StopAnswer } from '../../ports/workload-port.ts';
 import type { LeaseMove } from '../../records/handover.ts';
@@ -28,10 +28,9 @@ export interface Autopsy {
   readonly reading: Json;
 }
 
-export interface SwitchCounts {
-  readonly held: number;
-  readonly failed: number;
-  readonly longestHoldMs: number;
+/** The target's `explicitWaits`. */
+interface Explicit {
+  readonly explicit?: readonly string[] | undefined;
 }
 
 /** What Idunn read just before `fence-cleared`; `null` for a target without state or without a route. */
@@ -74,7 +73,7 @@ export interface EffectShapes extends SiteEffectShapes {
       running?: string;
       retained?: { plan: Digest; release: Digest };
     };
-    answers: { plan: Plan; fetchMs: number; otherSecrets?: true };
+    answers: { plan: Plan; fetchMs: number; otherSecrets?: true; explicitWaits?: readonly string[] };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };
@@ -83,7 +82,7 @@ export interface EffectShapes extends SiteEffectShapes {
     answers: ContractComparison;
   };
   /** `tookMs` covers the copy, the start and the probe. It counts as the program's time. */
-  rehearse: { asks: { subject: Deployable }; answers: { tookMs: number } };
+  rehearse: { asks: { subject: Deployable } & Explicit; answers: { tookMs: number } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };
   'adopt-lease': { asks: { plan: Digest; epoch: number }; answers: LeaseRows };
@@ -109,7 +108,9 @@ export interface EffectShapes extends SiteEffectShapes {
   /** Answers whether every store's nonce came back. */
   echo: { asks: { plan: Digest; activation: string; nonce: string }; answers: boolean };
   'end-process': { asks: { activation: string; handle: WorkloadHandle | null; graceMs: number }; answers: StopAnswer };
-  'hold-route': { asks: { route: string; termMs: number }; answers: 'held' };
+  'hold-route': { asks: { route: string; termMs: number } & HoldOptions; answers: 'held' };
+  /** Waits for the requests that are open now, at most `withinMs`. */
+  'await-requests': { asks: { route: string; withinMs: number }; answers: { tookMs: number } };
   /** Sets, renews or ends the candidate's share, and answers the tally. Only the next decision reads `clock`. */
   share: { asks: { route: string; order: ShareOrder | null; clock?: WindowClock }; answers: Tally | null };
   'release-route': { asks: { route: string }; answers: 'released' };
@@ -130,7 +131,8 @@ export interface EffectShapes extends SiteEffectShapes {
     asks: { route: string; path: string | null; host?: string };
     answers: { incarnation: IncarnationKey | null; status: number | null; body: string | null };
   };
-  confirm: { asks: { plan: Digest; activation: string }; answers: Confirmation };
+  /** `heldWithinMs`: this engine did not begin the hold, so only the counts of so recent a hold are wanted. */
+  confirm: { asks: { plan: Digest; activation: string; heldWithinMs?: number }; answers: Confirmation };
   'open-requests': {
     asks: { route: string; incarnation: IncarnationKey; withinMs: number };
     answers: number | null;
@@ -148,7 +150,7 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
   'rehearse-migration': {
-    asks: Omit<MigrationAsks, 'id' | 'epoch' | 'keepsSchema'>;
+    asks: Omit<MigrationAsks, 'id' | 'epoch' | 'keepsSchema'> & Explicit;
     answers: { expectedGapMs: number; tookMs: number };
   };
   'back-up': { asks: MigrationAsks; answers: MigrationBackup };
@@ -189,6 +191,7 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'compare-contracts',
   'rehearse',
   'rehearse-migration',
+  'await-requests',
   'back-up',
   'migrate',
   'verify-backup',
@@ -221,6 +224,7 @@ export function effectKey(effect: Effect): string {
     case 'announce':
     case 'release-route':
     case 'hold-route':
+    case 'await-requests':
     case 'share':
     case 'observe-route':
     case 'empty-route':

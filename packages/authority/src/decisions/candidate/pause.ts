@@ -1,0 +1,48 @@
+import { longestHoldMs, type Plan } from '@idunn/release';
+import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
+import { incumbentsOf } from '../checks/lease-at-hand.ts';
+import { endsFirst } from '../checks/strategy.ts';
+import { bindingFile } from '../steps/deadline.ts';
+import { act, wait } from '../steps/decision.ts';
+import { answerTo, can, type DeployEvidence, isRunning } from '../steps/evidence.ts';
+import type { Steps } from '../steps/steps.ts';
+
+/** The pause that clients will meet; `undefined` where old and new overlap, or nothing serves. */
+export function pauseOf(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  plan: Plan,
+  measuredMs: number | null,
+): ExpectedPause | undefined {
+  const incumbents = incumbentsOf(e);
+  if (plan.route === null || incumbents.length === 0) return undefined;
+  if (tx.migration === undefined && !endsFirst(e, plan, incumbents)) return undefined;
+  const holdMs = can(e).holdsRequests ? longestHoldMs(plan.route, e.target.explicitWaits) : 0;
+  return { expectedMs: measuredMs === null ? null : Math.ceil(measuredMs), holdMs };
+}
+
+const seconds = (ms: number): string => `${Math.ceil(ms / 100) / 10} s`;
+
+export function pauseNote({ expectedMs, holdMs }: ExpectedPause): string {
+  const pause = expectedMs === null ? 'a pause follows while it restarts' : `expected pause ${seconds(expectedMs)}`;
+  if (holdMs === 0) return `${pause}; this proxy holds no requests, so they will fail`;
+  if (expectedMs === null) return `${pause}; requests wait for up to ${seconds(holdMs)}`;
+  if (expectedMs <= holdMs) return `${pause}; requests wait meanwhile`;
+  return `${pause}, longer than route.hold_ms allows (${seconds(holdMs)}), so requests will fail`;
+}
+
+/**
+ * An incumbent that stops first cannot drain afterwards, and inside the pause every client would wait for one slow
+ * request. So its open requests get their drain time before the pause, while it still serves (I7). Returns the
+ * milliseconds that this took.
+ */
+export function* drainAhead(e: DeployEvidence, plan: Plan, pause: ExpectedPause | undefined): Steps<number> {
+  if (pause === undefined || plan.route === null || plan.route.proxy !== undefined) return 0;
+  const effect = { kind: 'await-requests', route: plan.route.name, withinMs: plan.drainMs } as const;
+  const outcome = answerTo(e, effect)?.outcome;
+  if (outcome !== undefined) return outcome.ok ? outcome.value.tookMs : 0;
+  if (!isRunning(e, effect)) yield act(effect);
+  const remedy = `it ends by itself; the limit is rollout.drain_ms in ${bindingFile(plan.target)}`;
+  const untilMs = e.now.monotonicMs + Math.max(1, plan.drainMs);
+  return yield wait('slow requests to finish, while the old version keeps serving', remedy, { untilMs });
+}

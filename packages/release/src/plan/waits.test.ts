@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { binding, change, docsExample, examplePlan } from '../testing/documents.ts';
+import { compileRoute } from './route.ts';
+import { explicitWaits, LONG_HOLD_MS, longestHoldMs, withRehearsalTime } from './waits.ts';
+
+test('requests wait long unless the binding sets hold_ms, even to the value of a default', () => {
+  const holdWith = (line: string, more = ''): number => {
+    const bound = binding(`${change(docsExample('binding'), '[route]', `[route]\n${line}`)}\n${more}`);
+    return longestHoldMs(compileRoute(bound, 'http') ?? assert.fail(), explicitWaits(bound));
+  };
+  assert.deepEqual([holdWith(''), holdWith('', '[region]')], [LONG_HOLD_MS, LONG_HOLD_MS]);
+  for (const ms of [300, 2_000, 15_000, 60_000]) assert.equal(holdWith(`hold_ms = ${ms}`), ms);
+});
+
+test('a rehearsal gets as long as the real start, unless the binding sets its timeout_ms', () => {
+  const timeOf = (timeoutMs: number, explicit: readonly string[] = []) => {
+    const plan = { ...examplePlan(), rehearsal: { timeoutMs, copyLimitBytes: 1 } };
+    return withRehearsalTime(plan, explicit).rehearsal?.timeoutMs;
+  };
+  assert.deepEqual([timeOf(30_000), timeOf(5_000)], [examplePlan().deadlines.readyMs, 5_000]);
+  assert.equal(timeOf(30_000, ['rehearsal.timeout_ms']), 30_000);
+});
