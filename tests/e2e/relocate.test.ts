@@ -78,6 +78,8 @@ test(`a fleet that root made with ${RELEASE} in a user’s home is moved while i
   assert.match(await relocate(0), /^Moved the fleet.*\n.*left a link.*\n.*almanac.toml\n/);
   assert.match(await relocate(0), /^The fleet is already in .*\nNext:/);
   assert.match(await ends(1, IDUNN, '--fleet', to, 'relocate', `${to}-again`), /needs no move/);
+  writeFileSync(binding, original.toString().replace(/^root = "(.*)"/m, "root = '$1'"));
+  assert.match(await relocate(1), /almanac.toml may still name/);
   // One right after the rename leaves the old path in the binding.
   writeFileSync(binding, original);
   assert.match(await relocate(0), /already in.*\n.*almanac.toml\n/);

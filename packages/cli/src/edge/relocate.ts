@@ -38,11 +38,18 @@ export async function relocateFleet(from: string, to: string): Promise<Answer<Fl
   }
   if (!(await exists(join(to, FLEET_FILE)))) return noFleetIn(from);
   // The operator has moved it to another file system.
-  if (isThere === null) await symlink(to, old);
+  if (isThere === null) {
+    // Otherwise a user's link could choose where root makes one.
+    if ((await readlink(above.path)) !== dirname(from)) return noFleetIn(from);
+    await symlink(to, old);
+  }
   for (const directory of [above.path, dirname(to)]) await syncToDisk(directory);
   // Only here can no other user change what is checked.
   const trusted = await checkFleetTrusted(to);
-  if (!trusted.ok) return trusted;
+  if (!trusted.ok) {
+    const remedy = `${trusted.refusal.remedy} The fleet is now in ${to}; afterwards run the same relocate again.`;
+    return { ok: false, refusal: { ...trusted.refusal, remedy } };
+  }
   const rewritten = await rewritePaths(from, to);
   return rewritten.ok
     ? answered({ from, to, moved: mustMove, linked: !isLinked, rewritten: rewritten.value })
@@ -89,15 +96,23 @@ async function move(old: string, from: string, to: string): Promise<Answer<'move
 async function rewritePaths(from: string, to: string): Promise<Answer<readonly string[]>> {
   const opening = (directory: string): string => JSON.stringify(`${directory}/`).slice(0, -1);
   const bindings = (await readdir(join(to, 'bindings')).catch(() => [])).filter((name) => name.endsWith('.toml'));
-  const changed: string[] = [];
+  const [changed, left]: [string[], string[]] = [[], []];
   for (const file of [join(to, FLEET_FILE), ...bindings.map((name) => join(to, 'bindings', name))]) {
     // A copy would pass for trusted, although another user may have written the original.
-    if ((await new PathTrust().check(file)) !== null || !(await lstat(file)).isFile()) continue;
-    const text = await readFile(file, 'utf8');
-    if (!text.includes(opening(from))) continue;
-    const written = await replaceFile(file, text.split(opening(from)).join(opening(to)));
+    if ((await new PathTrust().check(file)) !== null) {
+      left.push(file);
+      continue;
+    }
+    const before = await readFile(file, 'utf8');
+    const text = (await lstat(file)).isFile() ? before.split(opening(from)).join(opening(to)) : before;
+    if (text.split('\n').some((line) => !/^\s*#/.test(line) && line.includes(`${from}/`))) left.push(file);
+    if (text === before) continue;
+    const written = await replaceFile(file, text);
     if (written.kind !== 'durable') return decline('files-unusable', `${file}: ${written.because}`);
     changed.push(file);
   }
-  return answered(changed);
+  if (left.length === 0) return answered(changed);
+  return decline('files-unusable', `The fleet is now in ${to}, but ${left.join(', ')} may still name ${from}.`, {
+    remedy: 'Write the new path there, let only root write these files, and run the same relocate again.',
+  });
 }
