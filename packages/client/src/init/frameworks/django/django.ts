@@ -53,7 +53,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   const given = [...generatedSecrets, ...variables.map(({ name }) => name)];
   const required = settings.files.flatMap(({ text }) => [...text.matchAll(REQUIRED)].map(([, a, b]) => a ?? b ?? ''));
   const collect = installStep('assets', ['python3', 'manage.py', 'collectstatic', '--noinput']);
-  const because = `they add to ${settings.module} what production needs`;
+  const because = `it imports ${settings.module}, so the repository needs no change`;
   return {
     variables,
     generatedSecrets,
@@ -70,7 +70,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     stores: state.stores,
     knowsState: state.stores.length + state.doubts.length > 0,
     guesses: [
-      { what: 'the step "settings" of the recipe writes its settings', because },
+      { what: 'the step "settings" writes a module of settings for production', because },
       ...parts.flatMap((one) => one.guesses ?? []),
       ...state.guesses,
     ],

@@ -34,12 +34,13 @@ function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
       { name: 'RAILS_ENV', value: 'production', why: 'its settings for production' },
       { name: 'RAILS_LOG_TO_STDOUT', value: '1', why: 'so that idunn logs shows its log' },
       { name: 'RAILS_SERVE_STATIC_FILES', value: '1', why: 'no other web server serves public/' },
+      { name: 'DISABLE_BOOTSNAP', value: '1', why: 'its cache in tmp/ would be written anew at every start' },
       ...(hasQueue ? [{ name: 'SOLID_QUEUE_IN_PUMA', value: '1', why: 'so that Puma runs its jobs' }] : []),
       ...state.variables,
     ],
     generatedSecrets: ['SECRET_KEY_BASE'],
     // The asset step starts the app, which needs some key but signs nothing.
-    buildVariables: { RAILS_ENV: 'production', SECRET_KEY_BASE: 'only-for-the-build' },
+    buildVariables: { RAILS_ENV: 'production', SECRET_KEY_BASE: 'only-for-the-build', DISABLE_BOOTSNAP: '1' },
     steps: [
       ...(redirects ? [exemptFromRedirect(wishes.health ?? health?.path ?? '/')] : []),
       ...(hasAssets ? [step('assets', 'ruby', 'bin/rails', 'assets:precompile')] : []),
