@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { SecretGrant } from '@idunn/release';
-import { IDUNN } from './backups/keeper.ts';
 import type { Ground } from './ground.ts';
 import { admittedSecrets } from './replicas.ts';
 
 /** Rails wants 64 characters, and Django 50. */
 const GENERATED_BYTES = 32;
+const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'the binding says generate' };
 
 /**
  * Stores a random value for each needed secret that the binding marks with `generate` and that has none. A value that

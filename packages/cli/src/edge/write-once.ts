@@ -1,4 +1,4 @@
-import { access, lchown, mkdir, writeFile } from 'node:fs/promises';
+import { access, copyFile, lchown, mkdir, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 export const exists = (path: string): Promise<boolean> =>
@@ -24,4 +24,14 @@ export async function makeOwnDirectory(path: string): Promise<void> {
   // A workload with a user of its own must be able to pass through the directories above its state.
   await mkdir(dirname(path), { recursive: true, mode: 0o711 });
   await mkdir(path, { recursive: true, mode: 0o700 });
+}
+
+/** Replaces a file whole. With `keepsCopy`, its text stays beside it as `FILE.old`. */
+export async function replaceFile(path: string, text: string, keepsCopy: boolean): Promise<void> {
+  const { mode, uid, gid } = await stat(path);
+  if (keepsCopy) await copyFile(path, `${path}.old`);
+  const fresh = `${path}.${process.pid}.new`;
+  await writeFile(fresh, text, { flag: 'wx', mode });
+  if (process.geteuid?.() === 0) await lchown(fresh, uid, gid);
+  await rename(fresh, path);
 }

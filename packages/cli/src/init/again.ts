@@ -1,4 +1,4 @@
-import { copyFile, lchown, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { diff } from 'node:util';
 import { type BindingResources, quoted } from '@idunn/client/init';
 
@@ -37,16 +37,6 @@ export async function differencesOf(
     return { path, lines: before === null ? [] : changedLines(before, text) };
   });
   return (await Promise.all(found)).filter(({ lines }) => lines.length > 0);
-}
-
-/** Replaces a file whole. With `keepsCopy`, its text stays beside it as `FILE.old`. */
-export async function replaceFile(path: string, text: string, keepsCopy: boolean): Promise<void> {
-  const { mode, uid, gid } = await stat(path);
-  if (keepsCopy) await copyFile(path, `${path}.old`);
-  const fresh = `${path}.${process.pid}.new`;
-  await writeFile(fresh, text, { flag: 'wx', mode });
-  if (process.geteuid?.() === 0) await lchown(fresh, uid, gid);
-  await rename(fresh, path);
 }
 
 const tableOf = (text: string, name: string): string =>

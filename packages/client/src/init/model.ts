@@ -1,3 +1,5 @@
+export type Language = 'node' | 'python' | 'ruby' | 'java' | 'go' | 'rust';
+
 /** A literal word, or a slot that Idunn fills. */
 export type ProposedArgument = string | { readonly slot: string };
 

@@ -1,6 +1,6 @@
 import type { Facts } from '../facts.ts';
-import type { BuildStep, Doubt, Guess, Store, Variable, Wishes } from '../model.ts';
-import type { Language, Start } from '../stacks/stack.ts';
+import type { BuildStep, Doubt, Guess, Language, Store, Variable, Wishes } from '../model.ts';
+import type { StartCandidate } from '../stacks/stack.ts';
 
 /** What a framework, or a library such as an ORM, adds to its stack. Several can apply. Every function is pure. */
 export interface Framework {
@@ -13,7 +13,7 @@ export interface Framework {
   /** What shows that the repository uses it, such as "package.json depends on next"; `null` if nothing does. */
   readonly detect: (facts: Facts) => string | null;
   /** Tried after the user's command and the Procfile, and before the stack's. Having it says that it serves at PORT. */
-  readonly starts?: (facts: Facts) => readonly Start[];
+  readonly starts?: (facts: Facts) => readonly StartCandidate[];
   /** Why no start can work as the project is set up. `init` refuses with this, unless a command is given. */
   readonly obstacle?: (facts: Facts) => Doubt | null;
   readonly settings: (facts: Facts, wishes: Wishes) => FrameworkSettings;

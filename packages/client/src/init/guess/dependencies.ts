@@ -3,7 +3,7 @@ import { needed, requirementFiles } from '../stacks/python/requirements.ts';
 import { manifestOf } from './manifest.ts';
 
 /** A package that the program needs, and the manifest that names it. */
-export interface Dependency {
+export interface NamedPackage {
   readonly name: string;
   readonly where: string;
 }
@@ -28,8 +28,8 @@ const MANIFESTS: readonly (readonly [path: string, ignored: RegExp, names: RegEx
 ];
 
 /** What the manifests of all languages name for production. */
-export function dependenciesOf(facts: Facts): readonly Dependency[] {
-  const inFile = (where: string, names: readonly string[]): Dependency[] => names.map((name) => ({ name, where }));
+export function dependenciesOf(facts: Facts): readonly NamedPackage[] {
+  const inFile = (where: string, names: readonly string[]): NamedPackage[] => names.map((name) => ({ name, where }));
   return [
     ...inFile('package.json', Object.keys(manifestOf(facts)?.dependencies ?? {})),
     ...inFile(requirementFiles(facts)[0]?.path ?? 'pyproject.toml', needed(facts)),
@@ -43,5 +43,5 @@ export function dependenciesOf(facts: Facts): readonly Dependency[] {
   ];
 }
 
-export const findDependency = (facts: Facts, name: RegExp): Dependency | null =>
+export const findDependency = (facts: Facts, name: RegExp): NamedPackage | null =>
   dependenciesOf(facts).find((one) => name.test(one.name)) ?? null;

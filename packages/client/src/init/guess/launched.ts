@@ -3,7 +3,7 @@ import type { MergedSettings } from '../frameworks/index.ts';
 import type { BuildStep, ProposedLaunch, ProposedService, Variable } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { stackOf } from '../stacks/index.ts';
-import { type Build, type BuildNeeds, NO_STEPS } from '../stacks/stack.ts';
+import { type BuildNeeds, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { isShellName, type Started } from './started.ts';
 import { wordFrom } from './words.ts';
 
@@ -17,7 +17,7 @@ export function launched(
   const [started] = commands;
   const { service, language, several, brought } = started;
   const { keepsDevelopmentPackages, scratch } = settings;
-  const built: Build = stackOf(facts, language)?.build(facts, { commands, keepsDevelopmentPackages }) ?? NO_STEPS;
+  const built: StackBuild = stackOf(facts, language)?.build(facts, { commands, keepsDevelopmentPackages }) ?? NO_STEPS;
   const steps = withSteps(built.steps, settings.steps);
   const variables = [
     ...started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because })),
@@ -70,7 +70,7 @@ function withSteps(own: readonly BuildStep[], added: readonly BuildStep[]): read
 }
 
 /** A shell, and a package's program, look for the programs that they start. */
-function searchVariable(facts: Facts, commands: readonly Started[], built: Build): readonly Variable[] {
+function searchVariable(facts: Facts, commands: readonly Started[], built: StackBuild): readonly Variable[] {
   const shells = commands.filter(({ service }) => isShellName(service.interpreter));
   if (shells.length === 0 && commands.every(({ brought }) => brought === null)) return [];
   const runs = commands.flatMap(({ service }) => [service.becomes?.interpreter, service.interpreter]);

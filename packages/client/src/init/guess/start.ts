@@ -2,7 +2,7 @@ import { type Answer, answered, declined } from '../../answer.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf } from '../frameworks/index.ts';
 import { STACKS, stacksOf } from '../stacks/index.ts';
-import type { Start } from '../stacks/stack.ts';
+import type { StartCandidate } from '../stacks/stack.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { manifestFault } from './manifest.ts';
 import { withoutVariables } from './plain-words.ts';
@@ -70,7 +70,7 @@ function shown(facts: Facts): Answer<FoundStart> {
   );
 }
 
-function firstOf(facts: Facts, starts: readonly Start[]): FoundStart | null {
+function firstOf(facts: Facts, starts: readonly StartCandidate[]): FoundStart | null {
   for (const start of starts) {
     const line = 'argv' in start ? withoutVariables(start.argv) : null;
     const started = 'started' in start ? start.started : line && startedBy(facts, line);

@@ -1,6 +1,5 @@
 import { type Facts, isTracked } from '../facts.ts';
-import type { Doubt, ProposedLaunch } from '../model.ts';
-import type { Language } from '../stacks/stack.ts';
+import type { Doubt, Language, ProposedLaunch } from '../model.ts';
 import type { CommandLine } from './plain-words.ts';
 
 /** What a command line starts, as a recipe declares it. */

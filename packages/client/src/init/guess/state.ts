@@ -25,7 +25,7 @@ const WRITES = anyOf(
   /\bopen\(\s*["'](?![/"'])([^"']+)["']\s*,\s*["'][wax]/,
 );
 
-export interface Kept {
+export interface GuessedState {
   readonly stores: readonly Store[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
@@ -35,7 +35,7 @@ export interface Kept {
  * What the program keeps: every directory that it is told by a variable, whole, and else the file of the SQLite library
  * that it uses. Nothing that it writes there may lie outside a store: a build is tried on a copy of the stores alone.
  */
-export function guessStores(facts: Facts, variables: readonly ReadVariable[], target: string): Kept {
+export function guessStores(facts: Facts, variables: readonly ReadVariable[], target: string): GuessedState {
   const roots = variables.filter(({ purpose }) => purpose === 'state-root' || purpose === 'state-file');
   const directories = [...new Map(roots.map((one) => [directoryOf(one), one])).entries()];
   const named = variables.find(({ purpose }) => purpose === 'state-path' || purpose === 'state-url');

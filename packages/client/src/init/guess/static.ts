@@ -1,7 +1,7 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
 import type { BuildStep, Doubt, ProposedLaunch, ProposedSite, Wishes } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
-import { type Build, NO_STEPS } from '../stacks/stack.ts';
+import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { listens } from './health.ts';
 import { manifestOf } from './manifest.ts';
 import { astroAdapter, type SiteBuilder, siteBuilder } from './site-builders.ts';
@@ -20,7 +20,7 @@ export function guessSite(
   const index = firstTracked(facts, ['index.html', ...PLACES.map((place) => `${place}/index.html`)]);
   if (builder === null && (index === null || astroAdapter(facts) !== null)) return null;
   const path = builder?.output ?? (index?.includes('/') ? (index.split('/')[0] ?? '.') : '.');
-  const built: Build = builder === null ? NO_STEPS : buildOf(facts, builder);
+  const built: StackBuild = builder === null ? NO_STEPS : buildOf(facts, builder);
   const fallback = builder?.isSinglePage === true ? 'index.html' : null;
   return {
     kind: 'static',
@@ -68,7 +68,7 @@ function onlyBuildsSite(facts: Facts, { kind, service }: ProposedLaunch, builder
 }
 
 /** Only the output is sealed, so nothing is pruned. A site's tests are left out: most need a browser. */
-function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): Build {
+function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): StackBuild {
   const packages = npmSteps(facts, 'output');
   const isBuilt = packages.steps.some(({ id }) => id === 'build');
   const own: BuildStep[] = isBuilt ? [] : [{ id: 'build', stage: 'build', argv, timeoutMs: BUILD_MS }];

@@ -3,7 +3,7 @@ import { findDependency } from '../guess/dependencies.ts';
 import { cached, type InstallCache, uncached } from '../guess/install-cache.ts';
 import { ALONE, type Started } from '../guess/started.ts';
 import type { BuildStep, Doubt } from '../model.ts';
-import type { Build, BuildNeeds, Follow, Stack, Start } from './stack.ts';
+import type { BuildNeeds, Follow, Stack, StackBuild, StartCandidate } from './stack.ts';
 
 const INSTALL_MS = 1_200_000;
 const GEMS = 'vendor/bundle';
@@ -32,7 +32,7 @@ export const bundler: Stack = {
   build,
 };
 
-function starts(facts: Facts): readonly Start[] {
+function starts(facts: Facts): readonly StartCandidate[] {
   if (!isTracked(facts, 'Gemfile')) return [];
   if (isTracked(facts, 'config.ru')) {
     const hasPuma = findDependency(facts, /^puma$/) !== null;
@@ -57,7 +57,7 @@ function resolve(facts: Facts, argv: readonly string[], follow: Follow): Started
   return { ...ALONE, service: { artifact: 'app', path, interpreter: 'ruby' }, args, language: 'ruby', several };
 }
 
-function build(facts: Facts, { commands }: BuildNeeds): Build {
+function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   if (!isTracked(facts, 'Gemfile')) return { steps: [], guesses: [], doubts: [] };
   const isLocked = isTracked(facts, 'Gemfile.lock');
   const isSystem = /^BUNDLE_PATH__SYSTEM: *["']?true/m.test(textOf(facts, '.bundle/config') ?? '');

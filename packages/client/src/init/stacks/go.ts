@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { evidence, type Facts, isTracked, sources, textOf } from '../facts.ts';
 import { ALONE, type Started } from '../guess/started.ts';
 import type { BuildStep } from '../model.ts';
-import type { Build, BuildNeeds, Stack } from './stack.ts';
+import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
 
 const BUILD_MS = 900_000;
 const TEST: BuildStep = { id: 'test', stage: 'test', argv: ['go', 'test', './...'], timeoutMs: BUILD_MS };
@@ -66,7 +66,7 @@ function resolve(facts: Facts, [program = '', ...rest]: readonly string[]): Star
   return { ...ALONE, service, args: runs ? rest.slice(2) : rest, language: 'go' };
 }
 
-function build(facts: Facts, { commands }: BuildNeeds): Build {
+function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   const all = mainPackages(facts);
   const paths = new Set(commands.map(({ service }) => (service.becomes ?? service).path ?? PROGRAM));
   const started = all.filter(({ output }) => paths.has(output));

@@ -1,4 +1,5 @@
 import type { Facts } from '../facts.ts';
+import type { Language } from '../model.ts';
 import { bundler } from './bundler.ts';
 import { cargo } from './cargo.ts';
 import { go } from './go.ts';
@@ -8,7 +9,7 @@ import { node } from './node.ts';
 import { pip } from './python/pip.ts';
 import { poetry } from './python/poetry.ts';
 import { uv } from './python/uv.ts';
-import type { Language, Stack } from './stack.ts';
+import type { Stack } from './stack.ts';
 
 /** In the order in which they are asked how the program starts. Each language's most general stack comes last. */
 export const STACKS: readonly Stack[] = [node, uv, poetry, pip, bundler, go, cargo, gradle, maven];

@@ -4,7 +4,7 @@ import { ALONE, isShellName, isThere, relative, type Started } from '../guess/st
 import type { Doubt } from '../model.ts';
 import { MANAGERS, packageManager } from './node/managers.ts';
 import { npmSteps } from './node/steps.ts';
-import type { Stack, Start } from './stack.ts';
+import type { Stack, StartCandidate } from './stack.ts';
 
 const ENTRIES = [
   'server.js',
@@ -55,7 +55,7 @@ function mayNeedDevelopmentPackage(facts: Facts, { service }: Started): boolean 
 }
 
 /** The start script, else the file that package.json names, else a source file with a usual name. */
-function starts(facts: Facts): readonly Start[] {
+function starts(facts: Facts): readonly StartCandidate[] {
   const manifest = manifestOf(facts);
   // Where both exist, as with NestJS, `start` is for development.
   const name = scriptOf(facts, 'start:prod') === null ? 'start' : 'start:prod';

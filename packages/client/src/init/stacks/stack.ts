@@ -1,9 +1,7 @@
 import type { Facts } from '../facts.ts';
 import type { CommandLine } from '../guess/plain-words.ts';
 import type { Started } from '../guess/started.ts';
-import type { BuildStep, Doubt, Guess, ProposedLaunch, Variable } from '../model.ts';
-
-export type Language = 'node' | 'python' | 'ruby' | 'java' | 'go' | 'rust';
+import type { BuildStep, Doubt, Guess, Language, ProposedLaunch, Variable } from '../model.ts';
 
 /** A package manager or a language: how its projects are recognised, built and started. Every function is pure. */
 export interface Stack {
@@ -19,16 +17,16 @@ export interface Stack {
   /** The project's name; empty where it has none. */
   readonly nameOf: (facts: Facts) => string;
   /** How the program is started if nobody says so. `init` takes the first that leads to a program. */
-  readonly starts: (facts: Facts) => readonly Start[];
+  readonly starts: (facts: Facts) => readonly StartCandidate[];
   /** What a command of this stack starts, such as `go run .`; `null` for any other command. */
   readonly resolve?: (facts: Facts, argv: readonly string[], follow: Follow) => Started | null;
-  readonly build: (facts: Facts, needs: BuildNeeds) => Build;
+  readonly build: (facts: Facts, needs: BuildNeeds) => StackBuild;
 }
 
 export type Follow = (line: CommandLine) => Started | null;
 
 /** A way to start the program. Words may hold `{port}`, `{host}` and `{state}`, and may begin with `NAME=value`. */
-export type Start = { readonly because: string; readonly doubts?: readonly Doubt[] } & (
+export type StartCandidate = { readonly because: string; readonly doubts?: readonly Doubt[] } & (
   | { readonly argv: readonly string[] }
   | { readonly started: Started }
 );
@@ -41,13 +39,13 @@ export interface BuildNeeds {
   readonly keepsDevelopmentPackages: boolean;
 }
 
-export interface Steps {
+export interface GuessedSteps {
   readonly steps: readonly BuildStep[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
 }
 
-export interface Build extends Steps {
+export interface StackBuild extends GuessedSteps {
   /** Left out: the whole directory, as the artifact `app`. */
   readonly artifacts?: ProposedLaunch['artifacts'];
   /** Variables of the running program. */
@@ -60,4 +58,4 @@ export interface Build extends Steps {
   readonly registries?: readonly string[];
 }
 
-export const NO_STEPS: Steps = { steps: [], guesses: [], doubts: [] };
+export const NO_STEPS: GuessedSteps = { steps: [], guesses: [], doubts: [] };

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { evidence, type Facts, firstTracked, placeOf, type SourceText, textOf } from '../../facts.ts';
 
 /** The value of a setting as it is written, and where. */
-export interface Setting {
+export interface DjangoSetting {
   readonly value: string;
   readonly file: string;
   readonly where: string;
@@ -64,7 +64,7 @@ function expression(text: string): string {
 }
 
 /** The expression after each match. */
-export const valuesAfter = (files: readonly SourceText[], before: RegExp): readonly Setting[] =>
+export const valuesAfter = (files: readonly SourceText[], before: RegExp): readonly DjangoSetting[] =>
   files.flatMap(({ path, text }) =>
     [...text.matchAll(before)].map(({ 0: found, index }) => ({
       value: expression(text.slice(index + found.length)),
@@ -74,15 +74,15 @@ export const valuesAfter = (files: readonly SourceText[], before: RegExp): reado
   );
 
 /** The last assignment counts. */
-export const settingOf = ({ files }: DjangoSettings, name: string): Setting | null =>
+export const settingOf = ({ files }: DjangoSettings, name: string): DjangoSetting | null =>
   valuesAfter(files, new RegExp(`^[ \\t]*${name}[ \\t]*(?::[^=\\n]+)?=(?!=)\\s*`, 'gm')).at(-1) ?? null;
 
 /** The environment variable that a setting is read from. */
-export const variableOf = (setting: Setting | null): string | null =>
+export const variableOf = (setting: DjangoSetting | null): string | null =>
   READS_VARIABLE.exec(setting?.value ?? '')?.[1] ?? null;
 
 /** The path that an expression of pathlib or os.path means, from the project's top; `null` where that is unknown. */
-export function pathOf(settings: DjangoSettings, { value, file }: Setting, depth = 0): string | null {
+export function pathOf(settings: DjangoSettings, { value, file }: DjangoSetting, depth = 0): string | null {
   const parts = (value.match(STRING) ?? []).map((text) => text.slice(1, -1).replace(/^(?:\{\w+\}|%s)/, ''));
   const bare = value.replaceAll(STRING, (text) => /\{\w+\}/.exec(text)?.[0] ?? '');
   const ups = [...bare.matchAll(/\.parent\b|\bdirname\(|\bpardir\b|\.parents\[(\d)\]|\) - (\d)/g)].reduce(

@@ -3,7 +3,7 @@ import type { Facts } from '../../facts.ts';
 import { inTree } from '../../guess/state.ts';
 import { serverDoubt, serverSigns } from '../../guess/state-signs.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
-import { type DjangoSettings, pathOf, type Setting, settingOf, valuesAfter, variableOf } from './settings.ts';
+import { type DjangoSetting, type DjangoSettings, pathOf, settingOf, valuesAfter, variableOf } from './settings.ts';
 
 const ENGINE = /["']ENGINE["']\s*[:\]]\s*=?\s*/g;
 /** Password validators have a NAME too. */
@@ -42,7 +42,7 @@ export function djangoState(facts: Facts, settings: DjangoSettings): SettingsSta
   return { ...state, migrates: state.stores.some(({ kind }) => kind === 'sqlite') };
 }
 
-function keep(state: SettingsState, settings: DjangoSettings, kind: 'sqlite' | 'files', setting: Setting): void {
+function keep(state: SettingsState, settings: DjangoSettings, kind: 'sqlite' | 'files', setting: DjangoSetting): void {
   const { value, where } = setting;
   const name = variableOf(setting);
   if (name !== null) {

@@ -1,7 +1,7 @@
 import { type Facts, isTracked } from '../../facts.ts';
 import { ALONE, type Started } from '../../guess/started.ts';
 import type { BuildStep, ProposedService } from '../../model.ts';
-import { type Build, type BuildNeeds, NO_STEPS, type Start } from '../stack.ts';
+import { type BuildNeeds, NO_STEPS, type StackBuild, type StartCandidate } from '../stack.ts';
 
 /** What a build makes that can be run. */
 export interface Product {
@@ -45,7 +45,7 @@ export function oneJar(directory: string, pattern: string, because: string): Pro
   };
 }
 
-export function startsOf(product: Product | null): readonly Start[] {
+export function startsOf(product: Product | null): readonly StartCandidate[] {
   if (product === null) return [];
   const service = { artifact: 'app', interpreter: 'java', ...product.service };
   const started: Started = { ...ALONE, service, args: [], language: 'java' };
@@ -53,7 +53,12 @@ export function startsOf(product: Product | null): readonly Start[] {
 }
 
 /** The product alone is sealed. A command of the user's names its files from the top, and so needs the whole tree. */
-export function javaBuild(facts: Facts, { commands }: BuildNeeds, product: Product | null, own: Build): Build {
+export function javaBuild(
+  facts: Facts,
+  { commands }: BuildNeeds,
+  product: Product | null,
+  own: StackBuild,
+): StackBuild {
   const paths = commands.map(({ service }) => (service.becomes ?? service).path ?? '');
   if (paths.every((path) => path.endsWith('.jar') && isTracked(facts, path))) return NO_STEPS;
   if (product === null || paths[0] !== product.service.path) return own;

@@ -1,6 +1,6 @@
 import { type Facts, isTracked, textOf } from '../../facts.ts';
 import { cached, uncached } from '../../guess/install-cache.ts';
-import { type Build, NO_STEPS, type Stack } from '../stack.ts';
+import { NO_STEPS, type Stack, type StackBuild } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
 /** Java takes its home from the user's account and not from HOME, so the build names where the downloads go. */
@@ -19,7 +19,7 @@ function productOf(facts: Facts): Product | null {
   return { directory: 'target/quarkus-app', service, steps: [], because };
 }
 
-function stepsOf(facts: Facts): Build {
+function stepsOf(facts: Facts): StackBuild {
   if (!isTracked(facts, 'pom.xml')) return NO_STEPS;
   const hasWrapper = isTracked(facts, 'mvnw') && isTracked(facts, '.mvn/wrapper/maven-wrapper.properties');
   const program = hasWrapper ? (['sh', 'mvnw'] as const) : (['mvn'] as const);

@@ -4,7 +4,7 @@ import { cached, type InstallCache, uncached } from '../../guess/install-cache.t
 import { manifestOf, scriptOf } from '../../guess/manifest.ts';
 import { plainWords } from '../../guess/plain-words.ts';
 import type { BuildStep, Doubt, Guess } from '../../model.ts';
-import { type Build, NO_STEPS } from '../stack.ts';
+import { NO_STEPS, type StackBuild } from '../stack.ts';
 import { commandOf, type PackageManager } from './manager.ts';
 import { packageManager } from './managers.ts';
 
@@ -16,7 +16,7 @@ const NOT_IN_A_BUILD = /no test specified|\b(?:playwright|cypress|test:e2e)\b|--
  * Installs from the lockfile, builds, tests, and removes what only the build needs. `sealed` says what the release
  * holds: the `packages` for run time, `all-packages`, or only the build's `output`.
  */
-export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'output' = 'packages'): Build {
+export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'output' = 'packages'): StackBuild {
   const manifest = manifestOf(facts);
   if (manifest === null) return NO_STEPS;
   const steps: BuildStep[] = [];

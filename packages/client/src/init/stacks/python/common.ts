@@ -1,7 +1,7 @@
 import { type Facts, isTracked } from '../../facts.ts';
 import { ALONE, isShellName, preforks, type Started } from '../../guess/started.ts';
 import type { BuildStep, Variable } from '../../model.ts';
-import type { Build, BuildNeeds, Follow, Stack, Steps } from '../stack.ts';
+import type { BuildNeeds, Follow, GuessedSteps, Stack, StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
 import { pyprojectOf } from './requirements.ts';
 import { hasSourceRoot, pythonStarts } from './starts.ts';
@@ -23,7 +23,7 @@ export const installStep = (id: string, argv: BuildStep['argv'], cache?: BuildSt
 /** What pip, uv and Poetry have in common. `install` makes the steps that fill `place`. */
 export function pythonStack(
   place: Place,
-  own: Pick<Stack, 'programs' | 'isUsed'> & { readonly install: (facts: Facts) => Build },
+  own: Pick<Stack, 'programs' | 'isUsed'> & { readonly install: (facts: Facts) => StackBuild },
 ): Stack {
   return {
     language: 'python',
@@ -78,7 +78,7 @@ const RELOCATE = installStep('relocate', [
   ].join('\n'),
 ]);
 
-function build(facts: Facts, place: Place, own: Build, { commands }: BuildNeeds): Build {
+function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildNeeds): StackBuild {
   const installs = own.steps.some(({ id }) => id === 'install');
   const isVenv = place === '.venv';
   const paths = [...(installs && !isVenv ? [place] : []), ...(hasSourceRoot(facts) ? ['src'] : [])];
@@ -111,7 +111,7 @@ function build(facts: Facts, place: Place, own: Build, { commands }: BuildNeeds)
   };
 }
 
-function saidOfAdded(facts: Facts): Steps['doubts'] {
+function saidOfAdded(facts: Facts): GuessedSteps['doubts'] {
   const names = addedPackages(facts).map(({ requirement }) => requirement);
   if (names.length === 0) return [];
   return [

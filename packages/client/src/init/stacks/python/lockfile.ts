@@ -1,7 +1,7 @@
 import { type Facts, isTracked, textOf } from '../../facts.ts';
 import { cached, uncached } from '../../guess/install-cache.ts';
 import type { BuildStep } from '../../model.ts';
-import type { Steps } from '../stack.ts';
+import type { GuessedSteps } from '../stack.ts';
 import { addedPackages } from './added.ts';
 import { installStep } from './common.ts';
 import { pyprojectOf, requirementFiles } from './requirements.ts';
@@ -16,7 +16,7 @@ export function isManagedBy(facts: Facts, tool: Tool): boolean {
 }
 
 /** The steps that fill .venv: `sync` installs the project's packages, and `add` those that it lacks. */
-export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add: BuildStep['argv']): Steps {
+export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add: BuildStep['argv']): GuessedSteps {
   const lockfile = `${tool}.lock`;
   const isLocked = isTracked(facts, lockfile);
   const readsSource = /\b(?:path|workspace|dynamic)\s*=|\.workspace\]|@ *file:/.test(

@@ -1,7 +1,7 @@
 import { evidence, type Facts } from '../../facts.ts';
 import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
 import type { Doubt } from '../../model.ts';
-import type { Build } from '../stack.ts';
+import type { StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
 import { installStep, pythonStack } from './common.ts';
 import { needed, projectRequirements, pyprojectOf, requirementFiles } from './requirements.ts';
@@ -22,7 +22,7 @@ export const pip = pythonStack('packages', {
   install,
 });
 
-function install(facts: Facts): Build {
+function install(facts: Facts): StackBuild {
   const [file] = requirementFiles(facts);
   if (installed(facts).length === 0 && !/^\s*[^#\s]/m.test(file?.text ?? '')) return withoutPackages(facts);
   const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
@@ -63,7 +63,7 @@ function cacheOf(facts: Facts): InstallCache {
   return cached([files[0].path], 'packages', `${files[0].path} names exact versions`);
 }
 
-function withoutPackages({ texts }: Facts): Build {
+function withoutPackages({ texts }: Facts): StackBuild {
   const nothing = { what: 'nothing has to be installed', because: 'no requirements are named: the standard library' };
   const tests = texts.filter(({ path }) => /(?:^|\/)(?:test_\w*|\w*_test|tests?)\.py$/.test(path));
   const unit = evidence(tests, /^\s*(?:import unittest|from unittest)/m);

@@ -1,5 +1,5 @@
 import { evidence, type Facts, firstTracked, isTracked, sources } from '../../facts.ts';
-import type { Start } from '../stack.ts';
+import type { StartCandidate } from '../stack.ts';
 import { installed } from './added.ts';
 
 const ENTRIES = ['app.py', 'main.py', 'server.py', 'wsgi.py', 'run.py', '__main__.py', 'src/main.py', 'src/app.py'];
@@ -24,7 +24,7 @@ const SERVERS: readonly (readonly [name: string, serves: RegExp, ...command: str
 ];
 
 /** For a project whose settings or application cannot be found. */
-const RUNSERVER: Start = {
+const RUNSERVER: StartCandidate = {
   argv: ['python3', 'manage.py', 'runserver', '--noreload', '{port}'],
   because: 'manage.py is Django’s',
   doubts: [
@@ -49,7 +49,7 @@ function moduleOf(facts: Facts, where: string): string {
 }
 
 /** The application of the repository under a server that is installed. */
-export function served(facts: Facts): readonly Start[] {
+export function served(facts: Facts): readonly StartCandidate[] {
   const packages = installed(facts);
   const code = sources(facts).filter(({ path }) => path.endsWith('.py'));
   const kind = packages.includes('flask') ? WSGI : ASGI;
@@ -65,7 +65,7 @@ export function served(facts: Facts): readonly Start[] {
 }
 
 /** An application under its server, or a file that is run. */
-export function pythonStarts(facts: Facts): readonly Start[] {
+export function pythonStarts(facts: Facts): readonly StartCandidate[] {
   const named = firstTracked(facts, ENTRIES);
   const scripts = sources(facts).filter(({ path }) => path.endsWith('.py') && path !== 'manage.py');
   const main = evidence(scripts, /^if __name__ == ["']__main__["']/m);
