@@ -4,7 +4,7 @@ import { ALONE, type Started } from '../guess/started.ts';
 import type { BuildStep } from '../model.ts';
 import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
 
-const BUILD_MS = 900_000;
+const BUILD_MS = 1_800_000;
 const TEST: BuildStep = { id: 'test', stage: 'test', argv: ['go', 'test', './...'], timeoutMs: BUILD_MS };
 /** The program of the first main package. Any other is `out/NAME`. */
 const PROGRAM = 'out/program';
