@@ -29,7 +29,10 @@ test('F30: a command that fails is refused without a word of its output', async 
     [command(['/bin/sh', '-c', 'echo hunter2; echo hunter2 >&2; exit 4']), 'ended with exit status 4'],
     [command(['/bin/echo']), 'printed nothing'],
     [command(['/usr/bin/yes', 'hunter2']), 'printed more than 65536 bytes'],
-    [command(['/bin/sleep', '1000'], { timeoutMs: 1 }), 'did not end within 1 ms'],
+    [
+      command(['/bin/sleep', '1000'], { timeoutMs: 1 }),
+      'did not end within 1 ms (secret.token.timeout_ms in the binding)',
+    ],
     [command(['/usr/bin/no-such-vault']), 'cannot be started: ENOENT'],
   ] as const;
   for (const [secret, how] of reasons) {

@@ -75,7 +75,9 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const { launch } = next;
   if (next.kind === 'warm') return enter({ phase: 'warming', subject, launch }, { foreignMs: ownStartMs(tx, e) });
   const phase = PHASE_OF_STEP[launch.step];
-  return enter({ phase, subject, launch }, phase === state.phase ? { entered: [] } : {});
+  const ranScript = state.phase === 'candidate-started' && plan.launch.becomes !== undefined;
+  const script = ranScript ? { foreignMs: ownStartMs(tx, e) } : {};
+  return enter({ phase, subject, launch }, phase === state.phase ? { entered: [] } : script);
 }
 
 /**
@@ -115,6 +117,6 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   return neverWarmed(e, state.subject, id);
 }
 
-/** The time from the observed process to its `warming` counts as the program's, not Idunn's. */
+/** The time of a start script, and from the observed process to its `warming`, counts as the program's, not Idunn's. */
 const ownStartMs = (tx: TransactionRecord, e: DeployEvidence): number =>
   Math.max(0, e.now.monotonicMs - tx.since.monotonicMs);

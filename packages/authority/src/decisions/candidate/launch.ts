@@ -109,6 +109,9 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
 
 function unseen({ e, untilMs }: LaunchContext, why: string): Wait {
   const wakeAtMs = e.now.monotonicMs + 100;
+  if (why.startsWith('its start script')) {
+    return wait('the start script to reach its exec', 'it ends by itself', { untilMs, wakeAtMs });
+  }
   return wait(`the process of the candidate cannot be seen: ${why}`, 'idunn doctor', { untilMs, wakeAtMs });
 }
 
