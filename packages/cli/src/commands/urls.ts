@@ -16,9 +16,10 @@ export async function printUrls(context: Context, targets: readonly string[], is
   if (targets.length === 0) return;
   const status = await client.status(targets.length === 1 ? targets[0] : undefined);
   if (!status.ok) return;
-  const rows = status.value.targets.flatMap(({ target, url }) => {
+  const rows = status.value.targets.flatMap(({ target, url, maintenance }) => {
     if (url === undefined || !targets.includes(target)) return [];
-    const shown = style.bold(reachable(url, context));
+    const closed = maintenance === undefined ? '' : `  ${style.note(`503 until idunn maintenance off ${target}`)}`;
+    const shown = style.bold(reachable(url, context)) + closed;
     return [isNamed ? [target, shown] : [shown]];
   });
   printLines(

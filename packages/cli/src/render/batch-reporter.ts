@@ -128,7 +128,7 @@ const failedIn = ({ outcome }: TransactionProgress): number => outcome?.requests
 /** What a target's row has no room for: a failure, failed requests, or a warning. */
 function closingLines(one: BatchTarget, progress: TransactionProgress | undefined, kind: ReportKind, style: Style) {
   if (!progress?.outcome) return isWell(one) ? [] : [`${one.target}:`, ...why(one.refusal, style)];
-  const isClean = isWell(one) && failedIn(progress) === 0;
+  const isClean = isWell(one) && failedIn(progress) === 0 && !('warnings' in progress.outcome);
   if (kind !== 'stages') return isClean ? [] : renderOutcome(progress.outcome, style, one.kind);
   const warnings = noteLines(progress, style, 'warnings');
   return isClean && warnings.length === 0 ? [] : [...stageOutcome(progress, style), ...warnings];

@@ -81,3 +81,8 @@ test('a service that builds is deploying; one that a freeze holds is waiting', a
   assert.match(await waiting('the recipe’s steps and the seal', 'it ends by itself'), /→ deploying[^]*ada: build/);
   assert.match(await waiting('a freeze', 'idunn freeze clear shop'), /◔ waiting[^]*what to do: idunn freeze clear/);
 });
+
+test('a service in maintenance has no tick', async (t) => {
+  const text = await shown(t, [{ ...shop, maintenance: { actor: 'ada', since: AT } }]);
+  assert.match(text, /^shop {2}! maintenance [^]*idunn maintenance off shop/);
+});

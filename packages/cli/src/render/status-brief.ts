@@ -73,6 +73,8 @@ function serviceLines(targets: readonly TargetStatus[], { nowMs, style, reachabl
 
 /** The released `health` calls every wait `waiting`, also that for a build. */
 function markOf(target: TargetStatus, style: Style): string {
+  // Its clients get 503, however well it is.
+  if (target.maintenance !== undefined && target.health === 'healthy') return style.note('! maintenance');
   const wait = target.transaction?.waitingOn ?? null;
   const isAtWork = target.health === 'waiting' && target.staged === undefined && wait && ordinaryText(wait) !== null;
   const health = isAtWork ? 'deploying' : target.health;
