@@ -10,6 +10,7 @@ import {
   programPorts,
   publicSigner,
   type WiredWorkload,
+  withBuildLogs,
 } from '@idunn/drivers';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -160,7 +161,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const host = guardedHost(site, createHost({ digests, uid, signer, ...machineFacts }), (one) => keyring.admit(one));
   const ports: AgentPorts = {
     ...programPorts({ workload, channel, attendant, lease }),
-    release: { ...release, accepts },
+    release: { ...withBuildLogs(directories.logs, release), accepts },
     host: {
       async look(asked) {
         const facts = await host.look(asked);

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { type Listener, listenerOf } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
@@ -8,6 +8,7 @@ import { healthOf, judge } from './model/health.ts';
 import { bad, type ProbeResult } from './model/reading.ts';
 import { ofItself } from './probes/of-itself.ts';
 import { lookAt } from './probes/probe.ts';
+import { searchSchema, strayDatabases } from './stray-databases.ts';
 
 /**
  * Runs a program and looks at it until it is good, as the attendant would, and writes what came of it. It signs
@@ -46,6 +47,7 @@ const ordersSchema = z.strictObject({
   successes: z.int().positive(),
   timeoutMs: z.int().positive(),
   result: z.string(),
+  search: searchSchema.optional(),
 });
 type Orders = z.infer<typeof ordersSchema>;
 
@@ -60,6 +62,8 @@ let newest = bad('it has not been probed yet');
 let over = false;
 let isHealthy = false;
 
+// The orders were written just now, and a file's time compares exactly only with that of another file.
+const begunMs = statSync(ordersFile).mtimeMs;
 const program = begin(orders);
 const withdrawTimeout = machine.after(orders.timeoutMs, () =>
   end(false, {
@@ -122,7 +126,8 @@ function end(passed: boolean, { said, status, body }: ProbeResult): void {
   if (over) return;
   over = true;
   const draft = `${orders.result}.draft`;
-  const result = { schema: 'idunn.rehearsal-result/v1', passed, said, status, body };
+  const databases = orders.search === undefined ? [] : strayDatabases(orders.search, begunMs);
+  const result = { schema: 'idunn.rehearsal-result/v1', passed, said, status, body, databases };
   writeFileSync(draft, `${JSON.stringify(result)}\n`, { mode: 0o600 });
   renameSync(draft, orders.result);
   process.exit(0);

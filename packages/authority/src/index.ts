@@ -80,7 +80,7 @@ export {
   servedSite,
   type TargetRecord,
 } from './records/target.ts';
-export type { TransactionRecord } from './records/transaction.ts';
+export { type TransactionRecord, warningsSchema } from './records/transaction.ts';
 export { digestSchema, incarnationSchema, refusalSchema } from './records/words.ts';
 export { createStops, type StopPlaces, stopFile } from './stops/port.ts';
 export { readStop, type StopFile } from './stops/read.ts';

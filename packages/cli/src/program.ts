@@ -191,7 +191,11 @@ export function program(environment: Environment, finish: Finish): Command {
     .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
     .option('--since <when>', 'show every launch from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
     .option('--grep <pattern>', 'show only lines that match a regular expression', regularExpression)
-    .option('--process <name>', 'show only one process or job; the service itself is main', processName)
+    .option(
+      '--process <name>',
+      'show one process or job (the service is main), or a failed build or rehearsal',
+      processName,
+    )
     .option('--replica <number>', 'show only one replica', wholeNumber)
     .option('--previous', 'show the launch before the most recent, such as one that crashed')
     .option('--raw', 'keep colours and other control characters')

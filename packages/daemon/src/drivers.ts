@@ -41,6 +41,7 @@ import {
   type SandboxAbilities,
   type SqliteLease,
   trySandbox,
+  withBuildLogs,
 } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -244,7 +245,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
       },
     ],
   };
-  const local = withImages(ground, createLocalReleaseService(releaseOptions));
+  const local = withImages(ground, withBuildLogs(directories.logs, createLocalReleaseService(releaseOptions)));
   // The files' bytes are what counts, at the very moment of planning.
   const planAny: typeof local.planAny = async (request, signal) => {
     const admitted = await admitBindings(ground, request.target);

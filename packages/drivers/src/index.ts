@@ -10,6 +10,7 @@ export * from './channel/index.ts';
 export { createContainerRunner } from './container-runner/runner.ts';
 export * from './git/index.ts';
 export * from './keys/keyring.ts';
+export { isFailureLog, withBuildLogs } from './logs/failure-log.ts';
 export { logReader, type Whose } from './logs/log-reader.ts';
 export type * from './logs/port.ts';
 export * from './migration/index.ts';

@@ -25,6 +25,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${cli}/edge/agent-folder.ts`, rule: 'write', because: 'writes the agent’s folder' },
   { path: `${release}/adapters/artifact-files.ts`, rule: 'write', because: 'copies the files of artifacts' },
   { path: `${release}/adapters/binding-file.ts`, rule: 'write', because: 'writes variables into a binding' },
+  { path: `${release}/adapters/release-check.ts`, rule: 'write', because: 'moves added files out of a release' },
   { path: `${release}/cache/entries.ts`, rule: 'write', because: 'keeps the results of steps' },
   { path: `${release}/compiled/entries.ts`, rule: 'write', because: 'keeps compiled files' },
   { path: `${release}/contracts/workbench.ts`, rule: 'write', because: 'makes the stage of a checker or a compiler' },

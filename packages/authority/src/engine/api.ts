@@ -138,6 +138,7 @@ export interface TransactionResult {
   readonly refusal: Refusal | null;
   readonly migration?: MigrationView;
   readonly pause?: ExpectedPause;
+  readonly warnings?: readonly string[];
 }
 
 /** Something that a person should look at has begun, or has ended by itself. */

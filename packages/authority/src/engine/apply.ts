@@ -11,6 +11,7 @@ import {
   PHASE_LOG_LIMIT,
   type ResultRecord,
   type TransactionRecord,
+  WARNING_LIMIT,
 } from '../records/transaction.ts';
 import { put } from './journal.ts';
 
@@ -45,6 +46,7 @@ export function applyPersist(
   const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }, isFlipped), decision);
   const next: TransactionRecord = {
     ...changed,
+    ...(decision.warnings && { warnings: [...(tx.warnings ?? []), ...decision.warnings].slice(-WARNING_LIMIT) }),
     ...stagingAfter(decision),
     ...(decision.pause && { pause: decision.pause }),
     begunAt,
@@ -175,6 +177,7 @@ function concluded(
     refusal: result.refusal,
     ...migrationView(tx.migration),
     ...(tx.pause && { pause: tx.pause }),
+    ...(tx.warnings && { warnings: tx.warnings }),
   };
 }
 

@@ -56,6 +56,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { stepsMs, ...release } = sealed.value;
       return ok({ release, stepsMs });
     }
+    case 'check-release':
+      return (await machine.release.check?.(effect.release, signal)) ?? unfit(effect);
     case 'compare-contracts':
       return compareContracts(context, effect);
     case 'rehearse':
@@ -266,7 +268,8 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
   const { release } = subject;
   const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
   const passed = await machine.workload.rehearse(request, signal);
-  return passed.ok ? ok({ tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
+  if (!passed.ok) return passed;
+  return ok({ ...(passed.value === 'passed' ? {} : passed.value), tookMs: ports.clock.monotonicMs() - begunMs });
 }
 
 async function restore(

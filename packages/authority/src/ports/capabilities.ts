@@ -7,6 +7,7 @@ import type { WorkloadCapabilities } from './workload-port.ts';
 interface JoinCapabilities {
   readonly runsCompanions: boolean;
   readonly runsJobs: boolean;
+  readonly checksReleases?: boolean;
 }
 
 export type DriverCapabilities = WorkloadCapabilities & RouteCapabilities & JoinCapabilities;
@@ -26,7 +27,7 @@ export function capabilitiesFor(
   target: string,
   route: RouteContract | null = null,
 ): DriverCapabilities {
-  const { workload, jobs } = machineFor(ports, target);
+  const { workload, jobs, release } = machineFor(ports, target);
   return {
     ...DEFAULT_CAPABILITIES,
     ...workload.capabilities,
@@ -34,5 +35,6 @@ export function capabilitiesFor(
     ...(route === null ? {} : ports.route.capabilitiesOf?.(route)),
     runsCompanions: workload.startCompanion !== undefined,
     runsJobs: jobs !== undefined,
+    checksReleases: release.check !== undefined,
   };
 }

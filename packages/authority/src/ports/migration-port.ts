@@ -35,10 +35,16 @@ export interface MigrationEnd {
   readonly detail: string;
 }
 
+export interface MigrationRehearsal {
+  readonly expectedGapMs: number;
+  /** Of the start on the migrated copy. */
+  readonly warnings?: readonly string[];
+}
+
 /** Changes a state between fence and grant. The backup comes back through `RestorePort.replace`. */
 export interface MigrationPort {
   /** Backs up and migrates a copy of the state, which the incumbent goes on writing. A failure is a refusal. */
-  rehearse(change: StateChange, signal: AbortSignal): Promise<Outcome<{ readonly expectedGapMs: number }>>;
+  rehearse(change: StateChange, signal: AbortSignal): Promise<Outcome<MigrationRehearsal>>;
   /** Takes a backup and verifies it. A repeat answers the same backup, and takes none of a state that has changed. */
   backUp(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<MigrationBackup>>;
   /** Runs the migrations, or sets the state aside for a fresh root. A repeat answers the first run's end. */

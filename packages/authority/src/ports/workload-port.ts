@@ -93,7 +93,7 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> exte
    * `rehearsal-failed` with the last probe and log lines, as `rehearsal-too-large` when the copy would pass its limit.
    * Once `signal` is aborted its answer is not listened to any more, and it ends as soon as it can.
    */
-  rehearse(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<'passed'>>;
+  rehearse(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>>;
   /** Whether their sources hold other secrets now than the activation was given; absent: nobody knows. */
   secretsChanged?(activation: string, launch: LaunchContract): Promise<boolean>;
   /** `absent` only when no process of the activation can exist any more. A launch of another target is `unknown`. */
@@ -123,3 +123,6 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle> exte
   watch(handle: Handle): void;
   subscribe(listener: (event: WorkloadEvent) => void): void;
 }
+
+/** With `warnings` it has passed too, and found what the operator should know, as a database outside the stores. */
+export type RehearsalPass = 'passed' | { readonly warnings: readonly string[] };

@@ -30,6 +30,8 @@ export const migrationViewSchema = z.strictObject({
   from: nameSchema,
   to: nameSchema,
   reversible: z.boolean(),
+  /** Only the recipe's release command runs. */
+  releaseCommand: z.literal(true).exactOptional(),
   /** The last one that was completed. `proven`: the candidate was Ready, and may have had traffic. */
   step: z.enum(['planned', 'rehearsed', 'backed-up', 'ran', 'migrated', 'proven', 'restored']),
   expectedGapMs: z.number().nullable(),
@@ -61,5 +63,6 @@ export function migrationView(migration: Migration | undefined): { readonly migr
   const { kind, from, to, reversible, step, expectedGapMs, tookMs, earlier } = migration;
   // A backup of a half-migrated state is no way back.
   const backup = earlier?.whole === false ? earlier.backup : migration.backup;
-  return { migration: { kind, from, to, reversible, step, expectedGapMs, tookMs, backup } };
+  const command = migration.releaseCommand === true ? ({ releaseCommand: true } as const) : {};
+  return { migration: { kind, from, to, reversible, ...command, step, expectedGapMs, tookMs, backup } };
 }

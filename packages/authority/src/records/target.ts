@@ -77,6 +77,8 @@ export const targetSchema = z.strictObject({
   abortedRollout: z.exactOptional(z.string()),
   /** Waits that the binding set to their default's value when a deployment last read it. Absent until it had any. */
   explicitWaits: z.exactOptional(z.array(nameSchema).max(8).readonly()),
+  /** A restart was refused because the release's files had changed. It counts while this activation is on duty. */
+  altered: z.strictObject({ activation: nameSchema, detail: z.string() }).exactOptional(),
   /** The highest epoch that any intent of this target named. */
   highestEpoch: epochSchema,
   /** Oldest first; the first one is at work. */

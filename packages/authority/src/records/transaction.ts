@@ -109,6 +109,10 @@ export const deployStateSchema = z.discriminatedUnion('phase', [
 export type DeployState = z.infer<typeof deployStateSchema>;
 export type StateOf<P extends DeployState['phase']> = Extract<DeployState, { phase: P }>;
 
+export const WARNING_LIMIT = 8;
+/** What the operator should know although nothing failed. */
+export const warningsSchema = z.array(z.string().max(16_384)).max(WARNING_LIMIT).readonly();
+
 export const resultSchema = z.strictObject({
   outcome: z.enum(OUTCOMES),
   incarnation: incarnationSchema.nullable(),
@@ -121,6 +125,7 @@ export const resultSchema = z.strictObject({
   refusal: refusalSchema.nullable(),
   migration: migrationViewSchema.exactOptional(),
   pause: pauseSchema.exactOptional(),
+  warnings: warningsSchema.exactOptional(),
 });
 
 /** Entries of a transaction's own log; the oldest are dropped beyond it, the history keeps them all. */
@@ -166,6 +171,7 @@ export const transactionSchema = z.strictObject({
   migration: migrationSchema.exactOptional(),
   /** Absent unless the incumbent has a route and stops before the candidate starts. */
   pause: pauseSchema.exactOptional(),
+  warnings: warningsSchema.exactOptional(),
   /** Absent unless a policy gave the deployment stages. It changes in one commit with the rollout's record. */
   staging: z.enum(['stages', 'promoting', 'skipped']).exactOptional(),
   /** When the state's phase was entered, and the clock of its deadline. */

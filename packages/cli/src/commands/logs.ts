@@ -17,6 +17,8 @@ export interface LogsOptions extends CommonOptions {
 }
 
 const LINES_DEFAULT = 100;
+/** The cause of a failure is often at the top, so these are shown whole. */
+const SHOWN_WHOLE: ReadonlySet<string | undefined> = new Set(['build', 'rehearsal']);
 /** A line that may be older than `--since` by less than this is not worth a note. */
 const PRECISION_MS = 1_000;
 
@@ -27,7 +29,8 @@ export async function logs(environment: Environment, target: string, options: Lo
   const { client, json } = opened.value;
   const { follow = false, grep, process, previous, replica, since } = options;
   const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
-  const lines = options.lines ?? (since === undefined && grep === undefined ? LINES_DEFAULT : null);
+  const isWhole = since !== undefined || grep !== undefined || SHOWN_WHOLE.has(process);
+  const lines = options.lines ?? (isWhole ? null : LINES_DEFAULT);
   const query: LogQuery = {
     ...(process === undefined ? {} : { process }),
     ...(replica === undefined ? {} : { replica }),

@@ -14,6 +14,8 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['logs', /^(?:observer|daemon\.out|(?:daemon|router|attendant)\.log(?:\.\d+|\.stderr)?)$/],
   ['runtime', /^(?:a|deploy-keys|own|gone|digests|observer|(?:operator|router|attendant)\.sock(?:\..+)?)$/],
   ['state', /^(?:adoptions|freezes|holds|observer|rehearsals|copies|(?:router|attendant)\.json(?:\..+)?)$/],
+  ['cache', /^fingerprints$/],
+  ['releases', /^set-aside$/],
   ['runtime', /^copiers$/],
   ['state', /^region-copies$/],
   ['state', /^managed$/],

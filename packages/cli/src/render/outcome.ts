@@ -1,5 +1,6 @@
 import type { CommandRequest, OutcomeEvent } from '@idunn/client';
 import { migrationOutcome } from './migration.ts';
+import { printable } from './print.ts';
 import { renderRefusal } from './refusal.ts';
 import { replicasHeadline } from './replicas.ts';
 import { failedRequestLines, failedRequests } from './requests.ts';
@@ -9,7 +10,10 @@ import { duration, plural, short } from './words.ts';
 
 /** The end of a transaction: one sentence that says what is admitted now, then the reason if it did not go well. */
 export function renderOutcome(event: OutcomeEvent, style: Style, request?: CommandRequest['kind']): string[] {
-  const reason = event.refusal === null ? [] : renderRefusal(event.refusal, style);
+  const reason = [
+    ...warningLines(event, style),
+    ...(event.refusal === null ? [] : renderRefusal(event.refusal, style)),
+  ];
   const ofReplicas = replicasHeadline(event, style, request);
   if (ofReplicas !== null) return [ofReplicas, ...reason];
   const ofSite = siteHeadline(event, style, request);
@@ -18,6 +22,11 @@ export function renderOutcome(event: OutcomeEvent, style: Style, request?: Comma
   const first = endHeadline(event, style, request) ?? headline(event, style);
   return [first, ...failedRequestLines(event), ...migrationOutcome(event), ...reason];
 }
+
+export const warningLines = ({ warnings = [] }: Pick<OutcomeEvent, 'warnings'>, style: Style): string[] =>
+  warnings.flatMap((warning) =>
+    warning.split('\n').map((line, index) => `${index === 0 ? `${style.note('warning:')} ` : ''}${printable(line)}`),
+  );
 
 /** Of `idunn down` and `idunn remove`; `null` where the usual sentence fits. */
 function endHeadline(

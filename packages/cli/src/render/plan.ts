@@ -176,19 +176,23 @@ function transitionRows({ transition }: PlanAnswer): [string, string][] {
     if (!reversible && !permitsIrreversible) return ['migration', `${when}: not permitted (state.irreversible_cut)`];
     const words = run === null || run.args.length === 0 ? '' : ` with ${run.args.map(wordOf).join(' ')}`;
     const how = run === null ? 'the service itself' : `${programOf(run)}${words}, for at most ${duration(timeoutMs)}`;
+    if (isStanding && transition.releaseCommand === true) return ['release command', `a backup, then ${how}`];
     return ['migration', `${when}: a backup, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`];
   });
   return kind === 'fresh-root' ? [...rows, ['fresh root', 'a state of another schema is set aside']] : rows;
 }
 
 /** What this deployment would do to the state as it is now. */
-export function stateChangeRows({ stateChange }: Pick<PlanAnswer, 'stateChange'>): [string, string][] {
+export function stateChangeRows(plan: Pick<PlanAnswer, 'stateChange' | 'transition'>): [string, string][] {
+  const { stateChange, transition } = plan;
   if (stateChange === undefined) return [];
   const { migration, refusal } = stateChange;
   if (refusal !== null) return [['this time', `refused, ${refusal.code}: ${refusal.reason} ${refusal.remedy}`]];
   if (migration === null) return [['this time', 'no migration runs']];
   const { kind, from, to, migrations } = migration;
   if (kind === 'fresh-root') return [['this time', `the state of ${from} is set aside; ${to} begins empty`]];
+  const isCommand = transition?.releaseCommand === true && from === to && migrations.length === 1;
+  if (isCommand) return [['this time', 'a backup, then the release command']];
   const schemas = from === to ? `on ${to}` : `from ${from} to ${to}`;
   return [['this time', `a backup, then ${plural(migrations.length, 'migration')} ${schemas}`]];
 }

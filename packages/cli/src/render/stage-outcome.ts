@@ -1,5 +1,6 @@
 import type { OutcomeEvent } from '@idunn/client';
 import { migrationOutcome } from './migration.ts';
+import { warningLines } from './outcome.ts';
 import { printable } from './print.ts';
 import type { TransactionProgress } from './progress.ts';
 import { renderRefusal } from './refusal.ts';
@@ -41,7 +42,7 @@ export function stageOutcome(progress: TransactionProgress, style: Style): strin
   if (event === null) return [];
   const { refusal, target } = event;
   const head = replicasHeadline(event, style, request) ?? headline(progress, event, style);
-  const lines = [head, ...requestLines(event, style), ...migrationOutcome(event)];
+  const lines = [head, ...requestLines(event, style), ...migrationOutcome(event), ...warningLines(event, style)];
   if (refusal === null) return lines;
   const then = refusal.remedy.includes('idunn ') ? [] : [`${style.bold('then:')} idunn ${request} ${target}`];
   return [...lines, ...renderRefusal(refusal, style), ...then];

@@ -8,6 +8,8 @@ export const migrationAnswer = z.object({
   from: z.string(),
   to: z.string(),
   reversible: z.boolean(),
+  /** Only the recipe's release command runs. */
+  releaseCommand: z.exactOptional(z.literal(true)),
   step: z.string(),
   expectedGapMs: z.number().nullable(),
   tookMs: z.number().nullable(),
@@ -49,6 +51,8 @@ export const transactionResult = z.object({
   refusal: refusal.nullable(),
   migration: z.exactOptional(migrationAnswer),
   pause: z.exactOptional(expectedPause),
+  /** What the operator should know, such as a database outside the stores. Each may have several lines. */
+  warnings: z.exactOptional(z.array(z.string())),
 });
 
 export const transactionAnswer = z.object({

@@ -19,6 +19,17 @@ test('the newest launch is shown, the one before it on request, and all since a 
   assert.equal(chosen({ since: 1, process: 'main' }), 'a main, b main, c main');
 });
 
+test('a failed rehearsal is shown on request, and unasked only where nothing was started', () => {
+  const failure = { activation: 'failed-rehearsal-1', process: 'rehearsal' };
+  const newest = (kept: typeof KEPT, choice: LogChoice): string | false => {
+    const outcome = chooseLogs('shop', kept, choice);
+    return outcome.ok && outcome.value.activation;
+  };
+  assert.equal(newest([...KEPT, failure], {}), 'c');
+  assert.equal(newest([...KEPT, failure], { process: 'rehearsal' }), failure.activation);
+  assert.equal(newest([failure], {}), failure.activation);
+});
+
 test('a job is found in the last launch in which it ran', () => {
   assert.equal(chosen({ process: 'nightly' }), 'a nightly');
   assert.match(chosen({ process: 'nightly', previous: true }), /only one launch/);

@@ -1,4 +1,4 @@
-import type { LogName, LogRequest } from '@idunn/drivers';
+import { isFailureLog, type LogName, type LogRequest } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 export interface LogChoice {
@@ -25,7 +25,10 @@ export function chooseLogs(
   if (kept.length === 0) return none(`nothing of ${target} was ever started`);
   const isOfReplica = (log: LogName): boolean => replica === undefined || (log.replica ?? 1) === replica;
   if (!kept.some(isOfReplica)) return none(`no log of replica ${replica} of ${target} is kept`);
-  const isOfProcess = (log: LogName): boolean => isOfReplica(log) && (process === undefined || log.process === process);
+  // A failed build or rehearsal does not push the service's own log aside.
+  const showsFailures = named !== undefined || kept.every(isFailureLog);
+  const isOfProcess = (log: LogName): boolean =>
+    isOfReplica(log) && (process === undefined ? showsFailures || !isFailureLog(log) : log.process === process);
   // A replica that was scaled away is shown only to whoever asks for it, or for a time.
   const isAsked = named !== undefined || replica !== undefined || since !== undefined;
   const shown = kept.filter((log) => isOfProcess(log) && (isAsked || log.scaledAway !== true));

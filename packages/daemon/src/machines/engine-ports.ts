@@ -1,4 +1,5 @@
 import type { FleetPorts, MachinePorts } from '@idunn/authority';
+import { refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
 import type { ReleasePort } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
@@ -34,6 +35,9 @@ const releaseOn = ({ release: own, packages: { store } }: Drivers, { release }: 
   ...own,
   materialize: (...asked) => release.materialize(...asked),
   installed: (digest) => release.installed(digest),
+  check: async (digest, signal) =>
+    (await release.check?.(digest, signal)) ??
+    refused(refusal('agent-too-old', 'The agent of its machine is too old for that.')),
   async seal(plan, signal, progress) {
     const sealed = await release.seal(plan, signal, progress);
     if (sealed.ok && plan.package !== undefined) {

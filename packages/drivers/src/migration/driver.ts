@@ -16,7 +16,7 @@ import { rehearseChange } from './rehearse.ts';
 import { finishAside, setAside, whyBroken, whyNotFenced } from './stores.ts';
 import { programStepsOf } from './words.ts';
 
-export interface MigrationDriverOptions extends ProgramMeans, Omit<MigrationMeans, 'programs' | 'clock'> {
+export interface MigrationDriverOptions extends ProgramMeans, Omit<MigrationMeans, 'programs' | 'clock' | 'logs'> {
   /** The commit that served last. */
   readonly revisionOf: (target: string) => Promise<string | null>;
   readonly onBackup: (backup: BackupFile) => void;
@@ -35,7 +35,7 @@ class Migrations implements MigrationPort {
 
   constructor(options: MigrationDriverOptions) {
     const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
-    this.#means = { ...options, programs, clock: options.options.clock };
+    this.#means = { ...options, programs, clock: options.options.clock, logs: options.options.roots.logs };
     this.#book = new GrantBook(options.directory);
     this.#swept = programs.sweep().catch(() => {});
   }

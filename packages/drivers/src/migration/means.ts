@@ -10,6 +10,8 @@ export interface MigrationMeans extends Pick<WorkloadPort, 'rehearse'> {
   readonly backup: BackupDriver;
   readonly lease: SqliteLease;
   readonly clock: Clock;
+  /** The fleet's directory of logs. */
+  readonly logs: string;
   /** Where a target's backups go. */
   readonly directoryOf: (target: string) => Promise<string>;
 }

@@ -5,12 +5,12 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ReleasePort } from '@idunn/release';
 import { type LaunchWords, launchWords } from '../activations/launch-words.ts';
-import { tailOf } from '../activations/log-file.ts';
 import { LogKeeper, scrubLogs } from '../activations/log-keeper.ts';
 import { Redactors } from '../activations/redactors.ts';
 import { placeSecrets, rememberSecrets } from '../activations/secrets.ts';
 import { stateOf } from '../backup/restore.ts';
 import { makeDirectory, makeFifo, namesIn, placePrivate, readOwnIfThere } from '../files.ts';
+import { firstLinesOf, linesOf, wholeLog } from '../logs/failure-log.ts';
 import { ALIVE_DESCRIPTOR, giveBirth } from '../process/launch.ts';
 import { executed } from '../process/launched.ts';
 import { closeOutput, openOutput } from '../process/output.ts';
@@ -33,6 +33,8 @@ import { activationOf, checkSealed, type MigrationStep, programStepsOf } from '.
 const KILL_MS = 5_000;
 /** Last lines of the output in the account of a failure. */
 const LAST_LINES = 20;
+/** So that the account fits the record of a refusal. */
+const LINE_CHARACTERS = 2_000;
 
 export interface ProgramMeans extends ProcessSite, Pick<ReleasePort, 'installed'> {
   /** Private, on a disk: one directory for each run whose processes may live. */
@@ -76,6 +78,8 @@ export class MigrationPrograms {
     if (!release.ok) return release;
     const sandbox = await this.#means.sandbox();
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
+    // Only the sandbox keeps it from a database server.
+    if (!sandbox.ok && change.plan.transition?.releaseCommand === true) return sandbox;
     const files = processFiles(options.roots.runtime, id);
     const temporary = join(directory, id, 'tmp');
     for (const made of [temporary, dirname(log)]) await makeDirectory(made);
@@ -144,12 +148,18 @@ export class MigrationPrograms {
     return { outcome: 'succeeded', detail: steps.length === 0 ? 'the service migrates by itself' : 'exit code 0' };
   }
 
-  /** The end of the output, without secrets, to follow a sentence. */
+  /** The begin and the end of the output, without secrets, to follow a sentence. */
   async lastWords({ id, log }: Pick<ProgramRun, 'id' | 'log'>): Promise<string> {
-    const lines = (await tailOf(log, LAST_LINES, await this.#redactors().of(id))).filter(
-      (line) => !line.startsWith(OURS),
-    );
-    return lines.length === 0 ? '' : `; its last lines:\n${lines.map((line) => `  | ${line}`).join('\n')}`;
+    const lines = linesOf(await this.output({ id, log })).filter((line) => !line.startsWith(OURS));
+    if (lines.length === 0) return '';
+    const first = firstLinesOf(lines, LAST_LINES);
+    const begin = first.length === 0 ? '' : `its first lines:\n${quoted(first)}\n`;
+    return `; ${begin}its last lines:\n${quoted(lines.slice(-LAST_LINES))}`;
+  }
+
+  /** Without secrets. */
+  async output({ id, log }: Pick<ProgramRun, 'id' | 'log'>): Promise<string> {
+    return wholeLog(log, await this.#redactors().of(id));
   }
 
   /** Sees every process of a run gone, then removes what it was given. Answers why not. */
@@ -227,6 +237,9 @@ export class MigrationPrograms {
     return new Redactors(roots.runtime, secretStore?.given);
   }
 }
+
+const quoted = (lines: readonly string[]): string =>
+  lines.map((line) => `  | ${line.slice(0, LINE_CHARACTERS).toWellFormed()}`).join('\n');
 
 const OURS = 'idunn: ';
 const say = (log: string, text: string): void => appendFileSync(log, `${OURS}${text}\n`, { mode: 0o600 });

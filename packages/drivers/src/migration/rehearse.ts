@@ -1,13 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StateChange } from '@idunn/authority';
+import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { stateOf } from '../backup/restore.ts';
 import { runArchiver } from '../backup/run-archiver.ts';
 import { unpackedIn } from '../backup/verify.ts';
 import { messageOf } from '../errors.ts';
 import { makeDirectory } from '../files.ts';
+import { withKeptLog } from '../logs/failure-log.ts';
+import { withDatabaseHint } from '../process/rehearsal/outside-stores.ts';
 import { chooseUser } from '../user/choose.ts';
 import { giveTo, letPass } from '../user/give.ts';
 import { backUpFor } from './backup.ts';
@@ -17,6 +19,10 @@ import { whyBroken } from './stores.ts';
 /** Of the copy's lease rows. */
 const EPOCH = 1;
 
+const MEND_COMMAND =
+  'Mend the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
+  '[release_command] out and run the command in the start script.';
+
 /**
  * Takes a backup, unpacks it as the way back would, migrates that copy and starts a gated program on it. The expected
  * gap is the time of the parts that will lie between fence and grant.
@@ -25,7 +31,7 @@ export async function rehearseChange(
   means: MigrationMeans,
   change: StateChange,
   signal: AbortSignal,
-): Promise<Outcome<{ readonly expectedGapMs: number }>> {
+): Promise<Outcome<MigrationRehearsal>> {
   const { backup, clock } = means;
   const { plan, release, from } = change;
   const { target, launch, health, rehearsal } = plan;
@@ -57,6 +63,7 @@ export async function rehearseChange(
       const request = { requestId: id, target, release, launch, state, health, rehearsal, copyOf: copy };
       const started = await timed(() => means.rehearse(request, signal));
       if (!started.ok) return started;
+      if (started.value !== 'passed') return ok({ ...started.value, expectedGapMs: Math.ceil(expectedGapMs) });
     }
     return ok({ expectedGapMs: Math.ceil(expectedGapMs) });
   } finally {
@@ -66,7 +73,7 @@ export async function rehearseChange(
 }
 
 async function onCopy(
-  { programs, backup: { scratch }, lease }: MigrationMeans,
+  { programs, backup: { scratch }, lease, logs }: MigrationMeans,
   run: { readonly id: string; readonly change: StateChange; readonly copy: string; readonly log: string },
   timed: <T>(work: () => Promise<T>) => Promise<T>,
   signal: AbortSignal,
@@ -75,8 +82,13 @@ async function onCopy(
   const { plan, from: stateSchema } = change;
   const state = { ...stateOf(plan), root: copy };
   const site = scratch.siteOf(id, signal);
-  const failed = (because: string): Outcome<never> =>
-    refused(refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`));
+  const failed = async (because: string): Promise<Outcome<never>> => {
+    const { target, transition } = plan;
+    const more = transition?.releaseCommand === true && change.migrations.length === 1 ? { remedy: MEND_COMMAND } : {};
+    const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${target}, ${because}`, more);
+    const text = signal.aborted ? '' : await programs.output(run);
+    return refused(await withKeptLog(withDatabaseHint(why, text), { logs, target, part: 'rehearsal', text }));
+  };
   const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, site);
   if (!rows.ok) return rows;
   const runs = chooseUser(plan.launch, state, []);
@@ -86,9 +98,9 @@ async function onCopy(
     const steps = await timed(() => programs.prepare(run));
     if (!steps.ok || steps.value.length === 0) return steps.ok ? ok('migrated') : steps;
     const { outcome, detail } = await timed(() => programs.run(run, steps.value, signal));
-    if (outcome !== 'succeeded') return failed(detail);
+    if (outcome !== 'succeeded') return await failed(detail);
     const broken = await timed(() => whyBroken(lease, state, { epoch: EPOCH, runs }, site));
-    return broken === null ? ok('migrated') : failed(`the migration left the stores unusable: ${broken}.`);
+    return broken === null ? ok('migrated') : await failed(`the migration left the stores unusable: ${broken}.`);
   } finally {
     await lease.release(state);
     await programs.end(id);

@@ -18,7 +18,8 @@ export function programStepsOf({ plan, migrations }: StateChange): readonly Migr
     const migration = plan.transition?.migrations[place];
     if (migration === undefined) throw new TypeError(`the plan has no migration ${place}`);
     const { run, to, timeoutMs } = migration;
-    const name = place === plan.transition?.everyRelease ? 'the migration' : `the migration to ${to}`;
+    const standing = plan.transition?.releaseCommand === true ? 'the release command' : 'the migration';
+    const name = place === plan.transition?.everyRelease ? standing : `the migration to ${to}`;
     return run === null ? [] : [{ name, launch: companionLaunch(plan.launch, run), timeoutMs }];
   });
 }

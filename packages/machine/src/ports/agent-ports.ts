@@ -3,7 +3,8 @@ import type { Outcome } from '@idunn/kernel';
 import type { HostPort, Plan, ReleasePort } from '@idunn/release';
 import type { UpkeepPort } from './upkeep-port.ts';
 
-export interface AgentReleasePort extends Pick<ReleasePort, 'materialize' | 'seal' | 'installed' | 'collect'> {
+export interface AgentReleasePort
+  extends Pick<ReleasePort, 'materialize' | 'seal' | 'installed' | 'check' | 'collect'> {
   /** Whether the agent reads all of this plan, and its owner grants all that the plan names. Changes nothing. */
   accepts(plan: Plan): Promise<Outcome<'accepted'>>;
 }

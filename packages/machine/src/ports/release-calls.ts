@@ -53,6 +53,13 @@ export const release: CallRows<CarriedRelease> = {
     about: () => ({}),
     fits: (found, [asked]) => !found.ok || (found.value.release === asked && isWhole(found.value)),
   },
+  check: {
+    args: z.tuple([digest]),
+    answer: outcome(object({ setAside: text.nullable() })),
+    about: () => ({}),
+    long: 'shared',
+    optional: true,
+  },
   collectable: {
     args: z.tuple([list(digest)]),
     answer: z.array(object({ release: digest, sealed: sealedReleaseSchema.nullable() })).max(COLLECT_LIMIT),

@@ -7,6 +7,7 @@ import {
   type LaunchRequest,
   type WorkloadHandle,
   type WorkloadPort,
+  warningsSchema,
 } from '@idunn/authority';
 import { activationSchema, expectedSchema, observedRuntimeSchema } from '@idunn/readiness';
 import { z } from 'zod';
@@ -97,7 +98,7 @@ export const workload: CallRows<CarriedWorkload> = {
         copyOf: text.exactOptional(),
       }),
     ]),
-    answer: done('passed'),
+    answer: outcome(z.union([z.literal('passed'), object({ warnings: warningsSchema })])),
     about: (asked) => ({ target: asked.target, ...partsOf(asked) }),
     long: 'shared',
   },

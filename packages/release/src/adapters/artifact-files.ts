@@ -49,12 +49,13 @@ export async function copyOne(from: string, to: string, file: ArtifactFile, as?:
 
 /**
  * The first difference between an installed artifact and its record, in words; `null` when every byte is as sealed
- * (F13).
+ * (F13). `added` judges the first file that was not sealed.
  */
 export async function artifactDifference(
   path: string,
   artifact: SealedArtifact,
   digests: DigestMemo,
+  added: (name: string) => string | null = (name) => `${name} does not belong to it`,
 ): Promise<string | null> {
   const stat = await lstat(path).catch(absentAsNull);
   if (stat === null) return `${artifact.id} is missing`;
@@ -66,7 +67,7 @@ export async function artifactDifference(
     if (await differs(join(path, file.path), file, digests)) return `${name} differs`;
   }
   const [extra] = unknown;
-  return extra === undefined ? null : `${artifact.id}/${extra} does not belong to it`;
+  return extra === undefined ? null : added(`${artifact.id}/${extra}`);
 }
 
 async function differs(path: string, file: ArtifactFile, digests: DigestMemo): Promise<boolean> {

@@ -3,19 +3,24 @@ import { dirname, join } from 'node:path';
 import { canonicalJson, type Digest, digestBytes, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
+import { hasOnlyAdditions, type ReleaseCheck } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { ReleaseStorePort } from '../ports/stage-port.ts';
 import { readReleaseRecord } from '../seal/record.ts';
+import { createLanes } from '../service/work.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { artifactDifference, copyOne } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import type { DigestMemo } from './digest-memo.ts';
 import { absentAsNull, removeTree, syncPath, writeDurably } from './files.ts';
+import { fingerprintOf, setAside, stampsOf } from './release-check.ts';
 
 export const RECORD = 'release.json';
 export const PROVENANCE = 'provenance.json';
 /** Which release a plan was sealed as; only a short cut, made again when it is lost. */
 const PLANS = 'plans';
+/** Files that were added to a release. They last as long as it does. */
+const SET_ASIDE = 'set-aside';
 
 export interface ReleaseStoreOptions {
   /** The fleet's release directory. */
@@ -23,6 +28,8 @@ export interface ReleaseStoreOptions {
   /** The authority's stage directory. */
   readonly stages: string;
   readonly digests: DigestMemo;
+  /** A cache: for each release, the fingerprint of its files when they were last seen to be as sealed. */
+  readonly fingerprints?: string;
 }
 
 /** Where a sealed release is installed: `<releases>/<64 hexadecimal digits>`; an artifact is `<that>/<artifact id>`. */
@@ -31,7 +38,9 @@ export function releaseDirectory(releases: string, release: Digest): string {
   return join(releases, release.slice('sha256:'.length));
 }
 
-export function createReleaseStore({ directory, stages, digests }: ReleaseStoreOptions): ReleaseStorePort {
+export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePort {
+  const { directory, stages, digests, fingerprints } = options;
+  const inTurn = createLanes();
   const verify = (release: Digest): Promise<Outcome<SealedRelease>> =>
     verifyRelease(releaseDirectory(directory, release), release, digests);
   const planFile = (plan: Digest): string => join(directory, PLANS, plan.slice('sha256:'.length));
@@ -41,6 +50,8 @@ export function createReleaseStore({ directory, stages, digests }: ReleaseStoreO
     await chmod(root, 0o700).catch(absentAsNull);
     await rm(join(root, RECORD), { force: true });
     await removeTree(root);
+    await removeTree(releaseDirectory(join(directory, SET_ASIDE), release));
+    if (fingerprints !== undefined) await rm(releaseDirectory(fingerprints, release), { force: true });
     for (const name of (await readdir(join(directory, PLANS)).catch(absentAsNull)) ?? []) {
       const file = join(directory, PLANS, name);
       if ((await readFile(file, 'utf8')) === release) await rm(file, { force: true });
@@ -50,11 +61,12 @@ export function createReleaseStore({ directory, stages, digests }: ReleaseStoreO
   return {
     verify,
     remove,
+    check: (release) => inTurn(release, () => check(release)),
 
     async install(release, provenance, stage, specs) {
       const root = releaseDirectory(directory, release.release);
       if ((await lstat(join(root, RECORD)).catch(absentAsNull)) !== null) {
-        const existing = await verify(release.release);
+        const existing = await inTurn(release.release, () => check(release.release));
         return existing.ok ? ok('installed') : existing;
       }
       if ((await lstat(root).catch(absentAsNull)) !== null) await remove(release.release);
@@ -67,6 +79,7 @@ export function createReleaseStore({ directory, stages, digests }: ReleaseStoreO
       await atOnce(FILES_AT_ONCE, [...copied.value, join(root, PROVENANCE), root, directory], syncPath);
       await writeDurably(join(root, RECORD), `${canonicalJson(release)}\n`, 0o444);
       await chmod(root, 0o555);
+      if (fingerprints !== undefined) await noteFingerprint(release.release, fingerprintOf(await stampsOf(root)));
       return ok('installed');
     },
 
@@ -91,6 +104,43 @@ export function createReleaseStore({ directory, stages, digests }: ReleaseStoreO
       return entries.flatMap((entry) => (entry.isDirectory() ? `sha256:${entry.name}` : [])).filter(isDigest);
     },
   };
+
+  /** Reads the files' content only if their fingerprint is not the one that was noted. */
+  async function check(release: Digest): Promise<Outcome<ReleaseCheck>> {
+    const root = releaseDirectory(directory, release);
+    const noted = fingerprints && (await readFile(releaseDirectory(fingerprints, release), 'utf8').catch(() => null));
+    // Taken before the content is read, so that a change in between shows at the next check.
+    const stamps = await stampsOf(root);
+    if (stamps.size === 0) return missing(release);
+    if (fingerprintOf(stamps) === noted) return ok({ setAside: null });
+    const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
+    if (text === null) return altered(root, release, `${RECORD} is missing`);
+    const artifacts = readReleaseRecord(text)?.artifacts ?? [];
+    const paths = artifacts.flatMap(({ id, files }) => [id, ...files.map(({ path }) => (path ? `${id}/${path}` : id))]);
+    const sealed = new Set([RECORD, PROVENANCE, ...paths]);
+    const fingerprint = fingerprintOf(stamps, [...sealed]);
+    if (fingerprint !== noted) {
+      const verified = await verify(release);
+      if (!verified.ok && !hasOnlyAdditions(verified.refusal)) return verified;
+      await noteFingerprint(release, fingerprint);
+    }
+    // A directory beside the artifacts moves as a whole.
+    const isMovedAlong = (path: string): boolean => path.includes('/') && !sealed.has(path.slice(0, path.indexOf('/')));
+    const added = [...stamps.keys()].filter((path) => !sealed.has(path) && !isMovedAlong(path));
+    if (added.length === 0) return ok({ setAside: null });
+    const batch = await setAside(root, added, releaseDirectory(join(directory, SET_ASIDE), release));
+    const what = added.length === 1 ? `${added[0]} was` : `${added[0]} and ${added.length - 1} more files were`;
+    const advice = 'A program keeps its data in a [[state.store]], and its caches in service.scratch.';
+    return ok({ setAside: `${what} added to the sealed release, and moved to ${batch}. ${advice}` });
+  }
+
+  /** Without the note the next check is only slower. */
+  async function noteFingerprint(release: Digest, fingerprint: string): Promise<void> {
+    if (fingerprints === undefined) return;
+    await mkdir(fingerprints, { recursive: true, mode: 0o700 })
+      .then(() => writeFile(releaseDirectory(fingerprints, release), fingerprint, { mode: 0o600 }))
+      .catch(() => {});
+  }
 
   /** Answers every file and directory that it made, for they are to be made durable. */
   async function copyArtifacts(
@@ -128,22 +178,38 @@ export function createReleaseStore({ directory, stages, digests }: ReleaseStoreO
 
 async function verifyRelease(root: string, release: Digest, digests: DigestMemo): Promise<Outcome<SealedRelease>> {
   const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
-  if (text === null) return refused(refusal('release-missing', `The release ${release} is not installed.`));
-  const altered = (what: string): Outcome<never> =>
-    refused(
-      refusal('release-altered', `The release ${release} is not what was sealed: ${what}.`, { detail: { what } }),
-    );
+  if (text === null) return missing(release);
+  const changed = (what: string): Outcome<never> => altered(root, release, what);
   const record = readReleaseRecord(text);
-  if (record === null || record.release !== release) return altered(`${RECORD} is not its completion record`);
+  if (record === null || record.release !== release) return changed(`${RECORD} is not its completion record`);
   const provenance = await readFile(join(root, PROVENANCE), 'utf8').catch(absentAsNull);
-  if (provenance === null || digestBytes(provenance) !== record.provenance) return altered(`${PROVENANCE} differs`);
+  if (provenance === null || digestBytes(provenance) !== record.provenance) return changed(`${PROVENANCE} differs`);
   const expected = new Set([RECORD, PROVENANCE, ...record.artifacts.map(({ id }) => id)]);
-  for (const name of await readdir(root)) {
-    if (!expected.has(name)) return altered(`${name} does not belong to it`);
-  }
+  const added = (await readdir(root)).filter((name) => !expected.has(name));
+  const noteAdded = (name: string): null => {
+    added.push(name);
+    return null;
+  };
   for (const artifact of record.artifacts) {
-    const difference = await artifactDifference(join(root, artifact.id), artifact, digests);
-    if (difference !== null) return altered(difference);
+    const difference = await artifactDifference(join(root, artifact.id), artifact, digests, noteAdded);
+    if (difference !== null) return changed(difference);
   }
-  return ok(record);
+  return added.length === 0 ? ok(record) : altered(root, release, `${added[0]} does not belong to it`, ONLY_ADDED);
+}
+
+const missing = (release: Digest): Outcome<never> =>
+  refused(refusal('release-missing', `The release ${release} is not installed.`));
+
+const ONLY_ADDED = { onlyAdded: true } as const;
+
+function altered(
+  directory: string,
+  release: Digest,
+  what: string,
+  more: Partial<typeof ONLY_ADDED> = {},
+): Outcome<never> {
+  const reason = `The release ${release} is not what was sealed: ${what}.`;
+  const remedy = 'Every sealed file is as it was. The next restart or rollback sets the added files aside.';
+  const detail = { what, directory, ...more };
+  return refused(refusal('release-altered', reason, more.onlyAdded ? { detail, remedy } : { detail }));
 }

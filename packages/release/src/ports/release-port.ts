@@ -1,4 +1,4 @@
-import type { Digest, Outcome } from '@idunn/kernel';
+import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import type { Declaration } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
@@ -33,6 +33,15 @@ export interface PlanOrder {
   /** For a rollback: this plan is answered if its release is intact (F13) and the binding still grants what it uses. */
   readonly retained?: { readonly plan: AnyPlan; readonly release: Digest };
 }
+
+/** Every sealed file is as it was. `setAside`: says which other files were there, and where they are now. */
+export interface ReleaseCheck {
+  readonly setAside: string | null;
+}
+
+/** A release was refused only for files that were added to it, which a check sets aside. */
+export const hasOnlyAdditions = ({ code, detail }: Refusal): boolean =>
+  code === 'release-altered' && typeof detail === 'object' && detail !== null && 'onlyAdded' in detail;
 
 /** Asked before a release is deleted, with its completion record if it has one. The release stays unless it agrees. */
 export type BeforeCollect = (release: Digest, sealed: SealedRelease | null) => Promise<boolean>;
@@ -71,6 +80,8 @@ export interface ReleasePort {
   declare?(request: Pick<PlanOrder, 'target' | 'ref'>, signal: AbortSignal): Promise<Outcome<Declaration>>;
   /** The installed release, verified against its completion record; refused when missing or altered (F13). */
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
+  /** Before a release starts again: moves added files out of it, and refuses it if a sealed one differs (I2). */
+  check?(release: Digest, signal: AbortSignal): Promise<Outcome<ReleaseCheck>>;
   /** Deletes stages and releases that no record names, keeping `keep` (F4). */
   collect(keep: readonly Digest[], before?: BeforeCollect): Promise<void>;
 }

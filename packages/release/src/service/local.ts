@@ -93,6 +93,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
   const { directories, machine, ids, clock, uid, ca } = options;
   const stages = stagesDirectory(directories.cache);
   const { digests = createDigestMemo(clock) } = options;
+  const fingerprints = join(directories.cache, 'fingerprints');
   return createReleaseService({
     fleet: options.fleet,
     buildsOnly: options.buildsOnly,
@@ -119,7 +120,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     bindProvider: options.bindProvider,
     otherMachine: options.otherMachine,
     stages: createStages(stages),
-    releases: createReleaseStore({ directory: directories.releases, stages, digests }),
+    releases: createReleaseStore({ directory: directories.releases, stages, digests, fingerprints }),
     installed: (options.installed ?? []).map((installed) => {
       const binding = installedBinding(installed, machine);
       if (!binding.ok) throw new TypeError(binding.refusal.reason);

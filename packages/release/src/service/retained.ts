@@ -5,7 +5,7 @@ import { pinnedRef } from '../model/package.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
-import type { Planned, PlanOrder } from '../ports/release-port.ts';
+import { hasOnlyAdditions, type Planned, type PlanOrder } from '../ports/release-port.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
 import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { sourceRequest } from '../source/selection.ts';
@@ -32,7 +32,8 @@ export async function checkRetained(
   const place = placeOfBinding(ports, fleet, bound);
   if (!place.ok) return place;
   const installed = await place.value.installed(release);
-  if (!installed.ok) {
+  // This only reads. The rollback itself sets added files aside.
+  if (!installed.ok && !hasOnlyAdditions(installed.refusal)) {
     const isGone = installed.refusal.code === 'release-missing';
     return isGone ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
   }

@@ -36,7 +36,7 @@ export async function seal(
   signal: AbortSignal,
   progress: ReleaseProgress,
 ): Promise<Outcome<Sealed>> {
-  const existing = await sealedBefore(ports, plan);
+  const existing = await sealedBefore(ports, plan, progress);
   if (existing !== null) return existing;
   // I5: a plan's own word for its authorization is believed no more than anybody else's.
   const authorized = verifyAuthorization(plan);
@@ -83,10 +83,16 @@ export async function seal(
  * The same plan, already sealed: verified and returned, or refused when it was altered; never quietly made again over
  * a live one.
  */
-async function sealedBefore(ports: SealContext, plan: AnyPlan): Promise<Outcome<Sealed> | null> {
+async function sealedBefore(
+  ports: SealContext,
+  plan: AnyPlan,
+  progress: ReleaseProgress,
+): Promise<Outcome<Sealed> | null> {
   const release = await ports.releases.sealedUnder(planDigest(plan));
   if (release === null) return null;
   await ports.collector.hold(plan.target, release);
+  const checked = await ports.releases.check(release);
+  if (checked.ok && checked.value.setAside !== null) progress({ step: 'install', text: checked.value.setAside });
   const verified = await ports.releases.verify(release);
   if (verified.ok) return ok({ ...verified.value, stepsMs: 0 });
   return verified.refusal.code === 'release-missing' ? null : verified;

@@ -218,6 +218,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     installed: (release: Digest): Promise<Outcome<SealedRelease>> =>
       orDiskRefusal('Reading the release', () => ports.releases.verify(release)),
 
+    check: (release) => orDiskRefusal('Checking the release', () => ports.releases.check(release)),
+
     async collect(keep, before) {
       await collector.collect(keep, before);
       await ports.prebuilt.sweep();

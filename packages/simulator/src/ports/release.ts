@@ -1,10 +1,17 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { onlyService, type Plan, type Planned, type ReleasePort, type SealedRelease } from '@idunn/release';
+import {
+  onlyService,
+  type Plan,
+  type Planned,
+  type ReleaseCheck,
+  type ReleasePort,
+  type SealedRelease,
+} from '@idunn/release';
 import { askedFor } from '../world/repository.ts';
 import { behaviourOf, digestOf, planFor, sealedFor, shapeAt, type TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import { denied } from './lies.ts';
-import type { Life } from './life.ts';
+import { type Life, silence } from './life.ts';
 
 export interface Sources {
   readonly shapeOf: (target: string) => TargetShape;
@@ -68,6 +75,15 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
         const sealed = [...world.plans.values()].map(sealedFor).find((one) => one.release === release);
         return sealed === undefined ? refused(refusal('driver-fault', 'There is no such release.')) : ok(sealed);
       }),
+    check(release) {
+      const check = (): Outcome<ReleaseCheck> => {
+        if (world.altered.get(release) === 'changed') return refused(refusal('release-altered', 'A file differs.'));
+        return ok({ setAside: world.altered.delete(release) ? 'An added file was moved.' : null });
+      };
+      // The check of a whole release changes nothing, so a crash around it is one between two other effects.
+      if (world.altered.has(release)) return life.effect('check-release', check);
+      return life.alive ? Promise.resolve(check()) : silence();
+    },
     async collect(keep, before) {
       const unnamed = await life.effect('collect', () => {
         world.collected.push([...keep]);

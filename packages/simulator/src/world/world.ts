@@ -72,6 +72,8 @@ export class World {
   readonly refs = new Map<string, string>();
   /** The sealed releases that are installed. */
   readonly releases = new Map<string, SealedRelease>();
+  /** Releases whose files differ from their seal: some were only added, or a sealed one has changed. */
+  readonly altered = new Map<string, 'added' | 'changed'>();
   readonly revocations = new Map<string, ReleaseRecord>();
   readonly collected: (readonly string[])[] = [];
   readonly states = new Map<string, StateRoot>();

@@ -18,6 +18,7 @@ import { passContracts } from '../checks/contracts.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
 import { whyNotBeside } from '../checks/graph.ts';
 import { isRevoked, whySourceRevoked } from '../checks/permit.ts';
+import { checkFiles } from '../checks/release-files.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
@@ -29,7 +30,7 @@ import { kindChanged } from '../site/flips.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime } from '../steps/deadline.ts';
 import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
-import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { answerTo, can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps.ts';
 import { drainAhead, pauseNote, pauseOf } from './pause.ts';
 
@@ -166,6 +167,7 @@ export function* materialize(
 export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {
   const { subject } = state;
   if (subject === null) return yield* build(tx, e, state);
+  yield* passSealedFiles(tx, e, subject);
   const compared = yield* passContracts(tx, e, subject);
   const { migration } = tx;
   // The rehearsal of a migration includes the start on the migrated copy.
@@ -178,8 +180,18 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const pause = pauseOf(tx, e, plan, migration?.expectedGapMs ?? (plan.rehearsal === null ? null : foreignMs));
   const drainedMs = yield* drainAhead(e, plan, pause);
   const note = [compared, migration && forecast(migration), pause && pauseNote(pause)].filter(Boolean).join('; ');
-  const told = { note: note || undefined, ...(pause && { pause }) };
+  const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;
+  const warnings = rehearsed?.ok === true ? rehearsed.value.warnings : undefined;
+  const told = { note: note || undefined, ...(pause && { pause }), ...(warnings && { warnings }) };
   return enter({ phase: 'expected-published', subject }, { freeze, foreignMs: foreignMs + drainedMs, ...told });
+}
+
+/** A rollback, a further replica and an arrival start a release that was sealed earlier (I2). */
+function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible {
+  if (tx.request.kind === 'up') return;
+  const files = yield* checkFiles(e, subject, planOf(e, subject.plan), tx.id);
+  if (!files.ok) return yield fail(files.refusal);
+  if (files.value.warnings !== undefined && tx.warnings === undefined) yield persist(tx.state, files.value);
 }
 
 function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed'>): Fallible<Decision> {

@@ -3,6 +3,7 @@ import type { LeasePosition } from '../../records/handover.ts';
 import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
 import { heldApart, runsBeside } from '../checks/lease-at-hand.ts';
+import { checkFiles } from '../checks/release-files.ts';
 import { handoverEndsFirst, handoverStandsAlone, speaksLease, standsAlone } from '../checks/strategy.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { endProcess } from '../recovery/clearing.ts';
@@ -34,6 +35,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
     const blocked = besideNobody(h);
     if (blocked !== null) return blocked;
   }
+  if (h.kind === 'return' && launch.step === 'issued') yield* awaitSealedFiles(h);
   // The binding sets the limit for a restart's silence.
   const muteAtMs = h.kind === 'restart' ? null : firstWordUntilMs(tx, handover, e, plan);
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs, alone: handover.direction === 'back' }, launch);
@@ -49,6 +51,15 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
   const epoch = Math.max(row.epoch, e.target.highestEpoch) + 1;
   const move = { from: row, to: { epoch, activation: launch.id } };
   return { ...amend(h, { move, echoed }), ...time, target: { highestEpoch: epoch } };
+}
+
+/** An incumbent that has ended comes back only as it was sealed (I2). */
+function* awaitSealedFiles({ e, plan, handover, untilMs }: HandoverContext): Steps {
+  const { subject, launch } = handover.successor;
+  const files = yield* checkFiles(e, subject, plan, launch.id);
+  if (files.ok) return;
+  const later = { untilMs, wakeAtMs: nextLookMs(e), incident: 'release-altered' } as const;
+  yield wait(`the earlier release: ${files.refusal.reason}`, files.refusal.remedy, later);
 }
 
 /** Restored records may not name a process that runs. A successor that cannot overlap waits for it (I10). */

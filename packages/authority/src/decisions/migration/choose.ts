@@ -46,7 +46,9 @@ export function chooseMigration(
   const chosen = (kind: Migration['kind'], migrations: readonly number[], to = state.schema): Outcome<Migration> => {
     const reversible = stepsOf(plan, { migrations }).every((one) => one.reversible);
     const unknown = { expectedGapMs: null, tookMs: null, backup: null };
-    return ok({ kind, from, to, migrations, reversible, step: 'planned', ...unknown });
+    const isCommand = transition.releaseCommand === true && from === to && migrations.length === 1;
+    const command = isCommand ? ({ releaseCommand: true } as const) : {};
+    return ok({ kind, from, to, migrations, reversible, ...command, step: 'planned', ...unknown });
   };
   const isAccepted = state.accepts.includes(from);
   if (transition.kind === 'fresh-root' && !isAccepted) return chosen('fresh-root', []);

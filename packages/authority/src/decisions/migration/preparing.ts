@@ -60,7 +60,8 @@ export function migrationFor(
   // One backup must fit the build before and the build after.
   if (layoutOf(found.state) === layoutOf(plan.state)) return ok({ ...chosen.value, from: found.schema });
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
-  const remedy = 'Deploy the two changes apart. For the one of the stores, leave out what runs at every release.';
+  const standing = plan.transition?.releaseCommand === true ? '[release_command]' : 'what runs at every release';
+  const remedy = `Deploy the two changes apart. For the one of the stores, leave out ${standing}.`;
   return refused(refusal('migration-unsupported', reason, { remedy }));
 }
 
@@ -112,14 +113,16 @@ export function* rehearseMigration(
   if (isPast(e, untilMs)) yield fail(outOfTime('The rehearsal of the migration did not end in time.', plan, 'sealMs'));
   const what = `the rehearsal of ${named(migration)} on a copy of the state`;
   const effect = { kind: 'rehearse-migration', subject, from, migrations, explicit: e.target.explicitWaits } as const;
-  const { expectedGapMs, tookMs } = yield* attempt(e, effect, { what, untilMs, failFast: true });
-  yield persist(tx.state, { migration: { ...migration, step: 'rehearsed', expectedGapMs }, foreignMs: tookMs });
+  const { expectedGapMs, tookMs, warnings } = yield* attempt(e, effect, { what, untilMs, failFast: true });
+  const changes = { foreignMs: tookMs, ...(warnings && { warnings }) };
+  yield persist(tx.state, { migration: { ...migration, step: 'rehearsed', expectedGapMs }, ...changes });
 }
 
 export const forecast = (migration: Migration): string =>
   `${named(migration)}: expected gap ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
 
-export function named({ kind, from, to }: Migration): string {
+export function named({ kind, from, to, releaseCommand }: Migration): string {
+  if (releaseCommand === true) return 'the release command';
   if (kind === 'fresh-root') return `the fresh root of ${to} in place of ${from}`;
   return from === to ? `the migration of ${to}` : `the migration from ${from} to ${to}`;
 }

@@ -5,9 +5,10 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { issue } from '../candidate/candidate.ts';
 import { drainAhead, pauseNote, pauseOf } from '../candidate/pause.ts';
 import { passPermit } from '../checks/permit.ts';
+import { checkFiles } from '../checks/release-files.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
-import { type Decision, wait } from '../steps/decision.ts';
+import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
 import { passFreeze } from './freeze.ts';
@@ -21,6 +22,14 @@ export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallibl
   yield* awaitOtherRestart(tx, e);
   const freeze = yield* passFreeze(tx, e, 'planned');
   const plan = planOf(e, replica.plan);
+  const files = yield* checkFiles(e, replica, plan, tx.id);
+  if (!files.ok) {
+    const { reason, remedy } = files.refusal;
+    const altered = { activation: replica.document.activation, detail: `${reason} ${remedy}` };
+    return conclude(tx.state, 'rejected', resultAbout(null, files.refusal), { target: { altered } });
+  }
+  // The drain may outlast the check's answer, and the next check has nothing left to set aside.
+  if (files.value.warnings !== undefined && tx.warnings === undefined) yield persist(tx.state, files.value);
   const pause = pauseOf(tx, e, plan, null);
   const foreignMs = yield* drainAhead(e, plan, pause);
   const issued = { ...issue(tx, e, deployableOf(replica)), freeze };

@@ -7,6 +7,7 @@ import { isStoppedByRestore } from '../../records/target.ts';
 import { newTransaction, type TransactionRecord } from '../../records/transaction.ts';
 import { issuedBy } from '../candidate/launch.ts';
 import { setAsideBy, strangerHolds } from '../checks/lease-at-hand.ts';
+import { type CheckedFiles, checkFiles, RELEASE_CHECK_MS } from '../checks/release-files.ts';
 import { readRows } from '../checks/rows.ts';
 import { standsAlone } from '../checks/strategy.ts';
 import { awaitMachine, unheard } from '../machine/silence.ts';
@@ -59,7 +60,23 @@ function* restart(
   if (cause === 'failed') yield* stopFailed(e, replica);
   yield* awaitLaunchedSpare(e, lost);
   yield* demoteProjected(e, replica, record, lost);
-  return begin(e, replica, record, cause, free);
+  return begin(e, replica, record, cause, free, yield* awaitSealedFiles(e, replica, record));
+}
+
+/** An altered release is not started (I2). Idunn checks it again for ever, and starts it once it is whole (I9). */
+function* awaitSealedFiles(
+  e: ContinuityEvidence,
+  replica: Replica,
+  record: ContinuityRecord,
+): RestartSteps<CheckedFiles> {
+  const files = yield* checkFiles(e, replica, e.plan, record.issued.at(-1) ?? replica.document.activation);
+  if (files.ok) return files.value;
+  const { reason, remedy } = files.refusal;
+  return yield rest({
+    concerns: [{ code: 'release-altered', detail: `It has ended, and is not restarted. ${reason}` }],
+    wait: { what: 'its release, whose files have changed since they were sealed', remedy },
+    wakeAtMs: e.now.monotonicMs + RELEASE_CHECK_MS,
+  });
 }
 
 const charge = ({ streak, charged }: ContinuityRecord, now: Moment): Pick<ContinuityRecord, 'streak' | 'charged'> => ({
@@ -229,6 +246,7 @@ function begin(
   record: ContinuityRecord,
   cause: Cause,
   free: string | null,
+  files: CheckedFiles,
 ): ContinuityDecision {
   const { now } = e;
   const subject = deployableOf(replica);
@@ -249,7 +267,7 @@ function begin(
     kind: 'persist',
     record: next,
     begin: {
-      transaction,
+      transaction: { ...transaction, ...files },
       activation: issuedBy(transaction, now, subject, launch.id),
       target,
     },

@@ -158,7 +158,13 @@ function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   if (done !== true) return companions;
   const often = tooOften(e);
   const lapsed = health.kind === 'lapsed' ? [{ code: 'presence-lapsed', detail: health.detail } as const] : [];
-  const concerns = [...often.concerns, ...otherInterpreter(e, replica), ...lapsed, ...companions.concerns];
+  const concerns = [
+    ...often.concerns,
+    ...otherInterpreter(e, replica),
+    ...altered(e, replica),
+    ...lapsed,
+    ...companions.concerns,
+  ];
   const resting = rest({ concerns, wakeAtMs: earliest([health.wakeAtMs, often.wakeAtMs, companions.wakeAtMs]) });
   return e.target.draining.length > 0 || hasPublished(e) ? resting : decideBy(maintain(e, replica, resting));
 }
@@ -202,6 +208,12 @@ function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation 
   const detail = `${path} of the host is ${observed.executable}; ${incarnation} was sealed with ${digest}`;
   return [{ code: 'interpreter-changed', detail }];
 }
+
+/** The process runs on, but an operator's restart has found that its release could not start again (I2). */
+const altered = ({ target: { altered: found } }: ContinuityEvidence, { document }: Replica): readonly Concern[] =>
+  found?.activation === document.activation
+    ? [{ code: 'release-altered', detail: `It runs, but will not be restarted if it ends. ${found.detail}` }]
+    : [];
 
 /** A dead launch of ours that holds the lease. The running replica can never write again and must be replaced (I9). */
 function goneHolder({ rows, holder }: ContinuityEvidence, { document }: Replica): string | null {

@@ -1,6 +1,6 @@
 import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type { BuildChoices, ContractComparison, Plan, SealedRelease } from '@idunn/release';
+import type { BuildChoices, ContractComparison, Plan, ReleaseCheck, SealedRelease } from '@idunn/release';
 import type { SiteEffectShapes } from '../../model/site-effects.ts';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
@@ -77,12 +77,13 @@ export interface EffectShapes extends SiteEffectShapes {
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number } };
+  'check-release': { asks: { release: Digest; round: string }; answers: ReleaseCheck };
   'compare-contracts': {
     asks: { old: IncarnationKey; subject: Deployable; allowed: Digest | null };
     answers: ContractComparison;
   };
   /** `tookMs` covers the copy, the start and the probe. It counts as the program's time. */
-  rehearse: { asks: { subject: Deployable } & Explicit; answers: { tookMs: number } };
+  rehearse: { asks: { subject: Deployable } & Explicit; answers: { tookMs: number; warnings?: readonly string[] } };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };
   'adopt-lease': { asks: { plan: Digest; epoch: number }; answers: LeaseRows };
@@ -151,7 +152,7 @@ export interface EffectShapes extends SiteEffectShapes {
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
   'rehearse-migration': {
     asks: Omit<MigrationAsks, 'id' | 'epoch' | 'keepsSchema'> & Explicit;
-    answers: { expectedGapMs: number; tookMs: number };
+    answers: { expectedGapMs: number; tookMs: number; warnings?: readonly string[] };
   };
   'back-up': { asks: MigrationAsks; answers: MigrationBackup };
   migrate: { asks: MigrationAsks; answers: MigrationEnd };
@@ -237,6 +238,8 @@ export function effectKey(effect: Effect): string {
       return effect.kind;
     case 'compare-contracts':
       return `${effect.kind} ${effect.old}`;
+    case 'check-release':
+      return `${effect.kind} ${effect.release} ${effect.round}`;
     case 'order-replica':
       return `${effect.kind} ${effect.replica} ${effect.order.kind}`;
     case 'check-site':

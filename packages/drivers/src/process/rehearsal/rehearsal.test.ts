@@ -92,6 +92,9 @@ test('F7, F30: a program that dies at its start is refused at once, with its las
   const { reason, lastLines } = shown(await bench.rehearse(failing, http('/')));
   assert.match(reason, /the program ended with 3 before it was healthy/);
   assert.deepEqual(lastLines, ['first line', 'token=[secret token]', '', 'Error: cannot find module']);
+  const logs = join(bench.options.roots.logs, 'game');
+  const kept = readdirSync(logs).map((name) => readFileSync(join(logs, name), 'utf8'));
+  assert.deepEqual(kept, ['first line\ntoken=[secret token]\n\nError: cannot find module\n']);
   assert.deepEqual(await bench.leftovers(), []);
 });
 

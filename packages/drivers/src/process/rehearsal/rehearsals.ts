@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
-import type { RehearsalRequest } from '@idunn/authority';
-import { type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { RehearsalPass, RehearsalRequest } from '@idunn/authority';
+import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { longestSettleMs } from '@idunn/release';
 import { prepareStart } from '../../activations/driver.ts';
 import { redactorFor, tailOf } from '../../activations/log-file.ts';
@@ -9,6 +9,7 @@ import { LogKeeper } from '../../activations/log-keeper.ts';
 import type { Ports } from '../../activations/ports.ts';
 import { findBubblewrap } from '../../bubblewrap/find.ts';
 import { makeCopy } from '../../copy/make-copy.ts';
+import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
 import { gatherSecrets } from '../../secrets/gather.ts';
 import type { SecretValue } from '../../secrets/records.ts';
 import { carriersOf } from '../carriers.ts';
@@ -20,6 +21,7 @@ import { clearGroups, groupOf, handleOf, type ProcessHost, startProgram } from '
 import { stopTree } from '../stop.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { keptToCopy } from './exposure.ts';
+import { type ProgramView, strayWarning, withDatabaseHint } from './outside-stores.ts';
 import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
 import { readResult } from './result.ts';
 import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
@@ -56,7 +58,7 @@ export class Rehearsals {
     this.#places = new RehearsalDirectories(rehearsal.directory, site.options.roots.runtime, rehearsal.copies);
   }
 
-  async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<'passed'>> {
+  async run(request: RehearsalRequest, signal: AbortSignal): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
     const place = this.#places.of(randomUUID());
     this.#running.add(place.id);
@@ -80,7 +82,11 @@ export class Rehearsals {
     return left;
   }
 
-  async #onCopy(request: RehearsalRequest, place: RehearsalPaths, signal: AbortSignal): Promise<Outcome<'passed'>> {
+  async #onCopy(
+    request: RehearsalRequest,
+    place: RehearsalPaths,
+    signal: AbortSignal,
+  ): Promise<Outcome<RehearsalPass>> {
     const { target, rehearsal } = request;
     const sandbox = request.launch.program.kind === 'image' ? ok(null) : await this.#findSandbox();
     // Only a container confines its own rehearsal. Under any other manager it is never without the sandbox.
@@ -121,7 +127,7 @@ export class Rehearsals {
     sandbox: string | null,
     secrets: readonly SecretValue[],
     signal: AbortSignal,
-  ): Promise<Outcome<'passed'>> {
+  ): Promise<Outcome<RehearsalPass>> {
     const { options, machine, ports } = this.#site;
     const port = await ports().promise(place.id, request.launch.endpoint, []);
     if (!port.ok) return port;
@@ -140,7 +146,7 @@ export class Rehearsals {
       artifactFile: (artifact, path) => options.artifactFile(request.release, artifact, path),
     });
     if (!staged.ok) return staged;
-    const { launch, dress } = staged.value;
+    const { launch, dress, seen: view } = staged.value;
     const start = await prepareStart(options, launch, place.log);
     if (!start.ok) return start;
     if (launch.launch.program.kind === 'image') {
@@ -148,7 +154,7 @@ export class Rehearsals {
       const site = { place, options, logs: this.logs, signal, network: request.rehearsal.network === true };
       const ended = await rehearseImage(start.value, staged.value.looking, site);
       if (signal.aborted) return failed(request, WITHDRAWN);
-      return ended.ok ? this.#verdict(request, { ...place, result: ended.value }) : ended;
+      return ended.ok ? this.#verdict(request, { ...place, result: ended.value }, view) : ended;
     }
     const over = Promise.withResolvers<void>();
     const finish = (): void => over.resolve();
@@ -160,7 +166,7 @@ export class Rehearsals {
       if (!started.ok) return started;
       this.logs.keep(place.log, start.value.logLimits);
       if (!signal.aborted) await over.promise;
-      return signal.aborted ? failed(request, WITHDRAWN) : await this.#verdict(request, place);
+      return signal.aborted ? failed(request, WITHDRAWN) : await this.#verdict(request, place, view);
     } finally {
       withdraw();
       signal.removeEventListener('abort', finish);
@@ -169,18 +175,32 @@ export class Rehearsals {
   }
 
   /** What the rehearser said, with what the program said last: secrets never among it. */
-  async #verdict(request: RehearsalRequest, place: RehearsalPaths): Promise<Outcome<'passed'>> {
+  async #verdict(request: RehearsalRequest, place: RehearsalPaths, view: ProgramView): Promise<Outcome<RehearsalPass>> {
     const result = await readResult(place.result);
-    if (result?.passed === true) return ok('passed');
-    await closeOutput(place.files, this.#site.options.timers);
+    if (result?.passed === true && result.databases.length === 0) return ok('passed');
+    if (result?.passed !== true) await closeOutput(place.files, this.#site.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
     const clean = (text: string): string =>
       Buffer.from(redactor.redact(Buffer.from(text).toString('latin1')), 'latin1').toString('utf8');
-    if (result === null) return failed(request, 'it ended without a verdict', { lastLines: [...lastLines] });
-    const said = clean(result.said);
-    const body = result.body === null ? null : clean(result.body);
-    return failed(request, said, { probe: { said, status: result.status, body }, lastLines: [...lastLines] });
+    const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, view)));
+    if (result?.passed === true) return ok({ warnings });
+    const probe = result && {
+      said: clean(result.said),
+      status: result.status,
+      body: result.body && clean(result.body),
+    };
+    const detail = {
+      ...(probe && { probe }),
+      lastLines: [...lastLines],
+      ...(warnings.length > 0 && { warnings: warnings.join('\n') }),
+    };
+    const why = failure(request, probe?.said ?? 'it ended without a verdict', detail);
+    const { logs } = this.#site.options.roots;
+    const text = await wholeLog(place.log, redactor);
+    return refused(
+      await withKeptLog(withDatabaseHint(why, text), { logs, target: request.target, part: 'rehearsal', text }),
+    );
   }
 
   /** Ends every process that carries the place's id, then removes it. Answers why not, with the place left as it is. */
@@ -213,11 +233,7 @@ export class Rehearsals {
 
 const WITHDRAWN = 'it was withdrawn';
 
-const failed = (request: RehearsalRequest, because: string, detail?: Json): Outcome<never> =>
-  refused(
-    refusal(
-      'rehearsal-failed',
-      `The rehearsal of ${request.target} failed: ${because}.`,
-      detail === undefined ? {} : { detail },
-    ),
-  );
+const failure = ({ target }: RehearsalRequest, because: string, detail?: Json): Refusal =>
+  refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
+
+const failed = (request: RehearsalRequest, because: string): Outcome<never> => refused(failure(request, because));

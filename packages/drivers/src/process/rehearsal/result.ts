@@ -25,6 +25,8 @@ export interface RehearsalOrders {
   /** From the start of the program to its verdict. */
   readonly timeoutMs: number;
   readonly result: string;
+  /** Where to look for databases outside the stores. Only the program writes in `own`; others write in `shared` too. */
+  readonly search: Readonly<Record<'stores' | 'own' | 'shared', readonly string[]>> & { readonly uid: number };
 }
 
 const resultSchema = z.strictObject({
@@ -36,6 +38,8 @@ const resultSchema = z.strictObject({
   status: z.int().nullable(),
   /** The begin of the last answer. */
   body: z.string().nullable(),
+  /** SQLite files outside the stores. */
+  databases: z.array(z.string().max(4_096)).max(5).default([]),
 });
 
 /** The verdict of a rehearser that lived to say it. */

@@ -16,6 +16,7 @@ import { openFilesWords } from '../limits.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView, type ViewOptions } from '../writable/view.ts';
 import { companionWords } from './companion-words.ts';
+import { type ProgramView, searchFor } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
 import { sandboxWords } from './sandbox.ts';
@@ -41,6 +42,7 @@ export interface StagedRehearsal {
   readonly launch: LaunchRequest;
   /** Puts the rehearser, and the sandbox around both, in the program's place. */
   readonly dress: (words: LaunchWords) => Promise<LaunchWords>;
+  readonly seen: ProgramView;
   /** What the rehearser is told, but for the program's words. */
   readonly looking: Omit<RehearsalOrders, 'argv' | 'environment' | 'cwd'>;
 }
@@ -70,6 +72,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   await furnish(place, secrets, runs);
   const view = await prepareView({ release, launch, state, activation, copy: place.copy }, runs, staging.options);
   if (!view.ok) return view;
+  const seen = { launch, state, tree: treeOf(staging) };
   const looking = {
     schema: 'idunn.rehearsal-orders/v1',
     companions: companions.value,
@@ -81,10 +84,12 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     successes: health.successes,
     timeoutMs: request.rehearsal.timeoutMs,
     result: place.result,
+    search: searchFor(seen, runs?.uid ?? process.getuid?.() ?? 0),
   } as const;
   const withRoom = { ...launch, limits: withRehearser(launch.limits) };
   return ok({
     launch: { requestId: place.id, target, activation, release, launch: withRoom, state, start: 'embedded' },
+    seen,
     looking,
     dress: ({ argv, environment, cwd }) =>
       dressed(
@@ -93,6 +98,12 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
         viewWords(view.value),
       ),
   });
+}
+
+function treeOf({ request: { launch }, artifactFile }: Staging): string | null {
+  const { program } = launch;
+  if (program.kind === 'image') return null;
+  return artifactFile((program.kind === 'interpreter' ? program.entry : program).artifact, '');
 }
 
 const activationOf = ({ request: { target, release, launch }, place, port }: Staging): Activation => ({

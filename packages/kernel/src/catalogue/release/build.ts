@@ -198,7 +198,8 @@ export const buildErrors = entries({
   'release-altered': {
     reason: 'The installed release is not what was sealed.',
     remedy:
-      'Find out who changed the files, remove the release directory, and deploy the revision again with idunn up.',
+      'Undo the change and run idunn restart, or deploy a new commit. To build the same commit again, run idunn ' +
+      'down, remove the release directory, and run idunn up.',
     blame: 'system',
     retry: 'final',
   },

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { RehearsalRequest } from '@idunn/authority';
+import type { RehearsalPass, RehearsalRequest } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import type { HealthContract, LaunchContract, Probe, StateContract } from '@idunn/release';
 import { freePort } from '@idunn/router/testing';
@@ -128,7 +128,7 @@ export class RehearsalBench extends Bench {
     launch: LaunchContract,
     health: HealthContract,
     more: Partial<RehearsalRequest> = {},
-  ): Promise<Outcome<'passed'>> {
+  ): Promise<Outcome<RehearsalPass>> {
     return this.driver.rehearse(this.request(launch, health, more), new AbortController().signal);
   }
 
@@ -140,11 +140,15 @@ export class RehearsalBench extends Bench {
     return Number(n);
   }
 
-  /** Everything that rehearsals of this bench have left: names on disk, and processes. */
+  /** Everything that rehearsals of this bench have left but the logs of failures: names on disk, and processes. */
   async leftovers(): Promise<readonly string[]> {
     const under = (directory: string): readonly string[] =>
       existsSync(directory) ? readdirSync(directory).map((name) => join(directory, name)) : [];
-    const disk = [this.copies, join(this.options.roots.runtime, 'a'), this.options.roots.logs].flatMap(under);
+    const logs = under(this.options.roots.logs).flatMap(under);
+    const disk = [
+      ...[this.copies, join(this.options.roots.runtime, 'a')].flatMap(under),
+      ...logs.filter((file) => !file.endsWith('@rehearsal.log')),
+    ];
     const processes: string[] = [];
     for (const pid of processIds()) {
       const directory = await readEnvironment(pid, 'IDUNN_ACTIVATION_DIRECTORY');

@@ -1,0 +1,73 @@
+import { posix } from 'node:path';
+import type { RehearsalRequest } from '@idunn/authority';
+import type { Refusal } from '@idunn/kernel';
+import type { RehearsalOrders } from './result.ts';
+
+/** A rehearsal's directories, as its program sees them. */
+export interface ProgramView extends Pick<RehearsalRequest, 'launch' | 'state'> {
+  /** The directory of the service's artifact; `null` for an image. */
+  readonly tree: string | null;
+}
+
+export function searchFor({ launch, state, tree }: ProgramView, uid: number): RehearsalOrders['search'] {
+  const scratch = (launch.writable?.scratch ?? []).map((path) => posix.join(tree ?? '', path));
+  const container = launch.manager?.driver === 'container' ? launch.manager : { scratch: [], stores: [] };
+  return {
+    stores: [
+      ...state.stores.map(({ path }) => posix.join(state.root, path)),
+      ...container.stores.map(({ mount }) => mount),
+    ],
+    own: [state.root, ...container.scratch, ...scratch],
+    shared: ['/tmp', '/var/tmp'],
+    uid,
+  };
+}
+
+/** What is at stake with a database outside the stores, and the lines of the recipe that make it one. */
+export function strayWarning(file: string, { launch, state, tree }: ProgramView): string {
+  const name = posix.basename(file);
+  const id = unusedId(name, state.stores);
+  const say = (stake: string, fields: Readonly<Record<string, string>>, then = ''): string =>
+    [
+      `The rehearsal found a SQLite database outside the stores: ${file}. ${stake} To keep it, add to the recipe:`,
+      '  [[state.store]]',
+      ...Object.entries({ id, ...fields }).map(([key, value]) => `  ${key} = ${JSON.stringify(value)}`),
+      ...(then === '' ? [] : [then]),
+    ].join('\n');
+  const inState = below(state.root, file);
+  if (inState !== null) return say('No backup holds it.', { kind: 'sqlite', path: inState });
+  const vanishes = 'Its data is lost when the process ends.';
+  const inTree = tree === null ? null : below(tree, file);
+  if (inTree !== null) {
+    const scratch = launch.writable?.scratch.find((path) => below(path, inTree) !== null) ?? posix.dirname(inTree);
+    const narrow = `Then take "${scratch}" out of service.scratch, and list its other directories instead.`;
+    return say(vanishes, { kind: 'sqlite', path: name, mount: inTree }, narrow);
+  }
+  const stake =
+    launch.program.kind === 'image' ? vanishes : 'No backup holds it, and rehearsals write to the real file.';
+  const then = `Then give the program its new path, with { slot = "state-path:${id}" } in an argument or a variable.`;
+  return say(stake, { kind: 'sqlite', path: name }, then);
+}
+
+const below = (directory: string, file: string): string | null =>
+  file.startsWith(`${directory}/`) ? file.slice(directory.length + 1) : null;
+
+function unusedId(name: string, stores: ProgramView['state']['stores']): string {
+  const stem = /[a-z][a-z0-9]{0,31}/.exec(name.toLowerCase())?.[0] ?? 'database';
+  const ids = [stem, ...stores.map((_, index) => `${stem}-${index + 2}`)];
+  return ids.find((id) => stores.every((store) => store.id !== id)) ?? stem;
+}
+
+/** SQLite's own words for a file that it cannot create or write, which its bindings pass on. */
+const CANNOT_WRITE = /unable to open database file|attempt to write a readonly database|SQLITE_(?:CANTOPEN|READONLY)/;
+
+/** A program that tries to create its database in the read-only release leaves no file to find, only its output. */
+export function withDatabaseHint(why: Refusal, output: string): Refusal {
+  if (!CANNOT_WRITE.test(output)) return why;
+  const remedy =
+    'The output says that SQLite could not write a database. Only the stores keep data, and the release is ' +
+    'read-only. If the program keeps the file beside its code, add to the recipe, with the file’s path as mount:\n' +
+    '  [[state.store]]\n  id = "database"\n  kind = "sqlite"\n  path = "db.sqlite3"\n  mount = "db.sqlite3"\n' +
+    'Or give the program the path of a store, with { slot = "state-path:ID" }.';
+  return { ...why, remedy };
+}

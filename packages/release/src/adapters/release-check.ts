@@ -1,0 +1,69 @@
+import { createHash } from 'node:crypto';
+import { lstatSync, readdirSync } from 'node:fs';
+import { chmod, lstat, mkdir, readdir, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { absentAsNull, removeTree } from './files.ts';
+import { giveWay } from './give-way.ts';
+
+/** Of each release, the first batch of added files is kept, which most likely holds data, and the newest others. */
+export const SET_ASIDE_LIMIT = 10;
+
+/** By path, what the kernel changes with every write to a file: no program can set a ctime back. */
+export type Stamps = ReadonlyMap<string, string>;
+
+/** Of every file below `root`, and of the directories directly in it. It reads no file's content. */
+export async function stampsOf(root: string): Promise<Stamps> {
+  const stamps = new Map<string, string>();
+  const directories = [''];
+  for (const directory of directories) {
+    for (const entry of unlessGone(() => readdirSync(`${root}/${directory}`, { withFileTypes: true })) ?? []) {
+      const path = `${directory}${entry.name}`;
+      if (entry.isDirectory()) {
+        directories.push(`${path}/`);
+        if (directory === '') stamps.set(path, 'directory');
+      } else {
+        const stats = unlessGone(() => lstatSync(`${root}/${path}`));
+        stamps.set(path, stats === null ? 'gone' : `${stats.ino}:${stats.size}:${stats.ctimeMs}`);
+      }
+      await giveWay();
+    }
+  }
+  return stamps;
+}
+
+/** A running program may delete what it has added. */
+function unlessGone<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    return absentAsNull(error);
+  }
+}
+
+export function fingerprintOf(stamps: Stamps, paths: readonly string[] = [...stamps.keys()]): string {
+  const lines = paths.toSorted().map((path) => `${path}\0${stamps.get(path)}\0`);
+  return createHash('sha256').update(lines.join('')).digest('hex');
+}
+
+/** Moves files out of a release into a new directory below `batches`, and answers that. They may be a user's data. */
+export async function setAside(root: string, paths: readonly string[], batches: string): Promise<string> {
+  await mkdir(batches, { recursive: true, mode: 0o700 });
+  const earlier = (await readdir(batches))
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number)
+    .toSorted((a, b) => a - b);
+  for (const number of earlier.slice(1, 2 - SET_ASIDE_LIMIT)) await removeTree(join(batches, `${number}`));
+  const batch = join(batches, `${(earlier.at(-1) ?? 0) + 1}`);
+  for (const [directory, inside] of Map.groupBy(paths, dirname)) {
+    await mkdir(join(batch, directory), { recursive: true, mode: 0o700 });
+    const stats = await lstat(join(root, directory)).catch(absentAsNull);
+    if (stats?.isDirectory() !== true) continue;
+    await chmod(join(root, directory), stats.mode | 0o200);
+    try {
+      for (const path of inside) await rename(join(root, path), join(batch, path)).catch(absentAsNull);
+    } finally {
+      await chmod(join(root, directory), stats.mode);
+    }
+  }
+  return batch;
+}
