@@ -109,6 +109,7 @@ export function bindingText(
       .filter(({ isGenerated }) => isGenerated === true)
       .map(({ name }) => `${GENERATED}\n[secret.${keyOf(name)}]\nstored = true\ngenerate = true`),
     service === null ? SITE_WORKLOAD : workloadText(service, place),
+    interpreters.includes('java') ? SLOW_START : null,
     service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
     [
       '# The stable address that clients connect to.',
@@ -133,6 +134,13 @@ export function bindingText(
 }
 
 const GENERATED = '# The first plan stores a random value, unless idunn secret set stored one before.';
+
+const SLOW_START = [
+  '# On a small or busy machine, Java can take longer to start than the defaults allow.',
+  '[deadlines]',
+  'warming_ms = 180_000',
+  'ready_ms = 180_000',
+].join('\n');
 
 const SITE_WORKLOAD = [
   '# Idunn serves the files behind [route]. For a web server of your own, see docs/static.md.',
