@@ -16,6 +16,7 @@ export const PROGRAMS = [
   'drivers/nomad/starter',
   'drivers/process/exec/keeper',
   'drivers/process/gate/launcher',
+  'drivers/process/gate/port-relay',
   'drivers/sites/server/main',
   'drivers/sqlite-lease/worker',
   'kernel/store/sqlite/thread',

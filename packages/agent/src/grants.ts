@@ -33,7 +33,7 @@ interface Asked {
 export function needsOf({ target, launch, state, health, runners = {} }: Asked): AgentNeeds {
   const secrets = withCommandSecrets([...(launch?.secrets ?? []), ...plannedSecrets({ runners })]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
-  const confined = Object.values(runners).filter((runner) => runner.kind !== 'host-native');
+  const confined = Object.values(runners).filter((runner) => 'mounts' in runner);
   return {
     target,
     programs: [

@@ -74,6 +74,12 @@ export function program(environment: Environment, finish: Finish): Command {
         'prefix',
       ]),
     )
+    .addOption(
+      new Option('--builder <builder>', 'what builds it; by default the Dockerfile, if an engine answers').choices([
+        'dockerfile',
+        'stack',
+      ]),
+    )
     .option('--embedded', 'the program embeds @idunn/workload')
     .option('--push', 'name no origin: commits are pushed from a clone with up --from')
     .option('--print', 'print the files instead of writing them')

@@ -201,7 +201,7 @@ export async function createDrivers(ground: Ground, agents: Agents): Promise<Out
     clock,
   });
   const runners = [...fleet.last.fleet.bindings.values()].flatMap(({ binding }) => Object.values(binding.runner));
-  if (runners.some(({ kind }) => kind === 'container')) void containerRunner.endLeftovers();
+  if (runners.some(({ kind }) => kind === 'container' || kind === 'dockerfile')) void containerRunner.endLeftovers();
   const hidden = (): readonly string[] => hiddenFromSteps(fleet.last.fleet);
   const sandbox = { ...secrets, fleet: id, bubblewrap, delegated, uid: machine.user.uid, hidden, clock };
   const runner = createRunner(

@@ -25,7 +25,7 @@ export function usesOf(
   const uses: DriverUse[] = [];
   if (workload !== undefined)
     uses.push({ driver: workload, verb: 'runs', trial: () => MANAGERS[workload]?.trial(ground) });
-  if (Object.values(runners).some(({ kind }) => kind === 'container')) {
+  if (Object.values(runners).some(({ kind }) => kind === 'container' || kind === 'dockerfile')) {
     uses.push({ driver: 'container runner', verb: 'builds', trial: () => tryContainerRunner(ground) });
   }
   if (route === null) return uses;

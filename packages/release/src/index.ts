@@ -148,7 +148,7 @@ export {
   type SshOrigin,
 } from './source/origin.ts';
 export { sourceRequest } from './source/selection.ts';
-export { type StagePaths, stageId, stagePaths } from './source/stage-paths.ts';
+export { type StagePaths, stageId, stagePaths, targetOf } from './source/stage-paths.ts';
 export { foldedName, unsafePath } from './source/tree-path.ts';
 export { makeReferrers, readSbomFile } from './trust/attestation.ts';
 export type { NamedTrust, PackageEvidence, PackageReferrer, TrustFacts } from './trust/facts.ts';

@@ -1,3 +1,5 @@
+import type { ImageOptions } from '../../../tests/e2e/lib/podman.ts';
+
 /** A developer's working copy of an app. */
 export interface Workspace {
   readonly directory: string;
@@ -23,6 +25,8 @@ export interface RealApp {
   readonly origin: string;
   /** Programs that must be on PATH. */
   readonly needs: readonly string[];
+  /** For an app with a Dockerfile: its base images by `PATH:TAG`. It gets an engine and a registry of its own. */
+  readonly images?: () => Readonly<Record<string, ImageOptions>>;
   /** The quick proof has only these. They may need nothing but npm's registry. */
   readonly quick?: true;
   /**

@@ -2,6 +2,7 @@ import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { commitAll, git } from '../../../scripts/lib/ghostlight-source.mjs';
 import { type Fleet, makeFleet, type Scope } from '../../../tests/e2e/lib/fleet.ts';
+import { serveImages, startPodman } from '../../../tests/e2e/lib/podman.ts';
 import { portOf } from '../stage.ts';
 import type { RealApp } from './app.ts';
 import { type Tally, underLoad } from './clients.ts';
@@ -29,6 +30,10 @@ export async function deploy(
   git(fleet.work, 'clone', '--quiet', '--branch', 'main', bundle, repository);
   // The app takes the port of ghostlight, which is never deployed here.
   await fleet.bind((text) => text.replace(`port = ${portOf(fleet)} `, `port = ${portOf(fleet) - 1} `));
+  if (app.images !== undefined) {
+    const { socket } = await startPodman(scope, (await serveImages(scope, app.images())).address);
+    await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${socket}"\n`);
+  }
   await fleet.daemon();
 
   const idunn = async (...words: readonly string[]): Promise<void> => {

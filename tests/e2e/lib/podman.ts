@@ -2,7 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { basename, dirname, join } from 'node:path';
@@ -24,11 +24,15 @@ export interface ImageOptions {
   readonly programs?: readonly string[];
   /** Texts by their absolute path; they are executable. */
   readonly files?: Readonly<Record<string, string>>;
+  /** Files and directories of this machine, by their absolute path in the image. */
+  readonly copies?: Readonly<Record<string, string>>;
+  /** Empty directories, each with the number of its user. */
+  readonly homes?: Readonly<Record<string, number>>;
   /** `Entrypoint`, `Cmd`, `Env`, `User` and so on. */
   readonly config?: Readonly<Record<string, unknown>>;
 }
 
-/** An engine with its own store, settings and socket. Use only the networks `none` and `host`: no bridge. */
+/** An engine with its own store, settings and socket. Its network `bridge` has only a loopback interface. */
 export interface Podman {
   readonly socket: string;
   /** Runs its command line and answers the output. */
@@ -40,8 +44,14 @@ export interface Podman {
   start(): Promise<void>;
 }
 
-/** Settings for a Podman that keeps everything under `home`; answers the environment that selects them. */
-export async function configurePodman(home: string): Promise<Readonly<Record<string, string>>> {
+/**
+ * Settings for a Podman that keeps everything under `home`; answers the environment that selects them. `hub` is the
+ * registry on loopback that stands for docker.io and gcr.io.
+ */
+export async function configurePodman(home: string, hub?: string): Promise<Readonly<Record<string, string>>> {
+  const mirror = (hub === undefined ? [] : ['docker.io', 'gcr.io'])
+    .map((name) => `\n[[registry]]\nprefix = "${name}"\nlocation = "${hub}"\ninsecure = true`)
+    .join('');
   const files = {
     CONTAINERS_CONF: `[containers]
 default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
@@ -61,17 +71,26 @@ image_copy_tmp_dir = "${home}"
 [engine.runtimes]
 runc = ["/usr/sbin/runc"]`,
     CONTAINERS_STORAGE_CONF: `[storage]\ndriver = "overlay"\ngraphroot = "${home}/root"\nrunroot = "${home}/run"`,
-    CONTAINERS_REGISTRIES_CONF: '[[registry]]\nlocation = "127.0.0.1"\ninsecure = true',
+    CONTAINERS_REGISTRIES_CONF: `[[registry]]\nlocation = "127.0.0.1"\ninsecure = true${mirror}`,
   };
+  // A real bridge would change this machine's interfaces and firewall.
+  await mkdir(join(home, 'networks'), { recursive: true });
+  const network = { cniVersion: '0.4.0', name: 'podman', plugins: [{ type: 'loopback' }] };
+  await writeFile(join(home, 'networks/podman.conflist'), JSON.stringify(network));
   for (const [name, text] of Object.entries(files)) await writeFile(join(home, name), `${text}\n`);
   return Object.fromEntries(Object.keys(files).map((name) => [name, join(home, name)]));
 }
 
 /** It ends with the scope, and its containers and images with it. */
-export async function startPodman(scope: Pick<Scope, 'after'>): Promise<Podman> {
+export async function startPodman(scope: Pick<Scope, 'after'>, hub?: string): Promise<Podman> {
   const home = await mkdtemp('/tmp/ipod-');
   const socket = join(home, 'api.sock');
-  const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: home, ...(await configurePodman(home)) };
+  const env = {
+    PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
+    HOME: home,
+    TMPDIR: home,
+    ...(await configurePodman(home, hub)),
+  };
   const podman: Podman['podman'] = async (...words) => (await run('podman', words, { env, cwd: home })).stdout;
   let stop = (): Promise<void> => Promise.resolve();
   const start = async (): Promise<void> => {
@@ -126,7 +145,12 @@ export async function writeImageArchive(archive: string, options: ImageOptions =
 
 /** A registry on loopback that has this one image. Answers `NAME@sha256:…`. */
 export async function serveImage(scope: Pick<Scope, 'after'>, options: ImageOptions): Promise<string> {
-  await using work = await mkdtempDisposable('/tmp/ipod-');
+  const { address, digests } = await serveImages(scope, { 'served:1': options });
+  return `${address}/served@${digests[0]}`;
+}
+
+/** A registry on loopback with images by `PATH:TAG`. `asked` lists the paths of its requests. */
+export async function serveImages(scope: Pick<Scope, 'after'>, images: Readonly<Record<string, ImageOptions>>) {
   const blobs = new Map<string, Uint8Array>();
   const blob = (kind: string, bytes: Uint8Array) => {
     const digest = `sha256:${sha256(bytes)}`;
@@ -134,18 +158,25 @@ export async function serveImage(scope: Pick<Scope, 'after'>, options: ImageOpti
     return { mediaType: `application/vnd.docker.${kind}`, size: bytes.length, digest };
   };
   const text = (json: string): Uint8Array => new TextEncoder().encode(json);
-  const config = blob('container.image.v1+json', text(await makeImage(work.path, options)));
-  const layer = gzipSync(await readFile(join(work.path, 'layer.tar')), { level: 1 });
-  const layers = [blob('image.rootfs.diff.tar.gzip', layer)];
   const mediaType = 'application/vnd.docker.distribution.manifest.v2+json';
-  const { digest } = blob('', text(JSON.stringify({ schemaVersion: 2, mediaType, config, layers })));
+  const [digests, asked] = [[] as string[], [] as string[]];
+  for (const [name, options] of Object.entries(images)) {
+    await using work = await mkdtempDisposable('/tmp/ipod-');
+    const config = blob('container.image.v1+json', text(await makeImage(work.path, options)));
+    const layer = gzipSync(await readFile(join(work.path, 'layer.tar')), { level: 1 });
+    const layers = [blob('image.rootfs.diff.tar.gzip', layer)];
+    const manifest = text(JSON.stringify({ schemaVersion: 2, mediaType, config, layers }));
+    digests.push(blob('', manifest).digest);
+    blobs.set(`/v2/${name.replace(':', '/manifests/')}`, manifest);
+  }
   const server = createServer(({ url = '' }, answer) => {
-    const bytes = blobs.get(basename(url));
+    asked.push(url);
+    const bytes = blobs.get(url) ?? blobs.get(basename(url));
     answer.writeHead(bytes === undefined && url !== '/v2/' ? 404 : 200, { 'content-type': mediaType }).end(bytes);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   scope.after(async () => server.close().closeAllConnections());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}/served@${digest}`;
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, digests, asked };
 }
 
 /** Writes `layer.tar` and answers the image's configuration. */
@@ -156,6 +187,14 @@ async function makeImage(work: string, options: ImageOptions): Promise<string> {
   const programs = ['/bin/sh', ...(options.programs ?? [])];
   const libraries = (await run('ldd', programs)).stdout.match(/(?<=\s)\/\S+(?= \()/g) ?? [];
   await run('cp', ['--parents', '--dereference', ...new Set([...programs, ...libraries]), root]);
+  for (const [path, source] of Object.entries(options.copies ?? {})) {
+    await mkdir(dirname(join(root, path)), { recursive: true });
+    await run('cp', ['--recursive', '--no-target-directory', '-H', source, join(root, path)]);
+  }
+  for (const [path, uid] of Object.entries(options.homes ?? {})) {
+    await mkdir(join(root, path), { recursive: true });
+    await chown(join(root, path), uid, uid);
+  }
   for (const [path, text] of Object.entries(options.files ?? {})) {
     await mkdir(dirname(join(root, path)), { recursive: true });
     await writeFile(join(root, path), text, { mode: 0o755 });
@@ -164,6 +203,8 @@ async function makeImage(work: string, options: ImageOptions): Promise<string> {
   return JSON.stringify({
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
     os: 'linux',
+    created: '2026-01-01T00:00:00Z',
+    history: [{ created: '2026-01-01T00:00:00Z' }],
     config: { Env: ['PATH=/usr/local/bin:/usr/bin:/bin'], ...options.config },
     rootfs: { type: 'layers', diff_ids: [`sha256:${sha256(await readFile(join(work, 'layer.tar')))}`] },
   });

@@ -9,6 +9,7 @@ import {
   propose,
   proposeAny,
   RECIPE,
+  readEngine,
   recipeText,
   type Store,
   type Wishes,
@@ -42,6 +43,7 @@ export interface InitOptions extends CommonOptions {
   readonly health?: string;
   readonly tcp?: boolean;
   readonly embedded?: boolean;
+  readonly builder?: Wishes['builder'];
   readonly push?: boolean;
   readonly print?: boolean;
   readonly overwrite?: boolean;
@@ -69,7 +71,11 @@ async function initialise(
   const site = await setUpFleet(environment, options);
   // Under systemd the daemon has control groups, though this shell may have none.
   const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
-  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups }, wishesOf(words, options));
+  const known = await placeInFleet(environment, { ...options, port: 0 }, 'any');
+  const engine = await readEngine(facts.value, known.ok ? known.value.directory : null, (name) =>
+    environment.variable(name),
+  );
+  const proposed = await proposeOrAsk(environment, { ...facts.value, ...groups, ...engine }, wishesOf(words, options));
   if (!proposed.ok) return proposed;
   const proposal = proposed.value;
   const { domain: domains = [] } = options;
@@ -207,7 +213,7 @@ const ifExists = ({ again }: ProposalPlace): string =>
 
 const wishesOf = (
   words: readonly string[],
-  { target, health, tcp, state, embedded, ...route }: InitOptions,
+  { target, health, tcp, state, embedded, builder, ...route }: InitOptions,
 ): Wishes => ({
   target: target ?? null,
   health: health ?? null,
@@ -216,6 +222,7 @@ const wishesOf = (
   embedded: embedded ?? false,
   stripped: route.stripPrefix === true ? (route.prefix ?? []) : [],
   domains: route.domain ?? [],
+  builder,
   start: words,
 });
 

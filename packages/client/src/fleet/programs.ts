@@ -17,7 +17,9 @@ export async function boundInterpreters(fleet: string, target: string): Promise<
     const path = tableOf(admitted)['path'];
     if (typeof path !== 'string') return [];
     // A container's programs are no files of this machine.
-    const onHost = Object.entries(tableOf(runner)).filter(([, grant]) => tableOf(grant)['kind'] !== 'container');
+    const onHost = Object.entries(tableOf(runner)).filter(
+      ([, grant]) => !['container', 'dockerfile'].includes(String(tableOf(grant)['kind'])),
+    );
     const steps = onHost.map(([profile, grant]) => {
       const { allowed_programs: programs, environment } = tableOf(grant);
       const [file, search] = [tableOf(programs)[name], tableOf(environment)['PATH']];

@@ -62,6 +62,8 @@ export interface Facts {
   readonly closedPrograms?: Readonly<Record<string, string>>;
   /** How programs of this machine reach the network, as its variables say. */
   readonly network: readonly (readonly [name: string, value: string])[];
+  /** The machine's container engine. Left out where the repository has no use for one. */
+  readonly engine?: { readonly socket: string; readonly answers: boolean };
   /** Whether the end of a whole process tree can be proven here. */
   readonly controlGroups: boolean;
   /** The program will be root, which a migration never is. */

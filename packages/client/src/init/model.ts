@@ -48,6 +48,8 @@ export type ProposedHealth =
       readonly path: string;
       /** Whom its framework insists on being asked for. */
       readonly host?: string;
+      /** The answers that are healthy; left out: only 200. */
+      readonly status?: readonly number[];
     }
   | { readonly kind: 'tcp' };
 
@@ -94,7 +96,7 @@ export interface ProposedProcess {
 
 /** How the program is built and started, as its kind of repository shows it. */
 export interface ProposedLaunch {
-  readonly kind: 'node' | 'python' | 'go' | 'words';
+  readonly kind: 'node' | 'python' | 'go' | 'words' | 'dockerfile';
   readonly name: string;
   readonly steps: readonly BuildStep[];
   /** Variables of the steps. */
@@ -113,9 +115,23 @@ export interface ProposedLaunch {
   readonly doubts: readonly Doubt[];
 }
 
+/** An image that is built from a Dockerfile. Paths are from the directory that is looked at. */
+export interface ProposedImage {
+  readonly dockerfile: string;
+  readonly context: string;
+  readonly stage?: string;
+  readonly args: Readonly<Record<string, string>>;
+  readonly entrypoint?: readonly string[];
+  readonly port: number;
+  /** Those of its base images. */
+  readonly registries: readonly string[];
+}
+
 /** Everything that the two files say. */
 export interface Proposal extends ProposedLaunch {
   readonly target: string;
+  /** In place of artifacts and a packaged program. */
+  readonly image?: ProposedImage;
   readonly processes: readonly ProposedProcess[];
   /** Runs in every deployment. */
   readonly releaseCommand?: Omit<ProposedProcess, 'id'>;
@@ -153,6 +169,8 @@ export interface Wishes {
   readonly domains?: readonly string[];
   /** A running service moves in, and gets no migration. */
   readonly asItIs?: boolean;
+  /** Left out: the Dockerfile, if there is one and an engine answers. */
+  readonly builder?: 'dockerfile' | 'stack' | undefined;
   /** The words after `--`. */
   readonly start: readonly string[];
 }

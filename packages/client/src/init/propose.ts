@@ -1,4 +1,5 @@
 import { type Answer, answered } from '../answer.ts';
+import { chooseBuilder } from './dockerfile/propose.ts';
 import type { Facts } from './facts.ts';
 import { frameworksOf, type MergedSettings, settingsOf } from './frameworks/index.ts';
 import { give, unreached, usuallyRead } from './given.ts';
@@ -18,8 +19,12 @@ import { withWholeWorkspace } from './guess/whole-workspace.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Variable, Wishes } from './model.ts';
 import { stackOf } from './stacks/index.ts';
 
+/** The image of the repository's Dockerfile, or what its stack shows. */
+export const proposeAny = (facts: Facts, wishes: Wishes): Answer<AnyProposal> =>
+  chooseBuilder(facts, wishes, wishes.target ?? targetName(nameOf(facts), facts), proposeByStack(facts, wishes));
+
 /** A static release where the repository is a site of files and nothing was asked that only a service has. */
-export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
+function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const service = propose(facts, wishes);
   const { start, stores, health, tcp, embedded } = wishes;
   if (start.length + stores.length > 0 || health !== null || tcp || embedded) return service;

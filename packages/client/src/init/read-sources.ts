@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
+import { IMAGE_FILES } from './dockerfile/files.ts';
 import { CODE, type Facts, type SourceText, type Workspace } from './facts.ts';
 import { FRAMEWORKS } from './frameworks/index.ts';
 import { STACKS } from './stacks/index.ts';
@@ -10,7 +11,7 @@ import { findWorkspace, WORKSPACE_FILES } from './workspace.ts';
 const READ = { files: 600, fileBytes: 256 * 1024, bytes: 16 * 1024 * 1024 };
 const MANIFESTS: ReadonlySet<string> = new Set(['Procfile', ...STACKS.flatMap(({ manifests }) => manifests)]);
 const SITE_SETTINGS = /^(?:config\/_default\/)?(?:hugo|config)\.(?:toml|ya?ml|json)$/;
-const FURTHER = [SITE_SETTINGS, CODE, ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? [])];
+const FURTHER = [SITE_SETTINGS, IMAGE_FILES, CODE, ...[...STACKS, ...FRAMEWORKS].flatMap(({ reads }) => reads ?? [])];
 const NOT_OURS = /(?:^|\/)(?:node_modules|vendor|third_party|dist|\.venv|venv)\//;
 
 /** A work tree or a commit, seen from the program's directory. */

@@ -16,6 +16,8 @@ const container = z.object({
   devices: z.array(z.string()),
   scratch: z.array(z.string()),
   stores: z.array(z.object({ path: z.string(), mount: z.string() })),
+  port: z.exactOptional(z.int()),
+  writable: z.exactOptional(z.literal(true)),
 });
 
 const nomad = z.object({ driver: z.literal('nomad') });

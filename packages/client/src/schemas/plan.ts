@@ -172,6 +172,13 @@ const runner = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('host-native'), ...anyRunner }),
   z.object({ kind: z.literal('bubblewrap'), ...confinedRunner }),
   z.object({ kind: z.literal('container'), image: z.string(), ...confinedRunner }),
+  z.object({
+    kind: z.literal('dockerfile'),
+    ...anyRunner,
+    registries: z.array(z.string()),
+    limits: confinedRunner.limits.omit({ processes: true }),
+    network: z.union([z.literal('host'), confinedRunner.network]),
+  }),
 ]);
 
 const anyHealth = { path: z.string().nullable(), freshnessMs: z.number() };
@@ -261,6 +268,16 @@ export const plan = z.object({
       /** It sees only its inputs, and its outputs are reused while those stay the same. */
       cache: z.exactOptional(
         z.object({ inputs: z.array(z.string()), outputs: z.array(z.string()), limitBytes: z.number() }),
+      ),
+      /** The step builds this Dockerfile. */
+      dockerfile: z.exactOptional(
+        z.object({
+          file: z.string(),
+          context: z.string(),
+          stage: z.exactOptional(z.string()),
+          args: z.record(z.string(), z.string()),
+          archive: z.string(),
+        }),
       ),
     }),
   ),

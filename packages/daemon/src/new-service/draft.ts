@@ -4,7 +4,7 @@ import { join, posix, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
-import { freePort, isFreePort, quoted, RECIPE, readMachine, readSources } from '@idunn/client/init';
+import { freePort, isFreePort, quoted, RECIPE, readEngine, readMachine, readSources } from '@idunn/client/init';
 import type { CommitView } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
@@ -69,8 +69,9 @@ export async function draftService(
     );
   }
   const machine = await readMachine((name) => ground.machine.account.environment[name]);
+  const engine = await readEngine(found, fleet, (name) => ground.machine.account.environment[name]);
   const controlGroups = drivers.delegated !== null;
-  const facts = { ...found, ...machine, repository: origin, remote: null, untracked: [], controlGroups };
+  const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
   const port = wishes.port ?? (await freePort(join(fleet, 'bindings')));
   const asked: Examination = { wishes, facts, committed, fleet, port, user: ground.machine.user };
   const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);

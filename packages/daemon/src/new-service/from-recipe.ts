@@ -42,10 +42,12 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
   const values = [...give(readVariables(facts), launch, stores).variables, ...(known?.variables ?? [])];
   const variables = service.required_environment.flatMap((name) => values.find((one) => one.name === name) ?? []);
   const migrations = [...recipe.migration, ...(recipe.release_command === undefined ? [] : [recipe.release_command])];
+  const isBuilt = typeof service.image === 'object' && 'dockerfile' in service.image;
   const further = [service, ...(recipe.process ?? [])].flatMap((one) => [one, one.becomes ?? {}]);
   return {
     ...launch,
     ...(migrations.length > 0 && { migrations: 'django' as const }),
+    ...(isBuilt && known?.image !== undefined && { image: known.image }),
     target,
     variables,
     open: service.required_environment

@@ -1,10 +1,10 @@
-import { type ContainerGrant, stagePaths } from '@idunn/release';
+import { type ContainerGrant, type DockerfileGrant, stagePaths } from '@idunn/release';
 import type { RunnerOf } from '../runner/runner.ts';
 import { runStep } from '../runner/step.ts';
 import type { ContainerRunnerOptions } from './options.ts';
 import { hasRecord } from './record.ts';
 
-export interface ContainerRunner extends RunnerOf<ContainerGrant> {
+export interface ContainerRunner extends RunnerOf<ContainerGrant | DockerfileGrant> {
   /** Removes the containers that an earlier daemon left; they do not end with their daemon. */
   endLeftovers(): Promise<void>;
 }

@@ -55,7 +55,7 @@ export async function specOf(site: StepSite<ContainerGrant>, surroundings: Surro
 }
 
 /** The sandbox's forwarder, without its Node: an image may lack the libraries for that one. */
-function forwarderIn(socket: string): { readonly shown: readonly Shown[]; readonly words: readonly string[] } {
+export function forwarderIn(socket: string): { readonly shown: readonly Shown[]; readonly words: readonly string[] } {
   const { words, mounts } = ownNode();
   const node = mounts.map(({ source, destination }): Shown => ({ kind: 'read-only', source, destination }));
   return { shown: [...node, ...egressShown(socket).slice(1)], words: [...words, ...throughEgress.slice(1)] };

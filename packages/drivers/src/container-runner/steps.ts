@@ -1,10 +1,12 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ContainerGrant } from '@idunn/release';
+import type { ContainerGrant, DockerfileGrant } from '@idunn/release';
 import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';
 import { STEP_USER } from '../bubblewrap/places.ts';
 import { ContainerEngine, type ContainerSpec } from '../containers/index.ts';
+import { startBuild } from '../dockerfile/build.ts';
 import { giveStage } from '../runner/confined.ts';
 import type { Confinement, StartedStep, StepSite } from '../runner/confinement.ts';
+import { createLimited } from './create.ts';
 import type { ContainerRunnerOptions } from './options.ts';
 import { removeRecord } from './record.ts';
 import { specOf } from './spec.ts';
@@ -14,10 +16,9 @@ type Site = StepSite<ContainerGrant>;
 
 /** By the directory of the stages, which no two fleets share, and by the run. */
 const LABELS = { stages: 'idunn.stages', run: 'idunn.step' } as const;
-const LIMITS = { Memory: 'memoryBytes', PidsLimit: 'processes', CpuQuota: 'cpuMillis' } as const;
 
 /** The containers of this daemon's steps. */
-export class StepContainers implements Confinement<ContainerGrant> {
+export class StepContainers implements Confinement<ContainerGrant | DockerfileGrant> {
   readonly #options: ContainerRunnerOptions;
   readonly #running = new Set<string>();
 
@@ -34,10 +35,22 @@ export class StepContainers implements Confinement<ContainerGrant> {
     }
   }
 
-  async start(site: Site): Promise<Outcome<StartedStep>> {
-    const { grant, paths, request } = site;
+  async start({ grant, ...site }: StepSite<ContainerGrant | DockerfileGrant>): Promise<Outcome<StartedStep>> {
     const engine = new ContainerEngine(await this.#options.socket());
     await this.removeLeftovers();
+    if (grant.kind === 'container') return this.#startProgram({ ...site, grant }, engine);
+    const { stages, uid } = this.#options;
+    const { requestId } = site.request;
+    this.#running.add(requestId);
+    const labels = { [LABELS.stages]: stages, [LABELS.run]: requestId };
+    return startBuild(
+      { ...site, grant },
+      { engine, stages, uid, labels, ended: () => this.#running.delete(requestId) },
+    );
+  }
+
+  async #startProgram(site: Site, engine: ContainerEngine): Promise<Outcome<StartedStep>> {
+    const { grant, paths, request } = site;
     const image = await engine.ensureImage(grant.image, site.signal);
     if (!image.ok) return site.signal.aborted ? refused(refusal('work-aborted', 'The step was withdrawn.')) : image;
     const name = `idunn-${request.requestId}`;
@@ -51,7 +64,7 @@ export class StepContainers implements Confinement<ContainerGrant> {
       return removed;
     };
     const spec = await this.#prepare(site, engine, image.value.Id, egress);
-    const made = spec.ok ? await create(engine, name, spec.value) : spec;
+    const made = spec.ok ? await createLimited(engine, name, spec.value) : spec;
     const started = made.ok ? await startStep(grant, { engine, name, egress, remove }, this.#options.timers) : made;
     if (started.ok) return started;
     await remove();
@@ -79,16 +92,4 @@ export class StepContainers implements Confinement<ContainerGrant> {
       return refused(refusal('step-not-started', `Step ${site.request.step.id}: ${error.message}.`));
     }
   }
-}
-
-/** An engine that cannot hold a limit drops it, with no more than a warning. */
-async function create(engine: ContainerEngine, name: string, spec: ContainerSpec): Promise<Outcome<unknown>> {
-  const created = await engine.create(name, spec);
-  const made = created.ok ? await engine.inspect(name) : created;
-  if (!made.ok) return made;
-  const isDropped = (field: string): boolean =>
-    field in spec.HostConfig && spec.HostConfig[field] !== made.value?.HostConfig[field];
-  const [, limit] = Object.entries(LIMITS).find(([field]) => isDropped(field)) ?? [];
-  if (limit === undefined) return made;
-  return refused(refusal('limit-not-enforceable', `The container engine cannot enforce the limit ${limit}.`));
 }

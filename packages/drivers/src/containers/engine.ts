@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -9,17 +9,11 @@ import {
   type ContainerImage,
   type ContainerSpec,
   containerSchema,
+  imageListSchema,
   imageSchema,
   listSchema,
   rootlessSchema,
 } from './model.ts';
-
-/** `named` in fleet.toml, or the first of the usual places that exists. */
-export function engineSocket(named: string | undefined, runtimeDirectory: string | undefined): string {
-  const own = runtimeDirectory === undefined ? [] : [`${runtimeDirectory}/podman/podman.sock`];
-  const usual = [...own, '/run/podman/podman.sock', '/run/docker.sock'];
-  return named ?? usual.find((socket) => existsSync(socket)) ?? '/run/podman/podman.sock';
-}
 
 /** Podman or Docker behind its Unix socket. It keeps no connection. A container is named by its name or its id. */
 export class ContainerEngine {
@@ -63,6 +57,34 @@ export class ContainerEngine {
     if (!reference.includes('@')) return unavailable(reference, 'the engine does not have it');
     const query = { fromImage: reference };
     return this.#fetch(reference, { method: 'POST', path: '/images/create', query, signal });
+  }
+
+  /** Asks the registry for a name in full, even if the engine has it. Answers why that failed, or `null`. */
+  async pull(fromImage: string, signal: AbortSignal): Promise<string | null> {
+    const asked: Call = { method: 'POST', path: '/images/create', query: { fromImage }, signal };
+    const said = await call(this.socket, asked, textOf);
+    return said.ok ? (errorIn(said.value) ?? null) : said.refusal.reason;
+  }
+
+  /** An image of this name, made from a tar stream of its files if the engine lacks it. */
+  async ensureImported(name: string, files: () => Readable): Promise<Outcome<ContainerImage>> {
+    const had = await this.image(name);
+    if (!had.ok) return had;
+    if (had.value !== null) return ok(had.value);
+    const query = { fromSrc: '-', repo: name };
+    return this.#fetch(name, { method: 'POST', path: '/images/create', query, body: files() });
+  }
+
+  /** The ids of the images with a label, `NAME=VALUE`, that have no name and that no other image is built on. */
+  async unnamedImages(label: string): Promise<Outcome<readonly string[]>> {
+    const query = { filters: JSON.stringify({ label: [label], dangling: ['true'] }) };
+    const listed = await this.#read({ method: 'GET', path: '/images/json', query }, imageListSchema);
+    return listed.ok ? ok(listed.value.map(({ Id }) => Id)) : listed;
+  }
+
+  /** Gives the tar stream of a route to `read`. */
+  download(path: string, signal: AbortSignal, read: (tar: Readable) => Promise<void>): Promise<Outcome<void>> {
+    return call(this.socket, { method: 'GET', path, signal }, read);
   }
 
   /** Loads an image archive that holds an image of this name. */
@@ -135,7 +157,7 @@ export class ContainerEngine {
     if (!found.ok) return found;
     if (found.value !== null) return ok(found.value);
     if (!said.ok) return unavailable(reference, said.refusal.reason);
-    return unavailable(reference, /"error":"((?:[^"\\]|\\.)*)"/.exec(said.value)?.[1] ?? 'the engine did not get it');
+    return unavailable(reference, errorIn(said.value) ?? 'the engine did not get it');
   }
 
   #read<T>(asked: Call, schema: z.ZodType<T>): Promise<Outcome<T>> {
@@ -153,6 +175,8 @@ export class ContainerEngine {
 const misreadPath = ({ HostConfig: { Mounts, Tmpfs, Devices } }: ContainerSpec): string | undefined =>
   Mounts.flatMap(({ Source, Target }) => [Source, Target]).find((path) => /[,"\n]/.test(path)) ??
   [...Object.keys(Tmpfs), ...Devices.map(({ PathOnHost }) => PathOnHost)].find((path) => path.includes(':'));
+
+const errorIn = (said: string): string | undefined => /"error":"((?:[^"\\]|\\.)*)"/.exec(said)?.[1];
 
 const parse = async <T>(answer: IncomingMessage, schema: z.ZodType<T>): Promise<T> =>
   schema.parse(JSON.parse(await textOf(answer)));

@@ -1,5 +1,6 @@
+export { engineSocket } from '@idunn/kernel/dockerfile';
 export { type ContainerGrants, confined } from './confined.ts';
-export { ContainerEngine, engineSocket } from './engine.ts';
+export { ContainerEngine } from './engine.ts';
 export { ReleaseImages } from './images.ts';
 export { createContainerManager } from './manager.ts';
 export type { Container, ContainerImage, ContainerSpec } from './model.ts';

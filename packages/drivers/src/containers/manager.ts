@@ -102,7 +102,9 @@ export function createContainerManager(options: ContainerManagerOptions): Proces
     const entrypoint = launch.program.kind === 'image' ? launch.program.entrypoint : undefined;
     const args = command.argv.length > 1 || entrypoint !== undefined ? command.argv.slice(1) : (Cmd ?? []);
     const [first = '', ...rest] = [...(entrypoint ?? Entrypoint ?? []), ...args];
-    const environment = { ...USUAL, ...variablesOf(image.value), ...command.environment };
+    const port = launch.manager?.driver === 'container' ? launch.manager.port : undefined;
+    const told = port === undefined ? {} : { PORT: String(port) };
+    const environment = { ...USUAL, ...variablesOf(image.value), ...told, ...command.environment };
     const words = { argv: [first, ...rest] as const, environment, entry: null, cwd: WorkingDir || '/' };
     return ok({ words, marks: { image: image.value.digest } });
   }

@@ -19,6 +19,9 @@ export interface ContainerSpec {
   };
 }
 
+/** `nogroup`. The directories of an image that Idunn has built belong to it, and its program joins it. */
+export const IMAGE_GROUP = 65_534;
+
 const words = z.array(z.string()).nullish();
 
 /** What an image says of its own program. */
@@ -26,16 +29,21 @@ export const imageConfigSchema = z.object({
   Entrypoint: words,
   Cmd: words,
   Env: words,
+  Shell: words,
+  OnBuild: words,
   WorkingDir: z.string().nullish(),
   Volumes: z.record(z.string(), z.unknown()).nullish(),
 });
 
 export const imageSchema = z.object({
   Id: z.string(),
+  RepoDigests: words,
   Config: imageConfigSchema,
   RootFS: z.object({ Layers: words }),
 });
 export type ContainerImage = z.infer<typeof imageSchema>;
+
+export const imageListSchema = z.array(imageSchema.pick({ Id: true }));
 
 export const containerSchema = z.object({
   Id: z.string(),

@@ -7,7 +7,7 @@ import { groupsOf } from '../runner/devices.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import { type ContainerGrants, confined } from './confined.ts';
 import { SCRATCH, type SealedImage } from './images.ts';
-import type { Container, ContainerSpec } from './model.ts';
+import { type Container, type ContainerSpec, IMAGE_GROUP } from './model.ts';
 import { INSIDE, type OwnNode } from './own-node.ts';
 
 export const LOG_INSIDE = `${INSIDE}/log`;
@@ -56,7 +56,9 @@ export async function specOf(
   ];
   const { network, devices } = contract;
   const granted = confined({ network, mounts, devices, limits: request.launch.limits });
-  const scratch = [...SCRATCH, ...contract.scratch].filter((path) => !mounts.some((one) => one.destination === path));
+  // Where it can write, a program finds what the image has in /run and /var/tmp.
+  const usual = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
+  const scratch = [...usual, ...contract.scratch].filter((path) => !mounts.some((one) => one.destination === path));
   const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));
   // The image's variables are the program's. The launcher must not act on such as LD_PRELOAD and NODE_OPTIONS.
   const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
@@ -74,12 +76,15 @@ export async function specOf(
     HostConfig: {
       ...granted,
       Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
-      GroupAdd: groups.map(String),
+      GroupAdd: [...groups, ...(contract.writable === true ? [IMAGE_GROUP] : [])].map(String),
+      ReadonlyRootfs: contract.writable !== true,
+      // Many images listen on port 80, and the network is theirs alone.
+      ...(contract.port === undefined ? {} : { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
     },
   });
 }
 
-export const variablesOf = ({ Config }: SealedImage): Readonly<Record<string, string>> =>
+export const variablesOf = ({ Config }: Pick<SealedImage, 'Config'>): Readonly<Record<string, string>> =>
   Object.fromEntries((Config.Env ?? []).map((line) => [line.split('=', 1)[0], line.slice(line.indexOf('=') + 1)]));
 
 /**

@@ -31,6 +31,7 @@ export interface StartedStep {
 
 export interface Aftermath {
   readonly contacted: readonly string[];
+  readonly images?: readonly string[];
   readonly note: string | null;
   /** A process of the step was still there when the wait for its end was over. */
   readonly stuck: boolean;

@@ -29,7 +29,8 @@ export async function runStep<Grant extends RunnerGrant>(
   const { step, grant } = request;
   const [name] = step.argv;
   // I11: only a name that the binding admits becomes a program.
-  const program = Object.hasOwn(grant.allowedPrograms, name) ? grant.allowedPrograms[name] : undefined;
+  const admitted = Object.hasOwn(grant.allowedPrograms, name) ? grant.allowedPrograms[name] : undefined;
+  const program = grant.kind === 'dockerfile' ? step.dockerfile?.file : admitted;
   if (program === undefined) {
     const reason = `Step ${step.id} starts ${name}, which profile ${step.profile} does not admit.`;
     return refused(refusal('program-not-admitted', reason));
@@ -73,10 +74,10 @@ export async function runStep<Grant extends RunnerGrant>(
     const exited = await exit;
     const durationMs = clock.monotonicMs() - startedMs;
     // Whatever the step left behind ends with it, and with it the last writer of the pipes.
-    const { contacted, note, stuck, ended } = await started.value.cleared();
+    const { contacted, images, note, stuck, ended } = await started.value.cleared();
     await untilQuiet(drained, child, timers);
     const lastLines = await output.close();
-    const report = { durationMs, outputBytes: output.bytes, contacted };
+    const report = { durationMs, outputBytes: output.bytes, contacted, ...(images && { images }) };
     return judge({ step, report, verdict, ...ended(exited), stuck, note, log, lastLines });
   } finally {
     withdrawTimer();

@@ -18,10 +18,33 @@ export function checkRunners(document: Document, { runner = {}, network }: Secti
       return [faultAt(document, ['runner', name, field], 'invalid-value', message, related)];
     });
     held.push(...reservedPlaces(document, name, grant.mount), ...checkImage(document, name, grant));
+    held.push(...checkDockerfile(document, name, grant));
+    if (grant.kind === 'dockerfile' && grant.network === 'host') {
+      const message = 'runner.dockerfile.network: "host" is all that the machine reaches; rename [network.host]';
+      const isTaken = network !== undefined && Object.hasOwn(network, 'host');
+      return isTaken ? [...held, faultAt(document, ['runner', name, 'network'], 'invalid-value', message)] : held;
+    }
     if (grant.network === undefined || network === undefined || Object.hasOwn(network, grant.network)) return held;
     const message = `runner.${name}.network: there is no [network.${grant.network}]`;
     return [...held, faultAt(document, ['runner', name, 'network'], 'undefined-reference', message)];
   });
+}
+
+function checkDockerfile(document: Document, name: string, grant: Binding['runner'][string]): ConfigFault[] {
+  const fault = (field: string, text: string): ConfigFault[] => [
+    faultAt(document, ['runner', name, field], 'invalid-value', `runner.${name}.${field}: ${text}`),
+  ];
+  if ((grant.kind === 'dockerfile') !== (name === 'dockerfile')) {
+    return fault('kind', '[runner.dockerfile] has kind "dockerfile", and no other runner has');
+  }
+  if (grant.kind !== 'dockerfile') {
+    return grant.registries === undefined ? [] : fault('registries', 'only kind "dockerfile" has them');
+  }
+  const { allowed_programs: programs, mount, devices, processes } = grant;
+  const counts = { allowed_programs: Object.keys(programs).length, mount: mount.length, devices: devices.length };
+  return Object.entries({ ...counts, processes: processes ?? 0 }).flatMap(([field, count]) =>
+    count === 0 ? [] : fault(field, 'the builders of Podman and Docker have no such setting; leave it out'),
+  );
 }
 
 const BY_DIGEST = /^(?:[a-z0-9][\w.:/-]*@)?sha256:[0-9a-f]{64}$/;

@@ -103,10 +103,17 @@ const cpuMillis = z.int().min(10).max(1_000_000);
 
 const runnerMount = z.strictObject({ source: absolutePath, destination: absolutePath.optional() });
 
+const registry = z
+  .string()
+  .max(260)
+  .regex(/^[a-z0-9][a-z0-9.-]*(?::\d+)?(?:\/[a-z0-9][\w.-]*)*$/, 'a registry such as "docker.io", or "ghcr.io/acme"');
+
 const runner = z.strictObject({
-  kind: z.enum(['host-native', 'bubblewrap', 'container']),
+  kind: z.enum(['host-native', 'bubblewrap', 'container', 'dockerfile']),
   /** With `container`: the image by digest. */
   image: word.optional(),
+  /** With `dockerfile`: where its images may come from. */
+  registries: z.array(registry).max(LIST_LIMIT).optional(),
   allowed_programs: z.record(program, machinePath).default({}),
   environment: z.record(environmentName, wordOrSecret).default({}),
   network: id.optional(),

@@ -41,6 +41,10 @@ export interface ContainerContract {
   readonly scratch: readonly string[];
   /** Directories of the state, by their name in its root, that the image expects at a path of its own. */
   readonly stores: readonly { readonly path: string; readonly mount: string }[];
+  /** The program's fixed port in its own network; a relay leads there from the endpoint's socket. Absent: none. */
+  readonly port?: number;
+  /** The program may write to the image's directories; that ends with the container. Absent: they are read-only. */
+  readonly writable?: true;
 }
 
 /** An allocation for each activation. */

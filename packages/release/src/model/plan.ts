@@ -86,7 +86,7 @@ export interface PinnedInput {
 }
 
 /** What the binding grants to one runner profile. */
-export type RunnerGrant = HostNativeGrant | ConfinedGrant;
+export type RunnerGrant = HostNativeGrant | ConfinedGrant | DockerfileGrant;
 export type ConfinedGrant = BubblewrapGrant | ContainerGrant;
 
 interface AnyRunnerGrant {
@@ -115,6 +115,17 @@ export interface ContainerGrant extends AnyConfinedGrant {
   readonly kind: 'container';
   /** `NAME@sha256:…`, or the id `sha256:…` of an image that the engine has. */
   readonly image: string;
+}
+
+/** The machine's container engine builds a Dockerfile. Its variables are build arguments, and it admits no program. */
+export interface DockerfileGrant extends AnyRunnerGrant {
+  readonly kind: 'dockerfile';
+  /** Where its images may come from: each a registry, or a path in one. */
+  readonly registries: readonly string[];
+  /** For each command of the build. */
+  readonly limits: Omit<StepLimits, 'processes'>;
+  /** `host`: all that the machine reaches. `null`: no network at all. */
+  readonly network: NetworkProfile | 'host' | null;
 }
 
 interface AnyConfinedGrant extends AnyRunnerGrant {
@@ -156,6 +167,19 @@ export interface PlannedStep {
   readonly outputLimitBytes: number;
   /** Absent: it runs in every build. */
   readonly cache?: StepCaching;
+  /** Present: the step builds this, and `argv` only describes it. */
+  readonly dockerfile?: DockerfileBuild;
+}
+
+/** Paths are of the staged tree. */
+export interface DockerfileBuild {
+  readonly file: string;
+  readonly context: string;
+  /** Absent: the last one. */
+  readonly stage?: string;
+  readonly args: Readonly<Record<string, string>>;
+  /** Where the image is saved. */
+  readonly archive: string;
 }
 
 /** A step that sees only its inputs, and whose outputs are reused while those stay. Paths are of the staged tree. */

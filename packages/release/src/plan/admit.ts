@@ -94,6 +94,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     artifacts: recipe.artifact.map((artifact) => artifact.id),
     endpoint: service.protocol !== undefined,
     socket: service.socket === true,
+    port: service.port,
     secrets: service.secrets,
   };
   service.required_environment.forEach((name, index) => {
@@ -191,6 +192,10 @@ function checkProtocol({ recipe }: RecipeDocument, { binding }: BindingDocument,
   }
   if (recipe.service.socket === true && rulesOf(binding.route)?.needsPort === true) {
     not(['service', 'socket'], ['route', 'driver'], `the service has a Unix socket, and "${driver}" needs a port`);
+  }
+  if (recipe.service.port !== undefined && rulesOf(binding.route)?.needsPort === true) {
+    const message = `"${driver}" cannot reach a port inside a container; leave service.port out, and listen on PORT`;
+    not(['service', 'port'], ['route', 'driver'], message);
   }
   if (asked === 'h2c' && driver === 'haproxy' && binding.region !== undefined) {
     not(['service', 'protocol'], ['route', 'driver'], 'the service speaks h2c, and in a region "haproxy" does not');

@@ -28,6 +28,7 @@ import { checkHost } from './check-host.ts';
 import { checkRehearsal } from './check-rehearsal.ts';
 import { checkCompanions } from './companions.ts';
 import { checkRelations } from './declaration.ts';
+import { checkDockerfile, withDockerfile } from './dockerfile.ts';
 import { checkErrorPages, compileErrorPages } from './error-pages.ts';
 import { type GraphInputs, withGraph } from './graph.ts';
 import { compileHealth } from './health.ts';
@@ -78,6 +79,7 @@ export function compileAnyPlan(inputs: PlanInputs): Outcome<AnyPlan> {
   const faults: readonly ConfigFault[] = [
     ...checkHost(fleet, bound, machine, hostFacts),
     ...checkAdmission(asked, bound),
+    ...(isBuiltHere ? checkDockerfile(asked, bound) : []),
     ...checkCarry(asked, bound),
     ...checkCapacity(asked, bound, hostFacts),
     ...checkCompanions(asked, bound, hostFacts),
@@ -134,6 +136,11 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
   const { binding } = bound;
   const { prebuilt } = binding;
   if (hostFacts.signer.kind !== 'seen') throw new TypeError('an unchecked signer');
+  const build = {
+    runners: compileRunners(recipe, binding),
+    steps: recipe.step.map((step) => compileStep(step, binding)),
+    artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding)],
+  };
   return {
     fleet: fleet.id,
     machine,
@@ -141,9 +148,7 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
     source: facts,
     bindingDigest: bound.digest,
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
-    runners: compileRunners(recipe, binding),
-    steps: recipe.step.map((step) => compileStep(step, binding)),
-    artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding)],
+    ...withDockerfile(build, recipe, binding, prebuilt === undefined && more.package === undefined),
     steward: compileSteward(binding),
     ...(binding.tenant === undefined ? {} : { tenant: binding.tenant }),
     route: compileRoute(bound, recipe.service?.protocol),

@@ -3,7 +3,7 @@ import type { Binding } from '../binding/schema.ts';
 import { partsOf, type TemplatePart } from '../configuration/slots.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue } from '../model/plan.ts';
-import type { Recipe } from '../recipe/schema.ts';
+import { hasSocket, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileIdentity } from './identity.ts';
 import { compileSecrets, withoutSecrets } from './secrets.ts';
@@ -86,7 +86,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
             host: binding.endpoint?.host ?? '127.0.0.1',
             fromPort,
             toPort,
-            ...(service.socket === true ? { socket: true } : {}),
+            ...(hasSocket(service) ? { socket: true } : {}),
           },
     limits: {
       memoryBytes: limits.memory_bytes ?? null,
@@ -110,7 +110,8 @@ export const allowedCompiled = ({ compiled = [], service }: Recipe, { interprete
 
 function compileImage({ image, entrypoint }: NonNullable<Recipe['service']>): { program?: LaunchProgram } {
   if (image === undefined) return {};
-  return { program: { kind: 'image', image, ...(entrypoint === undefined ? {} : { entrypoint }) } };
+  const sealed = typeof image === 'object' && 'dockerfile' in image ? { artifact: IMAGE_ARTIFACT } : image;
+  return { program: { kind: 'image', image: sealed, ...(entrypoint === undefined ? {} : { entrypoint }) } };
 }
 
 type AskedProgram = Pick<

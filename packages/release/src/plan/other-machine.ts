@@ -16,6 +16,7 @@ const UNSUPPORTED: readonly Unsupported[] = [
   { at: ['workload', 'driver'], when: (driver) => driver === 'static-release', feature: 'static releases' },
   { at: ['workload', 'driver'], when: isNot('process', 'static-release'), feature: 'process managers and containers' },
   { at: ['runner', '*', 'kind'], when: (kind) => kind === 'container', feature: 'build steps in containers' },
+  { at: ['runner', '*', 'kind'], when: (kind) => kind === 'dockerfile', feature: 'builds of a Dockerfile' },
   { at: ['replicas'], when: isNot(1), feature: 'replicas' },
   { at: ['region'], feature: 'services of a region' },
   { at: ['tenant'], feature: 'targets of a tenant' },

@@ -44,7 +44,7 @@ function compileRunner(name: string, asked: AskedRunner, binding: Binding): Runn
   };
 }
 
-function compileNetwork(name: string, networks: Binding['network']): NetworkProfile {
+export function compileNetwork(name: string, networks: Binding['network']): NetworkProfile {
   const profile = Object.hasOwn(networks, name) ? networks[name] : undefined;
   if (profile === undefined) throw new TypeError(`an unchecked network: ${name}`);
   const hosts = profile.hosts.map((place) => {

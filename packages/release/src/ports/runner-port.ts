@@ -8,6 +8,8 @@ export interface RunRequest {
   readonly stage: StageId;
   readonly step: PlannedStep;
   readonly grant: RunnerGrant;
+  /** That of the plan: an engine reuses no layer from before it. */
+  readonly cacheClearedBy?: string | undefined;
 }
 
 export interface RunReport {
@@ -15,6 +17,8 @@ export interface RunReport {
   readonly outputBytes: number;
   /** Places outside that the step connected to, each `host:port` once, in order of name. */
   readonly contacted: readonly string[];
+  /** The images that a Dockerfile was built from, each `REPOSITORY@sha256:…`. */
+  readonly images?: readonly string[];
 }
 
 /**

@@ -2,9 +2,13 @@ import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
-import type { RecipeShape } from './schema.ts';
+import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, type RecipeShape } from './schema.ts';
 
 const OF_PACKAGED = ['artifact', 'path', 'interpreter', 'becomes', 'cwd'] as const;
+const TAKEN = [
+  ['step', DOCKERFILE],
+  ['artifact', IMAGE_ARTIFACT],
+] as const;
 
 /** A service is a packaged program or an image, and has only the fields of the one that it is. */
 export function checkImage(document: Document, recipe: Sections<RecipeShape>): readonly ConfigFault[] {
@@ -19,6 +23,11 @@ export function checkImage(document: Document, recipe: Sections<RecipeShape>): r
     if (mount === undefined || image === undefined) return;
     if (kind !== 'files' || path.includes('/')) not(at, ': only a store of kind "files" without a slash in its path');
   });
+  if (service.port !== undefined) {
+    if (image === undefined) not(['service', 'port'], ': only a service with an image has it');
+    else if (service.socket === true) not(['service', 'port'], ': a service has a port or a socket, not both');
+    else if (service.protocol === undefined) not(['service', 'port'], ' needs service.protocol', 'missing-field');
+  }
   if (image === undefined) {
     if (service.artifact === '') not(['service', 'artifact'], ' is missing', 'missing-field');
     if (service.entrypoint !== undefined) not(['service', 'entrypoint'], ': only a service with an image has it');
@@ -30,9 +39,14 @@ export function checkImage(document: Document, recipe: Sections<RecipeShape>): r
   }
   if (
     typeof image !== 'string' &&
+    'artifact' in image &&
     artifact?.some(({ id, kind }) => id === image.artifact && kind === 'file') === false
   ) {
     not(['service', 'image'], `: no [[artifact]] of kind "file" has the id "${image.artifact}"`, 'undefined-reference');
+  }
+  for (const [list, id] of dockerfileOf(recipe) === undefined ? [] : TAKEN) {
+    const index = recipe[list]?.findIndex((one) => one.id === id) ?? -1;
+    if (index !== -1) not([list, index, 'id'], `: the build of the Dockerfile has the id "${id}"`, 'duplicate-name');
   }
   if (health?.kind === 'command')
     not(['health', 'kind'], ': a command would run outside the image; use "http" or "tcp"');

@@ -172,6 +172,7 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
     artifacts: artifact?.map((entry) => entry.id) ?? 'unreadable',
     endpoint: service?.protocol !== undefined,
     socket: service?.socket === true,
+    port: service?.port,
     secrets: service?.secrets ?? 'unreadable',
   } as const;
   const filled = (words: readonly TemplatePart[], at: Path): readonly ConfigFault[] =>
@@ -200,6 +201,7 @@ export function slotNeeds(
     readonly artifacts: readonly string[] | 'unreadable';
     readonly endpoint: boolean;
     readonly socket: boolean;
+    readonly port?: number | undefined;
     readonly secrets: readonly string[] | 'unreadable';
   },
 ): string | null {
@@ -218,6 +220,7 @@ export function slotNeeds(
       return declared.socket ? null : 'socket = true in [service] of the recipe';
     case 'endpoint-host':
     case 'endpoint-port':
+      if (declared.port !== undefined) return `a port that Idunn chooses, and service.port is ${declared.port}`;
       if (declared.socket) return 'a port, and service.socket asks for none: use the slot "endpoint-socket"';
       return declared.endpoint ? null : 'service.protocol, which asks for an endpoint';
     default:

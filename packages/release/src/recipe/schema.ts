@@ -10,6 +10,7 @@ import {
   hostName,
   id,
   launchWord,
+  port,
   positive,
   program,
   relativePath,
@@ -65,7 +66,8 @@ const packaged = {
   module: word.min(1).optional(),
 };
 
-const IMAGE_FORMS = 'an image by digest, as NAME@sha256:…, or { artifact = "ID" }; a tag alone can be moved';
+const IMAGE_FORMS =
+  'an image by digest, as NAME@sha256:…, { artifact = "ID" } or { dockerfile = "FILE" }; a tag alone can be moved';
 const imageReference = z
   .string()
   .max(512)
@@ -79,11 +81,36 @@ const writablePath = z
     'a path without "..", ".", // or a slash at its end',
   );
 
+/** The id of the step that builds a Dockerfile, and of its runner in the binding. */
+export const DOCKERFILE = 'dockerfile';
+/** The artifact that this step makes. */
+export const IMAGE_ARTIFACT = 'image';
+
+/** Both paths begin at the top of the source tree. */
+const dockerfile = z.strictObject({
+  dockerfile: relativePath,
+  context: relativePathOrRoot.default('.'),
+  /** By default the last one. */
+  stage: word.min(1).optional(),
+  args: z.record(environmentName, word).default({}),
+  /** The program cannot write to the image's directories. */
+  read_only: z.boolean().default(false),
+  timeout_ms: durationMs(6 * HOUR_MS).default(1_800_000),
+  output_limit_bytes: step.shape.output_limit_bytes,
+});
+
+export function dockerfileOf({ service }: Partial<Pick<Recipe, 'service'>>): z.infer<typeof dockerfile> | undefined {
+  return typeof service?.image === 'object' && 'dockerfile' in service.image ? service.image : undefined;
+}
+
+/** Whether Idunn reaches the program through a Unix socket: its own, or the one that leads to its fixed port. */
+export const hasSocket = (asked: Recipe['service']): boolean => asked?.socket === true || asked?.port !== undefined;
+
 /** The launch contract: what is started and with which words; every grant in it comes from the binding. */
 const service = z.strictObject({
   /** Empty only beside `image`. */
   artifact: id.optional().transform((name) => name ?? ''),
-  image: z.union([imageReference, z.strictObject({ artifact: id })], IMAGE_FORMS).optional(),
+  image: z.union([imageReference, z.strictObject({ artifact: id }), dockerfile], IMAGE_FORMS).optional(),
   entrypoint: z.array(word).min(1).max(1_024).optional(),
   scratch: z.array(writablePath).max(64).optional(),
   ...packaged,
@@ -99,6 +126,8 @@ const service = z.strictObject({
   protocol: z.enum(['http', 'h2c', 'tcp']).optional(),
   /** The program listens on a Unix socket, the slot `endpoint-socket`, and on no port. */
   socket: z.boolean().optional(),
+  /** The fixed port of an image, in a network of the container's own. */
+  port: port.optional(),
   routed: z.boolean().default(false),
   /** A directory of the service's artifact with the pages that the router gives in the service's place. */
   error_pages: relativePathOrRoot.optional(),

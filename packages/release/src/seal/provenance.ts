@@ -15,6 +15,8 @@ export interface BuildObservations {
   readonly carried: Digest | null;
   /** By step that did not run: the key of the earlier result that took its place. Absent: every step ran. */
   readonly reused?: Readonly<Record<string, Digest>>;
+  /** The images that a Dockerfile was built from, each `REPOSITORY@sha256:…`. Absent: none. */
+  readonly images?: readonly string[];
 }
 
 export const NOTHING_OBSERVED: BuildObservations = { lockfiles: {}, contacted: {}, carried: null };
@@ -23,6 +25,7 @@ export const IN_TOTO_PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
 const STEP = 'network of step ';
 const CARRIED = 'carried build';
+const BASE = 'base image ';
 const REUSED = 'reused result of step ';
 
 /** The name under which a machine signs provenance, and under which a policy trusts it. */
@@ -45,7 +48,7 @@ function namedImage({ launch }: AnyPlan): { name: string; digest: { sha256: stri
 export function provenanceStatement(
   plan: AnyPlan,
   artifacts: readonly SealedArtifact[],
-  { lockfiles, contacted, carried, reused = {} }: BuildObservations = NOTHING_OBSERVED,
+  { lockfiles, contacted, carried, reused = {}, images = [] }: BuildObservations = NOTHING_OBSERVED,
 ) {
   const { source, prebuilt } = plan;
   const byproducts = Object.entries(contacted).map(([step, places]) => ({
@@ -101,6 +104,7 @@ export function provenanceStatement(
               ? { name: `image of runner ${profile}`, uri: grant.image, digest: { sha256: grant.image.slice(-64) } }
               : [],
           ),
+          ...images.map((image) => ({ name: `${BASE}${image}`, digest: { sha256: image.slice(-64) } })),
           ...(prebuilt?.artifacts ?? []).map(({ id, url, sha256 }) => ({
             name: `prebuilt artifact ${id}`,
             ...(url === null ? {} : { uri: url }),
@@ -170,7 +174,11 @@ export function observationsOf(statement: unknown, { runners, steps }: AnyPlan):
     const key = digestOf(`${REUSED}${id}`);
     return key === null ? [] : [[id, key] as const];
   });
+  const images = buildDefinition.resolvedDependencies.flatMap(({ name }) =>
+    name?.startsWith(BASE) === true ? name.slice(BASE.length) : [],
+  );
   return {
+    ...(images.length === 0 ? {} : { images }),
     ...(reused.length === 0 ? {} : { reused: Object.fromEntries(reused) }),
     lockfiles: Object.fromEntries(lockfiles),
     contacted: Object.fromEntries(

@@ -61,8 +61,8 @@ export async function seal(
   const interpreter = await sameInterpreter(ports, plan);
   if (!interpreter.ok) return interpreter;
 
-  const { stepsMs, contacted, reused } = steps.value;
-  const observed = { lockfiles: lockfiles.value, contacted, reused, carried: carried.value };
+  const { stepsMs, contacted, reused, images } = steps.value;
+  const observed = { lockfiles: lockfiles.value, contacted, reused, images, carried: carried.value };
   const provenance = signedProvenance(plan, artifacts.value, ports.key, observed);
   const release = sealRelease(plan, artifacts.value, provenance, ports.key.keyId);
   if (!release.ok) return release;

@@ -14,9 +14,11 @@ export interface StepsRun {
   readonly contacted: Readonly<Record<string, readonly string[]>>;
   /** The steps that did not run, each with the key of the result that took its place. */
   readonly reused: Readonly<Record<string, Digest>>;
+  /** The base images of a Dockerfile. */
+  readonly images: readonly string[];
 }
 
-export const NO_STEPS: StepsRun = { stepsMs: 0, contacted: {}, reused: {} };
+export const NO_STEPS: StepsRun = { stepsMs: 0, contacted: {}, reused: {}, images: [] };
 
 interface StepsContext extends ReleaseServicePorts {
   readonly collector: Collector;
@@ -34,6 +36,7 @@ export async function runSteps(
   let stepsMs = 0;
   const contacted: Record<string, readonly string[]> = {};
   const reused: Record<string, Digest> = {};
+  const images: string[] = [];
   try {
     for (const step of plan.steps) {
       const grant = Object.hasOwn(plan.runners, step.profile) ? plan.runners[step.profile] : undefined;
@@ -43,7 +46,8 @@ export async function runSteps(
         say(step.argv.join(' '));
         // A cached step's result serves later commits too, so it must not depend on this one.
         const given = step.cache === undefined ? withCommit(grant, plan.source.commit) : grant;
-        return ports.runner.run({ requestId: ports.ids.fresh('step'), stage: where, step, grant: given }, signal, say);
+        const request = { requestId: ports.ids.fresh('step'), stage: where, step, grant: given };
+        return ports.runner.run({ ...request, cacheClearedBy: plan.cacheClearedBy }, signal, say);
       };
       const { cache } = step;
       const run =
@@ -55,10 +59,11 @@ export async function runSteps(
         reused[step.id] = run.value.reused;
         continue;
       }
+      images.push(...(run.value.images ?? []));
       stepsMs += run.value.durationMs;
       if (run.value.contacted.length > 0) contacted[step.id] = run.value.contacted;
     }
-    return ok({ stepsMs, contacted, reused });
+    return ok({ stepsMs, contacted, reused, images });
   } finally {
     await ports.stepCache.evict(plan);
   }

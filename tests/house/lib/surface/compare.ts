@@ -142,7 +142,9 @@ function counterpart(one: Inside, now: readonly Inside[]): Inside | undefined {
     alternativesOf(steps(other).get(step)?.tree ?? []).some((one) => one === tag);
   const tagged = now.filter((other) => tags.every(([step, { tree }]) => hasTag(other, step, tree)));
   const names = [...steps(one).keys()];
-  const closestFirst = tagged.toSorted((a, b) => steps(a).size - steps(b).size);
+  // A document may be declared twice with the same fields, as a type and as a schema.
+  const kept = (other: Inside): number => Object.keys(one).filter((at) => isDeepStrictEqual(one[at], other[at])).length;
+  const closestFirst = tagged.toSorted((a, b) => kept(b) - kept(a) || steps(a).size - steps(b).size);
   return (
     closestFirst.find((other) => names.every((name) => steps(other).has(name))) ??
     tagged[0] ??

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { imageRunnerText } from '../dockerfile/write.ts';
 import type { Facts } from '../facts.ts';
 import type { AnyProposal, Proposal } from '../model.ts';
 import { searchPath } from '../search-path.ts';
@@ -78,6 +79,7 @@ export function bindingText(
           `allowed_programs = { ${programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ')} }`,
           `environment = { ${environment.map(([name, value]) => `${name} = ${quoted(value)}`).join(', ')} }`,
         ].join('\n'),
+    service?.image === undefined ? null : imageRunnerText(service.image, facts),
     ...interpreters.map((name) =>
       [
         '# The file that runs the program. Its digest is sealed; after an upgrade of it, deploy again.',
@@ -154,8 +156,12 @@ function migrationsText(proposal: AnyProposal): string {
   return `\n# A new release starts only after a backup, which comes back if it fails: docs/migrations.md.\n${line}`;
 }
 
-function workloadText({ singleProcess }: Proposal, { users: [user, alternate] = [] }: BindingResources): string | null {
+function workloadText(
+  { singleProcess, image }: Proposal,
+  { users: [user, alternate] = [] }: BindingResources,
+): string | null {
   const lines = [
+    ...(image === undefined ? [] : ['driver = "container"']),
     ...(user === undefined ? [] : ['# Whom the program runs as: docs/root-mode.md.', `user = ${quoted(user)}`]),
     ...(alternate === undefined ? [] : [`alternate_user = ${quoted(alternate)}`]),
     ...(singleProcess

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { imageLines } from '../dockerfile/write.ts';
 import type { AnyProposal, BuildStep, Packaged, Proposal, ProposedProcess, ProposedSite } from '../model.ts';
 import { comment, listOf, paragraphs, quoted } from './toml.ts';
 
@@ -28,13 +29,15 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
       : `${comment('Programs that the steps start; the binding says where each is.')}\n` +
         `[runner.build]\nprograms = ${listOf(programs)}` +
         (variables.length === 0 ? '' : `\nenvironment = ${listOf(variables)}`),
-    steps.length === 0 ? comment('No [[step]]: the committed files are used as they are.') : null,
+    steps.length === 0 && artifacts.length > 0
+      ? comment('No [[step]]: the committed files are used as they are.')
+      : null,
     ...steps.map((step) => stepText(step, prefix)),
-    comment('What is sealed and installed, read-only, after the steps.'),
+    artifacts.length === 0 ? null : comment('What is sealed and installed, read-only, after the steps.'),
     ...artifacts.map(
       ({ id, path, kind }) => `[[artifact]]\nid = ${quoted(id)}\npath = ${quoted(at(path))}\nkind = ${quoted(kind)}`,
     ),
-    ...(proposal.kind === 'static' ? [siteText(proposal)] : serviceText(proposal)),
+    ...(proposal.kind === 'static' ? [siteText(proposal)] : serviceText(proposal, prefix)),
   ]);
 }
 
@@ -48,13 +51,13 @@ const siteText = ({ fallback }: ProposedSite): string =>
       : ['# Answers a browser that opens a path without a file.', `fallback = ${quoted(fallback)}`]),
   ].join('\n');
 
-function serviceText(proposal: Proposal): readonly (string | null)[] {
+function serviceText(proposal: Proposal, prefix: string): readonly (string | null)[] {
   const { service, args, health, stores, schema, capabilities, variables } = proposal;
   return [
     [
       '# How it is started. There is no shell: arguments are passed as written.',
       '[service]',
-      `artifact = ${quoted(service.artifact)}`,
+      ...(proposal.image ? imageLines(proposal.image, prefix) : [`artifact = ${quoted(service.artifact)}`]),
       ...(service.path === null ? [] : [`path = ${quoted(service.path)}`]),
       ...(service.cwd === undefined ? [] : [`cwd = ${quoted(service.cwd)}`]),
       ...(service.interpreter === null
@@ -95,6 +98,7 @@ function serviceText(proposal: Proposal): readonly (string | null)[] {
       '[health]',
       `kind = ${quoted(health.kind)}`,
       ...(health.kind === 'tcp' ? [] : [`path = ${quoted(health.path)}`]),
+      ...('status' in health ? ['# These answers are healthy, too.', `status = [${health.status.join(', ')}]`] : []),
       ...('host' in health ? [`host = ${quoted(health.host)}`] : []),
     ].join('\n'),
     stores.length === 0

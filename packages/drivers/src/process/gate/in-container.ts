@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, statSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { GateOrders } from './orders.ts';
@@ -6,7 +7,7 @@ import type { GateOrders } from './orders.ts';
 const NOT_FOUND = 127;
 
 /** What a launcher does first in a container. Answers the file of the image that the program is. */
-export function enterContainer({ argv: [name], environment }: GateOrders, log: string): string {
+export function enterContainer({ argv: [name], environment, portRelay }: GateOrders, log: string): string {
   // A container that somebody starts again has no relay. It ends here, where the opens below would wait for ever.
   const relayed = openSync(log, constants.O_WRONLY | constants.O_NONBLOCK);
   // The output goes past the engine, so no line is lost while the daemon or the engine is away.
@@ -17,6 +18,7 @@ export function enterContainer({ argv: [name], environment }: GateOrders, log: s
   closeSync(relayed);
   // The first process of a container gets only the signals that it catches.
   process.on('SIGTERM', () => process.exit(0));
+  if (portRelay) spawn(portRelay[0], portRelay.slice(1), { stdio: ['ignore', 'ignore', 'inherit'], env: {} });
   const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
   const found = places.map((place) => resolve(place, name)).find(isExecutable);
   if (found !== undefined) return found;

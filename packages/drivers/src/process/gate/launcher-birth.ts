@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import type { LaunchRequest } from '@idunn/authority';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ManagerContract } from '@idunn/release';
+import { endpointSocketIn } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-words.ts';
 import { placePrivate } from '../../files.ts';
 import { leaseFileOf } from '../../sqlite-lease/lease-carriers.ts';
@@ -14,6 +15,9 @@ import type { GateOrders } from './orders.ts';
 /** The launcher's file: source or built, as this one is. */
 const launcherFile = import.meta.url.endsWith('.ts') ? './launcher.ts' : './launcher.js';
 const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
+const relayFile = import.meta.url.endsWith('.ts') ? './port-relay.ts' : './port-relay.js';
+export const PORT_RELAY = fileURLToPath(new URL(relayFile, import.meta.url));
+const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
 
 /** A launcher is a small Node program, and stands under its program's limits. */
 const LEAST = { memoryBytes: 100_663_296, processes: 10 } as const;
@@ -44,6 +48,9 @@ export async function orderLauncher(
   if (request.start === 'gated' && state?.lease !== 'file')
     throw new TypeError('a gated start has its lease in a file');
   const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
+  const { manager } = request.launch;
+  const port = manager?.driver === 'container' ? manager.port : undefined;
+  const node = [...(inside?.node ?? ([process.execPath] as const)), ...NODE_WORDS] as const;
   const orders: GateOrders = {
     schema: 'idunn.gate-orders/v1',
     activation: request.activation.activation,
@@ -52,17 +59,12 @@ export async function orderLauncher(
     opened: files.opened,
     lease: state === null ? null : leaseFileOf(state),
     ...(inside === undefined ? {} : { log: inside.log }),
+    ...(port === undefined ? {} : { portRelay: [...node, PORT_RELAY, endpointSocketIn(files.directory), `${port}`] }),
     argv: [program, ...args],
     environment: words.environment,
   };
   await placePrivate(files.orders, `${JSON.stringify(orders)}\n`, runs ?? undefined);
-  const argv = [
-    ...(inside?.node ?? ([process.execPath] as const)),
-    '--no-warnings',
-    '--v8-pool-size=0',
-    LAUNCHER,
-    files.orders,
-  ] as const;
+  const argv = [...node, LAUNCHER, files.orders] as const;
   const environment = { IDUNN_ACTIVATION: orders.activation, IDUNN_ACTIVATION_DIRECTORY: files.directory };
   return ok({
     words: { argv, environment, entry: LAUNCHER, cwd: words.cwd },

@@ -11,6 +11,8 @@ export interface GateOrders {
   readonly lease: string | null;
   /** In a container: the fifo that takes the output. */
   readonly log?: string;
+  /** In a container with a fixed port: the words of the relay to it, which is started beside the launcher. */
+  readonly portRelay?: readonly [string, ...string[]];
   /** The program, with what holds its limits before it. */
   readonly argv: readonly [string, ...string[]];
   readonly environment: Readonly<Record<string, string>>;

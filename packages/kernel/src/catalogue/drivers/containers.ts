@@ -26,6 +26,18 @@ export const containersErrors = entries({
     blame: 'user',
     retry: 'final',
   },
+  'dockerfile-unusable': {
+    reason: 'Idunn cannot build the Dockerfile.',
+    remedy: 'Change the line that is named, and commit it. Or let CI build the image and name it in service.image.',
+    blame: 'user',
+    retry: 'final',
+  },
+  'dockerfile-not-granted': {
+    reason: 'The Dockerfile uses a registry or a network that the binding does not grant.',
+    remedy: 'Add it to registries or network under [runner.dockerfile] in the binding.',
+    blame: 'user',
+    retry: 'final',
+  },
   'image-unusable': {
     reason: 'The release holds no image that could be run.',
     remedy: 'Make the artifact of one image, with podman save or docker save. Name its program in service.entrypoint.',

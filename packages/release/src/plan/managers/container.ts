@@ -2,7 +2,11 @@ import { digestJson } from '@idunn/kernel';
 import { faultAt } from '../../configuration/document.ts';
 import type { ConfigFault } from '../../configuration/fault.ts';
 import type { ContainerContract } from '../../model/drivers.ts';
+import { dockerfileOf } from '../../recipe/schema.ts';
 import type { ManagerPlanning } from './planning.ts';
+
+/** A fixed port needs a network of the container's own. Both engines call their usual one so. */
+const usualNetwork = (port: number | undefined): string => (port === undefined ? 'host' : 'bridge');
 
 export const containerPlanning: ManagerPlanning<ContainerContract> = {
   runsFurther: false,
@@ -12,26 +16,34 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
       const message = 'service.image is missing: the driver "container" runs images';
       return [faultAt(asked.document, ['service'], 'missing-field', message, document.place(['workload', 'driver']))];
     }
-    const { network = 'host', user } = binding.workload;
+    const { network = usualNetwork(service.port), user } = binding.workload;
     if (user === undefined && host.uid === 0) {
       // Even without capabilities it could leave root's set-user-id files in the state.
       const message = 'workload.user is missing: Idunn is root, and an image never runs as root';
       return [faultAt(document, ['workload', 'driver'], 'container-needs-user', message)];
     }
+    if (service.port !== undefined) {
+      const message =
+        'workload.network: in "host" two builds cannot both listen on service.port; leave one of them out';
+      const related = asked.document.place(['service', 'port']);
+      return network === 'host' ? [faultAt(document, ['workload', 'network'], 'invalid-value', message, related)] : [];
+    }
     if (network === 'host' || service.protocol === undefined || service.socket === true) return [];
-    const message = 'workload.network: a service with a port needs "host"; in another network it needs service.socket';
+    const message = 'workload.network: a service with a port needs "host", unless it has service.port or socket';
     return [faultAt(document, ['workload', 'network'], 'invalid-value', message)];
   },
   compile: ({ asked: { recipe }, bound: { binding } }) => ({
     driver: 'container',
-    network: binding.workload.network ?? 'host',
+    network: binding.workload.network ?? usualNetwork(recipe.service?.port),
     mounts: binding.workload.mount,
     devices: binding.workload.devices,
     scratch: recipe.service?.scratch ?? [],
     stores: recipe.state?.store.flatMap(({ path, mount }) => (mount === undefined ? [] : { path, mount })) ?? [],
+    ...(recipe.service?.port === undefined ? {} : { port: recipe.service.port }),
+    ...(dockerfileOf(recipe)?.read_only === false ? { writable: true } : {}),
   }),
-  isGranted: ({ network, mounts, devices }, { workload }) =>
-    network === (workload.network ?? 'host') &&
+  isGranted: ({ network, mounts, devices, port }, { workload }) =>
+    network === (workload.network ?? usualNetwork(port)) &&
     mounts.every((mount) => workload.mount.some((granted) => digestJson(granted) === digestJson(mount))) &&
     devices.every((device) => workload.devices.includes(device)),
 };

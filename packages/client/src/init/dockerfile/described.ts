@@ -1,0 +1,89 @@
+import { posix } from 'node:path';
+import {
+  assignments,
+  type BuildStage,
+  type Dockerfile,
+  expandWords,
+  type Instruction,
+  jsonWords,
+} from '@idunn/kernel/dockerfile';
+
+/** A value, and the line that says it, as `FILE:LINE`. */
+export interface Stated<T> {
+  readonly value: T;
+  readonly where: string;
+}
+
+/** What a Dockerfile says of its image. What its base image says is not known before the build. */
+export interface Described {
+  /** The repository of the base image; `null` for `scratch`. */
+  readonly base: string | null;
+  readonly environment: ReadonlyMap<string, Stated<string>>;
+  readonly workingDirectory: string;
+  readonly ports: readonly Stated<number>[];
+  readonly volumes: readonly Stated<string>[];
+  /** `ENTRYPOINT` and `CMD` as one line. */
+  readonly command: Stated<string> | null;
+  readonly healthcheck: Stated<string> | null;
+}
+
+/** The wanted stage after those that it is built on. */
+const lineage = (stage: BuildStage): readonly BuildStage[] =>
+  stage.base.kind === 'stage' ? [...lineage(stage.base.stage), stage] : [stage];
+
+export function describe({ wanted, globals }: Dockerfile, file: string, args: ReadonlyMap<string, string>): Described {
+  const stages = lineage(wanted);
+  const [environment, variables] = [new Map<string, Stated<string>>(), new Map<string, string>()];
+  const [ports, volumes] = [[] as Stated<number>[], [] as Stated<string>[]];
+  const last = new Map<string, Stated<string>>();
+  let workingDirectory = '/';
+  const take = (one: Instruction): void => {
+    const where = `${file}:${one.line}`;
+    const words = expandWords(jsonWords(one.text)?.map(quote).join(' ') ?? one.text, variables);
+    switch (one.keyword) {
+      case 'ARG':
+        for (const [name, value] of assignments(one, variables)) {
+          if (!environment.has(name)) variables.set(name, args.get(name) ?? value ?? globals.get(name) ?? '');
+        }
+        return;
+      case 'ENV':
+        for (const [name, value] of assignments(one, variables)) {
+          environment.set(name, { value: value ?? '', where });
+          variables.set(name, value ?? '');
+        }
+        return;
+      case 'WORKDIR':
+        workingDirectory = posix.resolve(workingDirectory, words.join(' '));
+        return;
+      case 'EXPOSE':
+        ports.push(...words.flatMap(tcpPort).map((value) => ({ value, where })));
+        return;
+      case 'VOLUME':
+        volumes.push(...words.map((word) => ({ value: posix.resolve('/', word), where })));
+        return;
+      default:
+        last.set(one.keyword, { value: jsonWords(one.text)?.join(' ') ?? one.text, where });
+    }
+  };
+  for (const one of stages.flatMap(({ instructions }) => instructions)) take(one);
+  const start = [last.get('ENTRYPOINT'), last.get('CMD')].filter((one) => one !== undefined);
+  const [first] = start;
+  const base = stages[0]?.base;
+  return {
+    base: base?.kind === 'image' ? base.image.repository : null,
+    environment,
+    workingDirectory,
+    ports,
+    volumes,
+    command: first === undefined ? null : { ...first, value: start.map(({ value }) => value).join(' ') },
+    healthcheck: last.get('HEALTHCHECK') ?? null,
+  };
+}
+
+const quote = (word: string): string => JSON.stringify(word);
+
+/** The port of `80` or `80/tcp`; none for any other word. */
+export function tcpPort(word: string): readonly number[] {
+  const port = Number(/^(\d+)(?:\/tcp)?$/i.exec(word)?.[1]);
+  return port >= 1 && port <= 65_535 ? [port] : [];
+}

@@ -1,0 +1,145 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Facts } from '../facts.ts';
+import type { Proposal, Wishes } from '../model.ts';
+import { proposeAny } from '../propose.ts';
+import { bindingText } from '../write/binding.ts';
+import { recipeText } from '../write/recipe.ts';
+
+type Files = Readonly<Record<string, string>>;
+
+const WISHES: Wishes = { target: 'shop', health: null, tcp: false, stores: [], embedded: false, start: [] };
+const NODE: Files = { 'package.json': '{"scripts":{"start":"node server.js"}}', 'server.js': 'app.listen(3000)' };
+
+const factsOf = (files: Files, answers = true): Facts => ({
+  repository: '/work/shop',
+  prefix: '',
+  commit: 'a'.repeat(40),
+  ref: 'refs/heads/main',
+  remote: null,
+  tracked: Object.keys(files),
+  untracked: [],
+  texts: Object.entries(files).map(([path, text]) => ({ path, text })),
+  programs: { node: '/usr/bin/node' },
+  network: [],
+  controlGroups: true,
+  engine: { socket: '/run/engine.sock', answers },
+});
+
+function proposed(files: Files, wishes: Partial<Wishes> = {}, answers = true): Proposal {
+  const answer = proposeAny(factsOf(files, answers), { ...WISHES, ...wishes });
+  assert.ok(answer.ok && answer.value.kind !== 'static', JSON.stringify(answer));
+  return answer.value;
+}
+
+const said = ({ guesses, doubts }: Proposal): string => JSON.stringify([guesses, doubts]);
+
+test('the last stage and those that it is built on say port, volumes and health', () => {
+  const Containerfile = `\uFEFFARG V=3\r
+FROM ghcr.io/acme/python:$V AS base\r
+ENV PORT=8000 \\\r
+    DATABASE_URL=sqlite:////var/db/shop.db\r
+WORKDIR /app
+FROM node AS assets
+EXPOSE 5173
+FROM base
+COPY --from=assets /dist static
+RUN <<EOF
+EXPOSE 1
+EOF
+EXPOSE 9090 \${PORT}/tcp 53/udp
+VOLUME ["/uploads", "/var/cache/shop"]
+HEALTHCHECK --interval=5s CMD curl -f http://localhost:$PORT/ready || exit 1
+CMD ["shop", "serve"]`;
+  const proposal = proposed({ Containerfile });
+  assert.partialDeepStrictEqual(proposal, {
+    image: { dockerfile: 'Containerfile', port: 8_000, registries: ['ghcr.io', 'docker.io'] },
+    health: { path: '/ready' },
+    service: { scratch: ['/var/cache/shop'] },
+    stores: [{ mount: '/uploads' }, { mount: '/var/db' }],
+  });
+  assert.match(said(proposal), /started by shop serve.*the ports 9090, 8000, and only 8000/);
+  const recipe = recipeText(proposal, 'web');
+  assert.match(recipe, /^image = \{ dockerfile = "web\/Containerfile", context = "web" \}$/m);
+  assert.doesNotMatch(recipe, /artifact/);
+  const { text } = bindingText(proposal, factsOf({}), { stateRoot: '/srv/shop', port: 80 });
+  assert.match(text, /registries = \["ghcr.io", "docker.io"\][^]*driver = "container"/);
+});
+
+test('what a Dockerfile does not say is a doubt', () => {
+  const proposal = proposed({ Dockerfile: 'FROM ruby\nWORKDIR /app' });
+  assert.match(JSON.stringify(proposal.doubts), /nothing names its port.*no health path.*lost at each start/);
+  const kept = proposed(
+    { Dockerfile: 'FROM nginx\nWORKDIR /app' },
+    { stores: [{ id: 'data', kind: 'files', path: 'var/up' }] },
+  );
+  assert.partialDeepStrictEqual(kept, { image: { port: 80 }, stores: [{ path: 'up', mount: '/app/var/up' }] });
+});
+
+test('the Dockerfile is taken if an engine answers, and init says which it took', () => {
+  const files = { ...NODE, Dockerfile: 'FROM node' };
+  assert.equal(proposed(files).kind, 'dockerfile');
+  assert.match(
+    said(proposed(files, {}, false)),
+    /Dockerfile is not used.*no container engine answers at \/run\/engine/,
+  );
+  assert.match(said(proposed(files, { start: ['node', 'server.js'] })), /Dockerfile is not used.*start command/);
+  assert.equal(proposed(files, { builder: 'stack' }).kind, 'node');
+  assert.equal(proposed(files, { builder: 'dockerfile' }, false).kind, 'dockerfile');
+  assert.match(said(proposed({ Dockerfile: 'FROM node' }, {}, false)), /built from Dockerfile.*Start Podman/);
+});
+
+test('of a compose file the service that is built here is proposed, and the others are named', () => {
+  const compose = `x-common: &common
+  environment: [MODE=live, "SIZE=\${SIZE:-4}", FROM_SHELL, API_TOKEN=abc, "REDIS_URL=redis://cache:6379"]
+services:
+  worker: { build: ., command: work }
+  web:
+    <<: *common
+    build: { context: web, dockerfile: Dockerfile.prod, target: run, args: { FLAVOUR: plain } }
+    command: serve --title "My shop"
+    ports: ["127.0.0.1:80:3000"]
+    volumes: [files:/srv/files, ./web:/app, /app/node_modules, "/etc/ssl:/ssl:ro"]
+  cache: { image: "redis:7" }`;
+  const files = { 'compose.yaml': compose, Dockerfile: 'FROM a', 'web/Dockerfile.prod': 'FROM b AS run\nFROM c' };
+  const proposal = proposed(files);
+  assert.partialDeepStrictEqual(proposal.image, {
+    context: 'web',
+    stage: 'run',
+    args: { FLAVOUR: 'plain' },
+    port: 3_000,
+  });
+  assert.deepEqual(proposal.args, ['serve', '--title', 'My shop']);
+  assert.deepEqual(proposal.stores, [{ id: 'files', kind: 'files', path: 'files', mount: '/srv/files' }]);
+  assert.deepEqual(
+    proposal.variables.map(({ name, value }) => [name, value]),
+    [
+      ['MODE', 'live'],
+      ['SIZE', '4'],
+    ],
+  );
+  assert.deepEqual(
+    proposal.open.map(({ name }) => name),
+    ['FROM_SHELL'],
+  );
+  for (const doubt of [
+    /mounts .\/web/,
+    /mounts \/etc\/ssl/,
+    /API_TOKEN/,
+    /names the service cache/,
+    /worker.*cache \(redis:7\)/,
+  ]) {
+    assert.match(JSON.stringify(proposal.doubts), doubt);
+  }
+});
+
+test('a file that leads to no build is named in the refusal', () => {
+  const refusal = (files: Files): string => JSON.stringify(proposeAny(factsOf(files), WISHES));
+  const wiki = 'services:\n  web:\n    image: example.org/wiki:2\n';
+  assert.match(
+    refusal({ 'docker-compose.yml': wiki }),
+    /docker-compose.yml builds no service.*FROM example.org\/wiki:2/,
+  );
+  assert.match(refusal({ 'compose.yml': 'services: [' }), /compose.yml is not used: .*line 1/);
+  assert.match(refusal({ Dockerfile: 'FROM a\nCOPPY b' }), /Dockerfile:2: COPPY is no instruction/);
+});

@@ -1,0 +1,49 @@
+import { posix } from 'node:path';
+import { type Facts, firstTracked, textOf } from '../facts.ts';
+import type { Doubt } from '../model.ts';
+import { type ComposeService, readCompose } from './compose.ts';
+import { COMPOSE_FILES, DOCKERFILES } from './files.ts';
+
+/** What the repository says of containers. Paths are from the directory that is looked at. */
+export interface Findings {
+  readonly dockerfile: { readonly path: string; readonly text: string } | null;
+  readonly composeFile: string | null;
+  /** The service of the compose file that is built from that Dockerfile. */
+  readonly service: ComposeService | null;
+  readonly others: readonly ComposeService[];
+  /** What the compose file leaves to a person, however the service is built. */
+  readonly doubts: readonly Doubt[];
+}
+
+export function findDockerfile(facts: Facts): Findings {
+  const composeFile = firstTracked(facts, COMPOSE_FILES);
+  const read = composeFile === null ? [] : readCompose(textOf(facts, composeFile) ?? '');
+  const services = typeof read === 'string' ? [] : read;
+  const usual = firstTracked(facts, DOCKERFILES);
+  // A compose file is often for development, and then the usual Dockerfile is the one for production.
+  const built = services.filter(({ build }) => build !== undefined && textOf(facts, build.dockerfile) !== null);
+  const fitting = built.filter((one) => !isForDevelopment(one) || usual === null);
+  const rank = ({ ports, build }: ComposeService): number =>
+    Number(ports.length > 0) * 2 + Number(posix.dirname(build?.dockerfile ?? '') === '.');
+  const service = fitting.toSorted((one, other) => rank(other) - rank(one))[0] ?? null;
+  const others = services.filter((one) => one !== service && (!built.includes(one) || fitting.includes(one)));
+  const path = service?.build?.dockerfile ?? usual;
+  const text = path === null ? null : textOf(facts, path);
+  const doubts: Doubt[] = [];
+  if (typeof read === 'string') {
+    doubts.push({ what: `${composeFile} is not used: ${read}`, remedy: 'Correct it, and run idunn init again.' });
+  }
+  if (others.length > 0) {
+    doubts.push({
+      what: `${composeFile} also has ${namesOf(others)}, which this target does not run`,
+      remedy: 'Run each by itself, or as a target of its own, and give its address to the program in the binding.',
+    });
+  }
+  return { dockerfile: path === null || text === null ? null : { path, text }, composeFile, service, others, doubts };
+}
+
+const isForDevelopment = ({ build }: ComposeService): boolean =>
+  /(?:^|[./_-])(?:dev|development|local|test)(?:$|[./_-])/i.test(`${build?.dockerfile}/${build?.target ?? ''}`);
+
+export const namesOf = (services: readonly ComposeService[]): string =>
+  services.map(({ name, image, build }) => `${name} (${image ?? `built from ${build?.context}`})`).join(', ');

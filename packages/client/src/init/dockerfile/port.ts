@@ -1,0 +1,100 @@
+import type { Facts } from '../facts.ts';
+import type { MergedSettings } from '../frameworks/index.ts';
+import { guessHealthPath, guessHost } from '../guess/health.ts';
+import type { Doubt, Guess, ProposedHealth, Wishes } from '../model.ts';
+import { type Described, type Stated, tcpPort } from './described.ts';
+import type { Findings } from './find.ts';
+
+/** Base images that listen without a word in the Dockerfile. */
+const SERVERS: readonly (readonly [RegExp, number])[] = [
+  [/\/(?:nginx-unprivileged|tomcat|jetty)$/, 8_080],
+  [/\/(?:nginx|httpd|caddy|wordpress)$/, 80],
+];
+const FALLBACK_PORT = 8_080;
+const LOCAL_URL = /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])(?::(\d+|\$\w+|\$\{[^}]*\}))?(\/[\w./~%?=-]*)?/;
+const PORT_WORD = /(?:--port[= ]|\s-p ?|(?:0\.0\.0\.0|\[::\]|\s):)(\d{2,5})\b/;
+
+/** A value with what it rests on. */
+export interface Reasoned<T> {
+  readonly value: T;
+  readonly guesses: readonly Guess[];
+  readonly doubts: readonly Doubt[];
+}
+
+function healthcheckOf({ service, composeFile }: Findings, { healthcheck }: Described): Stated<string> | null {
+  const test = service?.healthcheck?.test;
+  return test === undefined ? healthcheck : { value: test, where: composeFile ?? '' };
+}
+
+export function portOf(found: Findings, image: Described): Reasoned<number> {
+  const { service, composeFile } = found;
+  const where = composeFile ?? '';
+  const within = (said: Stated<string> | null | undefined, pattern: RegExp): readonly Stated<number>[] =>
+    said ? tcpPort(pattern.exec(said.value)?.[1] ?? '').map((value) => ({ ...said, value })) : [];
+  const own = service?.environment.get('PORT');
+  const command = service?.command ? { value: service.command.join(' '), where } : image.command;
+  const hints = [
+    ...within(healthcheckOf(found, image), LOCAL_URL),
+    ...within(command, PORT_WORD),
+    ...within(own ? { value: own, where } : image.environment.get('PORT'), /(.*)/),
+  ];
+  const named = service?.ports.length ? service.ports.map((value) => ({ value, where })) : image.ports;
+  const ports = [...new Set(named.map(({ value }) => value))];
+  const chosen =
+    hints.flatMap(({ value }) => named.find((one) => one.value === value) ?? [])[0] ??
+    named.find(({ value }) => value !== 443 && value !== 22) ??
+    hints[0] ??
+    SERVERS.flatMap(([name, value]) => (name.test(image.base ?? '') ? { value, where: `${image.base}` } : []))[0];
+  if (chosen === undefined) {
+    const what = `nothing names its port, so it must listen on PORT, which is ${FALLBACK_PORT}`;
+    const remedy = 'If it has another, add EXPOSE to the Dockerfile or correct port in the recipe.';
+    return { value: FALLBACK_PORT, guesses: [], doubts: [{ what, remedy }] };
+  }
+  const { value } = chosen;
+  const guess = { what: `it listens on port ${value}, in a network of its own`, because: `${chosen.where} says so` };
+  const doubt = {
+    what: `it has the ports ${ports.join(', ')}, and only ${value} is served`,
+    remedy: 'To serve another one, correct port in the recipe.',
+  };
+  return { value, guesses: [guess], doubts: ports.length > 1 ? [doubt] : [] };
+}
+
+/** Any answer of a server that works, where no path is known: `/` may redirect, or ask for a password. */
+const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
+
+export function healthOf(
+  facts: Facts,
+  wishes: Wishes,
+  {
+    found,
+    image,
+    settings,
+  }: { readonly found: Findings; readonly image: Described; readonly settings: MergedSettings },
+): Reasoned<ProposedHealth> {
+  if (wishes.tcp) {
+    const guess = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
+    return { value: { kind: 'tcp' }, guesses: [guess], doubts: [] };
+  }
+  const host = settings.health?.host ?? guessHost(facts)?.host;
+  const http = { kind: 'http', ...(host === undefined ? {} : { host }) } as const;
+  const check = healthcheckOf(found, image);
+  const url = LOCAL_URL.exec(check?.value ?? '');
+  const named = guessHealthPath(facts);
+  const [path, because] = [
+    [wishes.health, 'you said --health'],
+    [url && (url[2] ?? '/'), `the health check of ${check?.where} asks for it`],
+    [settings.health?.path, settings.health?.because],
+    [named?.path, `${named?.where} names it`],
+  ].find(([one]) => typeof one === 'string') ?? [null, ''];
+  if (typeof path === 'string') {
+    // As for curl --fail, a redirect passes a health check.
+    const status = url === null || wishes.health !== null ? {} : { status: ANY_ANSWER.filter((code) => code < 400) };
+    const guess = { what: `${path} answers while it is healthy`, because: because ?? '' };
+    return { value: { ...http, path, ...status }, guesses: [guess], doubts: [] };
+  }
+  const isCommand = check !== null && check.value.toUpperCase() !== 'NONE';
+  const why = isCommand ? `Idunn does not run the health check of ${check.where}` : 'no health path was found';
+  const what = `${why}, so it counts as healthy while / answers, even with a redirect or 404`;
+  const remedy = 'Name a better path with --health /PATH, or use --tcp if it does not speak HTTP.';
+  return { value: { ...http, path: '/', status: ANY_ANSWER }, guesses: [], doubts: [{ what, remedy }] };
+}

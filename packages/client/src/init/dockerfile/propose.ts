@@ -1,0 +1,134 @@
+import { posix } from 'node:path';
+import { DockerfileFault, originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
+import { type Answer, answered, declined } from '../../answer.ts';
+import type { Facts } from '../facts.ts';
+import { frameworksOf, settingsOf } from '../frameworks/index.ts';
+import type { AnyProposal, Doubt, Guess, Proposal, Wishes } from '../model.ts';
+import { describe } from './described.ts';
+import { type Findings, findDockerfile, namesOf } from './find.ts';
+import { healthOf, portOf } from './port.ts';
+import { variablesOf } from './variables.ts';
+import { volumesOf } from './volumes.ts';
+
+const START_ENGINE =
+  'Start Podman (systemctl enable --now podman.socket) or Docker, or name its socket as containers.socket in ' +
+  'fleet.toml.';
+
+/**
+ * The Dockerfile, if an engine answers and nothing was asked that only the stack can do; otherwise `byStack`. The
+ * proposal says which it took.
+ */
+export function chooseBuilder(
+  facts: Facts,
+  wishes: Wishes,
+  target: string,
+  byStack: Answer<AnyProposal>,
+): Answer<AnyProposal> {
+  const found = findDockerfile(facts);
+  const { dockerfile, composeFile, others } = found;
+  const stack = (guesses: readonly Guess[]): Answer<AnyProposal> => {
+    if (!byStack.ok) return byStack;
+    const { value } = byStack;
+    return answered({ ...value, guesses: [...guesses, ...value.guesses], doubts: [...value.doubts, ...found.doubts] });
+  };
+  if (dockerfile === null) {
+    if (wishes.builder !== 'dockerfile' && (byStack.ok || composeFile === null || wishes.start.length > 0))
+      return stack([]);
+    const named = `${composeFile} builds no service from a Dockerfile that Git tracks here; it has ${namesOf(others)}`;
+    const reason = others.length > 0 ? named : (found.doubts[0]?.what ?? 'Git tracks no Dockerfile here');
+    const line = `FROM ${others.find(({ image }) => image !== undefined)?.image ?? 'IMAGE'}`;
+    return declined('init-unrecognised', reason, `Commit a Dockerfile. For a finished image, ${line} and EXPOSE do.`);
+  }
+  const { socket = 'its socket', answers = false } = facts.engine ?? {};
+  const [, against] = (
+    [
+      [wishes.builder === 'stack', 'you said --builder stack'],
+      [wishes.start.length > 0, 'you gave a start command'],
+      [wishes.embedded, 'you said --embedded'],
+      [!answers && byStack.ok, `no container engine answers at ${socket}`],
+    ] as const
+  ).find(([holds]) => holds) ?? [false, null];
+  if (against !== null && wishes.builder !== 'dockerfile') {
+    return stack([{ what: `${dockerfile.path} is not used`, because: `${against}; --builder dockerfile uses it` }]);
+  }
+  try {
+    const proposal = proposeImage(facts, wishes, target, { ...found, dockerfile });
+    const silent: Doubt = { what: `no container engine answers at ${socket}`, remedy: START_ENGINE };
+    return answered({ ...proposal, doubts: [...(answers ? [] : [silent]), ...proposal.doubts] });
+  } catch (error) {
+    if (!(error instanceof DockerfileFault)) throw error;
+    const remedy = 'Correct that line and commit it, or do without the Dockerfile: idunn init --builder stack.';
+    return declined('init-unrecognised', `${dockerfile.path}:${error.line}: ${error.message}`, remedy);
+  }
+}
+
+function proposeImage(
+  facts: Facts,
+  wishes: Wishes,
+  target: string,
+  found: Findings & { readonly dockerfile: NonNullable<Findings['dockerfile']> },
+): Proposal {
+  const { dockerfile, service, composeFile } = found;
+  const { context = '.', target: stage, args: given = [] } = service?.build ?? {};
+  const args = new Map([...given].flatMap(([name, value]) => (value === null ? [] : [[name, value] as const])));
+  const read = readDockerfile(dockerfile.text, { stage, args, architecture: process.arch });
+  const image = describe(read, dockerfile.path, args);
+  const known = { found, image, settings: settingsOf(frameworksOf(facts), facts, wishes) };
+  const [port, health] = [portOf(found, image), healthOf(facts, wishes, known)];
+  const [volumes, variables] = [volumesOf(facts, wishes, known), variablesOf(facts, known)];
+  const { stores, scratch } = volumes.value;
+  const registries = [...new Set(originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image.registry : [])))];
+  const words = wishes.start.length > 0 ? wishes.start : (service?.command ?? []);
+  const { entrypoint } = service ?? {};
+  const start =
+    words.length > 0 || entrypoint
+      ? {
+          value: [...(entrypoint ?? []), ...words].join(' '),
+          where: wishes.start.length > 0 ? 'your command' : composeFile,
+        }
+      : (image.command ?? { value: 'the command of its base image', where: `no CMD in ${dockerfile.path}` });
+  const chosen = service === null ? 'Git tracks it' : `${composeFile} builds its service ${service.name} so`;
+  const guesses: Guess[] = [
+    { what: `it is built from ${dockerfile.path}`, because: `${chosen}; --builder stack builds without it` },
+    { what: `it is started by ${start.value}`, because: start.where ?? '' },
+  ];
+  const parts = [port, health, volumes, variables];
+  return {
+    kind: 'dockerfile',
+    name: target,
+    target,
+    image: {
+      dockerfile: dockerfile.path,
+      context: posix.join(context, '.'),
+      ...(stage === undefined ? {} : { stage }),
+      args: Object.fromEntries(args),
+      ...(entrypoint?.length ? { entrypoint } : {}),
+      port: port.value,
+      registries,
+    },
+    steps: [],
+    artifacts: [],
+    service: { artifact: '', path: null, interpreter: null, ...(scratch.length === 0 ? {} : { scratch }) },
+    args: words.map((word) => word.replaceAll(/\{(?:endpoint-)?port\}/g, String(port.value))),
+    several: null,
+    brought: null,
+    processes: [],
+    health: health.value,
+    stores,
+    schema: `${target}/1`,
+    capabilities: [],
+    ...variables.value,
+    singleProcess: false,
+    guesses: [...guesses, ...parts.flatMap((part) => part.guesses)],
+    doubts: [...parts.flatMap((part) => part.doubts), ...stateDoubts(stores.length, wishes), ...found.doubts],
+  };
+}
+
+function stateDoubts(stores: number, wishes: Wishes): readonly Doubt[] {
+  const remedy =
+    'If it keeps data in files, name their directory: by VOLUME, or from WORKDIR by --state files:DIRECTORY.';
+  if (wishes.stores.some(({ kind }) => kind === 'sqlite')) {
+    return [{ what: '--state sqlite:FILE is not used: an image keeps whole directories', remedy }];
+  }
+  return stores > 0 ? [] : [{ what: 'no volume is named, so all that it writes is lost at each start', remedy }];
+}

@@ -1,0 +1,27 @@
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { engineSocket } from '@idunn/kernel/dockerfile';
+import { readToml } from '../../fleet/toml.ts';
+import type { Facts } from '../facts.ts';
+import { IMAGE_FILES } from './files.ts';
+
+const ANSWER_MS = 5_000;
+
+/** Asks the fleet's container engine whether it is there, if the repository has a use for one. */
+export async function readEngine(
+  { tracked }: Pick<Facts, 'tracked'>,
+  fleet: string | null,
+  variable: (name: string) => string | undefined,
+): Promise<Pick<Facts, 'engine'>> {
+  if (!tracked.some((path) => IMAGE_FILES.test(path))) return {};
+  const settings = fleet === null ? {} : (await readToml(join(fleet, 'fleet.toml'))).value;
+  const { socket: named } = (settings['containers'] ?? {}) as { readonly socket?: unknown };
+  const socket = engineSocket(typeof named === 'string' ? named : undefined, variable('XDG_RUNTIME_DIR'));
+  const answers = await new Promise<boolean>((resolve) => {
+    request({ socketPath: socket, path: '/_ping', agent: false, signal: AbortSignal.timeout(ANSWER_MS) })
+      .on('response', (answer) => resolve(answer.resume().statusCode === 200))
+      .on('error', () => resolve(false))
+      .end();
+  });
+  return { engine: { socket, answers } };
+}

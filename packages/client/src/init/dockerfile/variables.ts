@@ -1,0 +1,61 @@
+import type { Facts } from '../facts.ts';
+import type { MergedSettings } from '../frameworks/index.ts';
+import { purposeOf, readVariables } from '../guess/environment.ts';
+import type { Doubt, Proposal, Variable } from '../model.ts';
+import type { Described } from './described.ts';
+import type { Findings } from './find.ts';
+import type { Reasoned } from './port.ts';
+
+/** What the program is told beside the image's own variables, and what it reads that nothing sets. */
+export function variablesOf(
+  facts: Facts,
+  {
+    found,
+    image,
+    settings,
+  }: { readonly found: Findings; readonly image: Described; readonly settings: MergedSettings },
+): Reasoned<Pick<Proposal, 'variables' | 'open'>> {
+  const { service, others } = found;
+  const where = found.composeFile ?? '';
+  const [variables, open, doubts] = [[] as Variable[], [] as Proposal['open'][number][], [] as Doubt[]];
+  const leave = (name: string, read: string, isSecret: boolean): void => {
+    if (settings.generatedSecrets.includes(name)) return;
+    if (!isSecret) return void open.push({ name, where: read });
+    doubts.push({
+      what: `${name} (${read}) looks like a secret, and is not written into a file of the fleet`,
+      remedy: `Add it to required_environment, bind it to { secret = "${name}" }, and run idunn secret set.`,
+    });
+  };
+  for (const [name, value] of service?.environment ?? []) {
+    const isSecret = purposeOf(name) === 'secret' || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
+    const hosts = /HOST|SERVER|ADDR/i.test(name) || /:\/\/|:\d/.test(value ?? '') ? value?.split(/[@/:,]/) : [];
+    const other = others.find((one) => hosts?.includes(one.name));
+    if (other !== undefined) {
+      doubts.push({
+        what: `${name} (${where}) names the service ${other.name}, which has no such address here`,
+        remedy: 'Set it in the binding to an address that a container reaches, and add it to required_environment.',
+      });
+    } else if (value === null || isSecret || !/^[A-Za-z_]\w*$/.test(name)) leave(name, where, isSecret);
+    else variables.push({ name, value, why: `as in ${where}` });
+  }
+  if (service?.env_file !== undefined) {
+    const remedy = 'Set its variables in the binding, and add them to required_environment.';
+    doubts.push({ what: `the env_file of ${where} is not read`, remedy });
+  }
+  const isSet = (name: string): boolean => image.environment.has(name) || variables.some((one) => one.name === name);
+  // The image has its own paths and port, so of a framework's variables only the plain ones apply.
+  const plain = settings.variables.filter(
+    ({ value }) => typeof value === 'string' && !/\{[a-z]+-?[a-z]*[:}]/.test(value),
+  );
+  variables.push(...plain.filter(({ name }) => !isSet(name)));
+  for (const name of settings.generatedSecrets.filter((one) => !isSet(one))) {
+    variables.push({ name, value: '', why: 'its framework needs a secret key', isSecret: true, isGenerated: true });
+  }
+  for (const { name, where: read, purpose, fallback } of readVariables(facts)) {
+    if (isSet(name) || service?.environment.has(name) === true || fallback !== null) continue;
+    if (purpose !== 'known' && name !== 'PORT') leave(name, read, purpose === 'secret');
+  }
+  const names = variables.map(({ name }) => name).join(', ');
+  const guesses = names === '' ? [] : [{ what: `it is given ${names}`, because: 'the binding says why for each' }];
+  return { value: { variables, open }, guesses, doubts };
+}

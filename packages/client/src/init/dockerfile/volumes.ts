@@ -1,0 +1,95 @@
+import { posix } from 'node:path';
+import type { Facts } from '../facts.ts';
+import type { MergedSettings } from '../frameworks/index.ts';
+import { purposeOf } from '../guess/environment.ts';
+import type { Doubt, Store, Wishes } from '../model.ts';
+import type { Described, Stated } from './described.ts';
+import type { Findings } from './find.ts';
+import type { Reasoned } from './port.ts';
+
+/** A volume there keeps nothing that the next build needs. */
+const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
+
+export interface Volumes {
+  readonly stores: readonly Store[];
+  readonly scratch: readonly string[];
+}
+
+/** Each directory that the image keeps data in becomes a store at the same path. */
+export function volumesOf(
+  facts: Facts,
+  wishes: Wishes,
+  {
+    found,
+    image,
+    settings,
+  }: { readonly found: Findings; readonly image: Described; readonly settings: MergedSettings },
+): Reasoned<Volumes> {
+  const at = (path: string): string => posix.resolve(image.workingDirectory, path);
+  const composed = composeVolumes(facts, found);
+  const asked = wishes.stores.filter(({ kind }) => kind === 'files');
+  const declared = [
+    ...asked.map(({ path }) => ({ value: at(path), where: '--state' })),
+    ...image.volumes,
+    ...composed.kept,
+  ];
+  const implied = [
+    ...settings.stores.flatMap(({ kind, mount }) =>
+      kind === 'files' && mount !== undefined ? { value: at(mount), where: 'its framework' } : [],
+    ),
+    ...[...image.environment].flatMap(([name, { value, where }]) => {
+      const path = value.replace(/^(?:file:|sqlite\d?:(?:\/\/\/)?)/, '');
+      const isDatabase = /\.(?:db|sqlite3?)$/.test(path) && path.includes('/');
+      if (!isDatabase && (purposeOf(name) !== 'state-root' || path === '')) return [];
+      return { value: at(isDatabase ? posix.dirname(path) : path), where: `${name} in ${where}` };
+    }),
+    // A store would hide the program's own files.
+  ].filter(
+    ({ value }) => !isWithin(image.workingDirectory, value) && !declared.some((one) => isWithin(value, one.value)),
+  );
+  const all = [...declared, ...implied].filter(
+    ({ value }, index, list) => list.findIndex((one) => one.value === value) === index,
+  );
+  const kept = all.filter(({ value }) => !TEMPORARY.test(value));
+  const stores: Store[] = [];
+  for (const { value: mount } of kept) {
+    const name =
+      posix
+        .basename(mount)
+        .toLowerCase()
+        .replaceAll(/[^a-z0-9]+/g, '-')
+        .replaceAll(/^-|-$/g, '') || 'data';
+    const id = stores.some((one) => one.id === name) ? `${name}-${stores.length + 1}` : name;
+    stores.push({ id, kind: 'files', path: id, mount });
+  }
+  return {
+    value: { stores, scratch: all.map(({ value }) => value).filter((path) => TEMPORARY.test(path) && path !== '/tmp') },
+    guesses: kept.map(({ value, where }) => ({
+      what: `all that it writes to ${value} is kept`,
+      because: `${where} names it`,
+    })),
+    doubts: composed.doubts,
+  };
+}
+
+const isWithin = (path: string, directory: string): boolean => `${path}/`.startsWith(directory.replace(/\/?$/, '/'));
+
+function composeVolumes(facts: Facts, { service, composeFile }: Findings): { kept: Stated<string>[]; doubts: Doubt[] } {
+  const [kept, doubts] = [[] as Stated<string>[], [] as Doubt[]];
+  for (const { source, target, isReadOnly } of service?.volumes ?? []) {
+    // A volume without a name only hides a directory, such as node_modules, from a mount of the source.
+    if (source === '') continue;
+    const path = posix.join(source, '.');
+    const holds = (file: string): boolean => !/\.(?:git)?(?:keep|ignore)$/.test(file) && isWithin(file, path);
+    const isSource = source.startsWith('.') && (path === '.' || path.startsWith('..') || facts.tracked.some(holds));
+    const isFile = /\w\.\w+$/.test(posix.basename(target));
+    if (isSource) {
+      const remedy = 'The image must hold these files: COPY them in the Dockerfile if it does not.';
+      doubts.push({ what: `${composeFile} mounts ${source} at ${target}, and Idunn does not`, remedy });
+    } else if (isReadOnly || isFile || /^[/~]/.test(source)) {
+      const remedy = 'If it needs that, add a [[workload.mount]] with source and destination to the binding.';
+      doubts.push({ what: `${composeFile} mounts ${source} of the machine at ${target}, and Idunn does not`, remedy });
+    } else kept.push({ value: posix.resolve('/', target), where: composeFile ?? '' });
+  }
+  return { kept, doubts };
+}

@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
+import { builderOptions } from './anchor.ts';
+import { grantedImages } from './base-images.ts';
+import { NeedsNetwork } from './flags.ts';
+import { ignoring } from './ignore.ts';
+import { openedEntry } from './open-up.ts';
+import { rewrite } from './rewrite.ts';
+import { traceReader } from './trace.ts';
+
+const args = new Map(Object.entries({ SOURCE_COMMIT: 'abc', TOKEN: 'secret' }));
+const read = (source: string) => readDockerfile(source, { args, architecture: 'x64' });
+
+function rewritten(source: string, hasHostNetwork = false) {
+  const dockerfile = read(source);
+  const environment = new Map([['GOPATH', '/go']]);
+  const images = originsOf(dockerfile).flatMap((one) =>
+    one.kind === 'image'
+      ? [[one.image.reference, { pinned: `${one.image.repository}@1`, environment, shell: undefined }] as const]
+      : [],
+  );
+  return rewrite(dockerfile, { images: new Map(images), args, labels: { a: 'b' }, cacheScope: 'own', hasHostNetwork });
+}
+
+test('the engine gets pinned images, caches of the target, and only the arguments that are declared', () => {
+  const { text, files, ...given } = rewritten(`# syntax=docker/dockerfile:1.7
+FROM --platform=$BUILDPLATFORM golang AS Build
+ARG SOURCE_COMMIT TARGETARCH
+RUN --mount=type=cache,target=$GOPATH/pkg --mount=type=secret,id=npmrc <<EOF
+FROM example.org/hidden
+EOF
+FROM scratch
+COPY --link --from=build /a /a
+COPY --from=ghcr.io/a/b /b /b
+COPY <<EOF /etc/
+text
+EOF`);
+  assert.deepEqual(text.split('\n'), [
+    'FROM docker.io/library/golang@1 AS idunn-build',
+    'LABEL a=b',
+    'ARG SOURCE_COMMIT TARGETARCH',
+    'RUN --mount=type=cache,target=/go/pkg,id=own--go-pkg ["/bin/sh","-c","FROM example.org/hidden\\n"]',
+    'FROM scratch AS idunn-1',
+    'LABEL a=b',
+    'COPY --from=idunn-build /a /a',
+    'COPY --from=ghcr.io/a/b@1 /b /b',
+    'COPY .idunn-heredoc-0/EOF /etc/',
+    '',
+  ]);
+  assert.deepEqual([...files], [['.idunn-heredoc-0/EOF', 'text\n']]);
+  assert.deepEqual(Object.fromEntries(given.args), { SOURCE_COMMIT: 'abc', TARGETARCH: 'amd64' });
+});
+
+test('I11: every other way to an image or a privilege is refused by name', () => {
+  const ways = [
+    ['# syntax=example.org/builder\nFROM a', /syntax=example.org\/builder/],
+    ['FROM --platform=linux/arm64 a', /only for this machine/],
+    ['FROM a\nRUN --security=insecure b', /--security=insecure is not supported/],
+    ['FROM a\nRUN --mount=type=bind,FROM=b c', /FROM=b is not supported/],
+    ['FROM a\nRUN --mount="from=b" c', /is not supported/],
+    ['FROM a\nENV B=/b,from=c\nRUN --mount=target=$B d', /target=\/b,from=c is not supported/],
+    ['FROM a\nRUN --mount=source=../..,target=/b c', /source=..\/.. is not supported/],
+    ['FROM a\nRUN --mount=type=secret,id=b,required c', /secret is required/],
+    ['FROM a\nCOPY \u0085--from=b / /', /flag that cannot be read/],
+    ['FROM a\nCOPY --"from"=b / /', /is not supported/],
+    ['FROM a AS b\nONBUILD COPY --from=c / /\nFROM b', /ONBUILD is not supported/],
+  ] as const;
+  for (const [source, message] of ways) assert.throws(() => rewritten(source, true), { message }, source);
+});
+
+test('I11: a URL and the network of the machine need their grant', () => {
+  for (const line of [
+    'ADD https://example.org/a /',
+    'ADD git@example.org:a.git /',
+    'ADD $A /',
+    'RUN --network=host a',
+  ]) {
+    assert.throws(() => rewritten(`FROM a\n${line}`), NeedsNetwork);
+    rewritten(`FROM a\n${line}`, true);
+  }
+  rewritten('FROM a\nADD files.tar /');
+});
+
+test('I11: a refusal lists the registries to grant, and a release is never a base image', () => {
+  const barred = grantedImages(read('FROM a\nRUN --mount=from=ghcr.io/b/c d'), 'Dockerfile', ['docker.io']);
+  assert.match(barred.ok ? '' : barred.refusal.remedy, /registries = \["docker.io", "ghcr.io"\]/);
+  assert.equal(grantedImages(read('FROM localhost/idunn/fleet:1'), 'Dockerfile', ['localhost']).ok, false);
+});
+
+test('BuildKit is used only where it is needed, and never in place of a limit', () => {
+  const site = { network: null, isPodman: false, anchor: { name: 'a', pid: 1 } };
+  const options = (modern: string | null, memoryBytes: number | null) => {
+    const made = builderOptions({ ...site, modern, limits: { memoryBytes, cpuMillis: null } });
+    return made.ok ? made.value : made.refusal.code;
+  };
+  assert.deepEqual(options(null, 9), { memory: '9', memswap: '9', networkmode: 'none' });
+  assert.deepEqual(options('--mount', null), { version: '2', networkmode: 'none' });
+  assert.equal(options('--mount', 9), 'limit-not-enforceable');
+});
+
+test('the messages of BuildKit become text', () => {
+  const field = (number: number, bytes: Buffer) => Buffer.concat([Buffer.of(number * 8 + 2, bytes.length), bytes]);
+  const vertex = field(1, Buffer.concat([field(3, Buffer.from('RUN a')), field(5, Buffer.of())]));
+  const log = field(3, Buffer.concat([Buffer.of(3 * 8, 1), field(4, Buffer.from('done\n'))]));
+  assert.equal(traceReader()(Buffer.concat([vertex, vertex, log])), 'RUN a\ndone\n');
+});
+
+test('.dockerignore is read as Docker reads it', () => {
+  const { ignores } = ignoring('\uFEFF# a\r\n/log/*\r\n!/log/.keep\n*.md\n**/*.tmp\nnode_modules/\nv[0-9]?\n');
+  assert.ok(['log/a', 'log/b/c', 'a.md', 'a.tmp', 'b/c/a.tmp', 'node_modules/a', 'v1a'].every(ignores));
+  assert.ok(!['log', 'log/.keep', 'b/a.md', 'amd', 'b/node_modules', '# a', 'v1'].some(ignores));
+});
+
+test('the last layer opens what the image’s own user could write or read, and leaves the system alone', () => {
+  const modeOf = (name: string, mode: number, uid = 0) =>
+    openedEntry({ name, mode, uid, type: name.endsWith('/') ? 'directory' : 'file' }, '/usr/src/app')?.mode;
+  assert.equal(modeOf('usr/src/app/tmp/', 0o755), 0o775);
+  assert.equal(modeOf('var/cache/nginx/', 0o755), 0o775);
+  assert.equal(modeOf('root/', 0o700), 0o770);
+  assert.equal(modeOf('home/a/key', 0o600, 1_000), 0o660);
+  const left = [
+    ['usr/bin/', 0o755],
+    ['usr/src/app/node_modules/a/', 0o755],
+    ['etc/shadow', 0o640],
+    ['etc/passwd', 0o644],
+  ] as const;
+  for (const [name, mode] of left) assert.equal(modeOf(name, mode), undefined, name);
+});

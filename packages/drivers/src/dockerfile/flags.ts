@@ -1,0 +1,97 @@
+import { DockerfileFault, expandWords, type Instruction, type Variables } from '@idunn/kernel/dockerfile';
+
+interface FlagSite {
+  readonly variables: Variables;
+  /** The engine's name for what a `from` names. */
+  readonly source: (written: string) => string;
+  readonly cacheScope: string;
+  readonly hasHostNetwork: boolean;
+}
+
+/** An instruction that needs the machine's network, which the binding does not grant. */
+export class NeedsNetwork extends DockerfileFault {}
+
+/** The flags that reach nothing outside the build. */
+const HARMLESS: Readonly<Record<string, readonly string[]>> = {
+  COPY: ['chown', 'chmod', 'parents', 'exclude'],
+  ADD: ['chown', 'chmod', 'checksum', 'exclude', 'keep-git-dir', 'unpack'],
+  HEALTHCHECK: ['interval', 'timeout', 'start-period', 'retries'],
+};
+/** Older engines lack them, and the image has the same files without them. */
+const DROPPED = ['link', 'start-interval'];
+const MOUNT_OPTIONS = new Set([
+  'type',
+  'from',
+  'source',
+  'src',
+  'target',
+  'dst',
+  'destination',
+  'id',
+  'sharing',
+  'mode',
+  'uid',
+  'gid',
+  'size',
+  'ro',
+  'readonly',
+  'rw',
+  'readwrite',
+]);
+/** No space, quote, comma or variable: an engine cannot read a further option into it. */
+const PLAIN = /^[\w@%+:./*?~=-]*$/;
+
+/** I11: the flags of an instruction as the engine gets them. One that Idunn does not know is refused. */
+export function flagsOf({ keyword, flags, text, line }: Instruction, site: FlagSite): readonly string[] {
+  if (/^[^!-~]*--/.test(text)) throw new DockerfileFault(line, `${keyword} has a flag that cannot be read`);
+  return flags.flatMap(({ name, value }) => {
+    if (DROPPED.includes(name)) return [];
+    if (keyword === 'COPY' && name === 'from') return `--from=${site.source(value)}`;
+    if (keyword === 'RUN' && name === 'mount') return mountOf(value, line, site);
+    if (keyword === 'RUN' && name === 'network') {
+      if (value === 'none') return '--network=none';
+      if (value === 'default' || (value === 'host' && site.hasHostNetwork)) return [];
+      if (value === 'host') throw new NeedsNetwork(line, 'RUN --network=host needs the network of this machine');
+    }
+    const plain = expandWords(value, site.variables).join(' ');
+    if (HARMLESS[keyword]?.includes(name) === true && PLAIN.test(plain)) return `--${name}${plain && `=${plain}`}`;
+    throw new DockerfileFault(line, `${keyword} --${name}${value && `=${value}`} is not supported`);
+  });
+}
+
+function mountOf(written: string, line: number, { variables, source, cacheScope }: FlagSite): readonly string[] {
+  const options = new Map([['type', 'bind']]);
+  for (const [, name = '', value = ''] of written.matchAll(/([^,=]+)=?([^,]*)/g)) {
+    options.set(name, name === 'from' ? source(value) : expandWords(value, variables).join(' '));
+  }
+  const type = options.get('type') ?? '';
+  if (type === 'secret' || type === 'ssh') {
+    // Without `required`, a builder that has no such secret mounts nothing.
+    if ((options.get('required') ?? 'false') === 'false') return [];
+    throw new DockerfileFault(line, `RUN --mount=type=${type} is required, and Idunn gives none; use an ARG`);
+  }
+  for (const [name, value] of options) {
+    const isKnown = name === 'type' ? ['bind', 'cache', 'tmpfs'].includes(value) : MOUNT_OPTIONS.has(name);
+    if (isKnown && PLAIN.test(value) && !value.split('/').includes('..')) continue;
+    throw new DockerfileFault(line, `RUN --mount with ${name}=${value} is not supported`);
+  }
+  if (type === 'cache') {
+    const id = ['id', 'target', 'dst', 'destination'].map((name) => options.get(name)).find(Boolean) ?? '';
+    options.set('id', `${cacheScope}-${id.replaceAll(/\W/g, '-')}`);
+  }
+  return [`--mount=${[...options].map(([name, value]) => (value === '' ? name : `${name}=${value}`)).join(',')}`];
+}
+
+/** The engine itself fetches what `ADD` names, from outside the network of the build. */
+export function checkFetching({ keyword, text, line }: Instruction, hasHostNetwork: boolean): void {
+  if (keyword === 'ONBUILD' && !isPlainTrigger(text)) {
+    throw new DockerfileFault(line, 'ONBUILD is not supported with ADD, a flag or a here-document');
+  }
+  if (keyword === 'ADD' && !hasHostNetwork && /[:$\\]/.test(text)) {
+    throw new NeedsNetwork(line, `ADD ${text} may fetch a URL`);
+  }
+}
+
+/** A trigger runs without having been rewritten, so it may hold nothing that names an image or a URL. */
+export const isPlainTrigger = (text: string): boolean =>
+  /^(?:RUN|COPY|ENV|ARG|WORKDIR|USER|LABEL|EXPOSE|VOLUME|CMD|ENTRYPOINT) +[\w./[$*]/i.test(text) && !/<<|\n/.test(text);

@@ -1,0 +1,142 @@
+import {
+  assignments,
+  type BuildStage,
+  type Dockerfile,
+  DockerfileFault,
+  expand,
+  expandWords,
+  type FromSource,
+  type Instruction,
+  jsonWords,
+  type Variables,
+} from '@idunn/kernel/dockerfile';
+import type { BaseImage } from './base-images.ts';
+import { checkFetching, flagsOf } from './flags.ts';
+
+export interface RewriteSite {
+  /** By `ImageName.reference`. */
+  readonly images: ReadonlyMap<string, BaseImage>;
+  readonly args: Variables;
+  /** On every stage. The layer cache is then the target's own, and its layers can be found again. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** Keeps the cache mounts of one target from those of another. */
+  readonly cacheScope: string;
+  readonly hasHostNetwork: boolean;
+}
+
+export interface Rewritten {
+  readonly text: string;
+  /** Files to add to the context, by name: the here-documents of `COPY`. */
+  readonly files: ReadonlyMap<string, string>;
+  /** The values of the arguments that it declares. */
+  readonly args: Variables;
+}
+
+interface Scope {
+  readonly environment: Map<string, string>;
+  shell: readonly string[];
+}
+
+const PLATFORM = /^(?:BUILD|TARGET)(?:PLATFORM|OS|ARCH)$/;
+/** Docker's own syntax, which the engines read without pulling it. */
+const USUAL_SYNTAX = /^(?:docker\.io\/)?docker\/dockerfile(?:-upstream)?(?:[:@]|$)/;
+
+/**
+ * The Dockerfile that the engine gets: one instruction a line, and every image by its digest. The engine never reads
+ * the repository's own text, so it cannot find an image there that Idunn has not checked (I11). Here-documents become
+ * what older engines know. Throws a `DockerfileFault`.
+ */
+export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
+  const { syntax, globals, preamble, stages, wanted } = dockerfile;
+  if (syntax !== null && !USUAL_SYNTAX.test(syntax)) {
+    throw new DockerfileFault(
+      1,
+      `# syntax=${syntax} would run that image as the builder; only docker/dockerfile works`,
+    );
+  }
+  const lines = dockerfile.escape === '`' ? ['# escape=`'] : [];
+  const [files, args, scopes] = [new Map<string, string>(), new Map<string, string>(), new Map<BuildStage, Scope>()];
+  lines.push(...preamble.map(({ text }) => `ARG ${text}`));
+  for (const [name, value] of globals) if (site.args.has(name)) args.set(name, value);
+  const nameOf = (origin: FromSource): string => {
+    if (origin.kind === 'image') return imageOf(origin, site).pinned;
+    return origin.kind === 'stage' ? `idunn-${origin.stage.name}` : 'scratch';
+  };
+  const labels = Object.entries(site.labels).map(([name, value]) => `${name}=${value}`);
+  for (const stage of stages) {
+    const { from, base } = stage;
+    checkPlatform(from, globals);
+    const scope = scopeOf(base, scopes, site);
+    scopes.set(stage, scope);
+    const declared = new Map<string, string>();
+    lines.push(`FROM ${nameOf(base)} AS ${nameOf({ kind: 'stage', stage })}`, `LABEL ${labels.join(' ')}`);
+    for (const one of stage.instructions) {
+      // Nothing is built on the last stage but Idunn's own layer, which must not set its triggers off.
+      if (one.keyword === 'ONBUILD' && stage === wanted) continue;
+      const variables = new Map([...declared, ...scope.environment]);
+      for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
+        const given = site.args.get(name) ?? (value === null ? globals.get(name) : undefined);
+        if (one.keyword === 'ENV') scope.environment.set(name, value ?? '');
+        else declared.set(name, given ?? value ?? '');
+        // Docker's older builder does not tell the platform by itself.
+        const isPassed = one.keyword === 'ARG' && (site.args.has(name) || PLATFORM.test(name));
+        if (isPassed && given !== undefined) args.set(name, given);
+      }
+      if (one.keyword === 'SHELL') scope.shell = jsonWords(one.text) ?? scope.shell;
+      checkFetching(one, site.hasHostNetwork);
+      const source = (written: string): string => {
+        const origin = stage.sources.get(written);
+        if (origin === undefined) throw new DockerfileFault(one.line, `write from=${written} without quotes`);
+        return nameOf(origin);
+      };
+      const head = [one.keyword, ...flagsOf(one, { ...site, variables, source })].join(' ');
+      const texts = one.keyword === 'RUN' ? [command(one, scope.shell)] : copies(one, variables, files);
+      lines.push(...texts.map((text) => `${head} ${text}`));
+    }
+  }
+  return { text: `${lines.join('\n')}\n`, files, args };
+}
+
+function imageOf({ image }: Extract<FromSource, { kind: 'image' }>, { images }: RewriteSite): BaseImage {
+  const found = images.get(image.reference);
+  if (found === undefined) throw new TypeError(`an unchecked image: ${image.reference}`);
+  return found;
+}
+
+function scopeOf(base: FromSource, scopes: ReadonlyMap<BuildStage, Scope>, site: RewriteSite): Scope {
+  const earlier = base.kind === 'stage' ? scopes.get(base.stage) : undefined;
+  const inherited = base.kind === 'image' ? imageOf(base, site) : earlier;
+  return { environment: new Map(inherited?.environment), shell: inherited?.shell ?? ['/bin/sh', '-c'] };
+}
+
+function checkPlatform({ flags, line }: Instruction, globals: Variables): void {
+  const own = globals.get('BUILDPLATFORM') ?? '';
+  for (const { name, value } of flags) {
+    const [platform = ''] = expandWords(value, globals);
+    if (name === 'platform' && `${platform || own}/`.replace('x86_64', 'amd64').startsWith(`${own}/`)) continue;
+    throw new DockerfileFault(line, `FROM --${name}=${platform}: Idunn builds only for this machine, which is ${own}`);
+  }
+}
+
+function command({ text, heredocs }: Instruction, shell: readonly string[]): string {
+  const [first] = heredocs;
+  if (first === undefined) return text;
+  if (!/^<<-?\s*\S+$/.test(text)) {
+    return JSON.stringify([...shell, [text, ...heredocs.map(({ name, body }) => body + name)].join('\n')]);
+  }
+  if (!first.body.startsWith('#!')) return JSON.stringify([...shell, first.body]);
+  const run = 'f=/dev/shm/script; printf %s "$1" >$f; exec $(head -n 1 $f | cut -c 3-) $f';
+  return JSON.stringify(['/bin/sh', '-c', run, 'sh', first.body]);
+}
+
+/** The text of any instruction but `RUN`. A `COPY` of here-documents becomes one for each. */
+function copies({ text, heredocs, line }: Instruction, variables: Variables, files: Map<string, string>): string[] {
+  if (heredocs.length === 0) return [text];
+  const [, destination] = /^(?:<<-?\s*\S+\s+)+(\S+)$/.exec(text) ?? [];
+  if (destination === undefined) throw new DockerfileFault(line, 'copy here-documents and files in separate lines');
+  return heredocs.map(({ name, body, expands }) => {
+    const file = `.idunn-heredoc-${files.size}/${name}`;
+    files.set(file, expands ? expand(body, variables) : body);
+    return `${file} ${destination}`;
+  });
+}

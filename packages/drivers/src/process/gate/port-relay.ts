@@ -1,0 +1,83 @@
+import { once } from 'node:events';
+import { readFileSync, rmSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
+
+/**
+ * Runs in a container whose program listens on a fixed port of the container's own network. It carries connections
+ * from the activation's Unix socket to that port, so two builds can run side by side and no port is published. The
+ * socket exists only while the program listens, because a probe takes a connection for a sign of life.
+ *
+ * Words: the socket's path and the port.
+ */
+const [socket = '', word] = process.argv.slice(2);
+const port = Number(word);
+
+const LOOK_MS = 20;
+/** A program may open other ports first, so those are told only after so many looks. */
+const PATIENT_LOOKS = 150;
+const BACKLOG = 4_096;
+
+// It carries the program's last answers, and ends with the container.
+process.on('SIGTERM', () => {});
+
+for (;;) await carry(await whenListening());
+
+async function whenListening(): Promise<string> {
+  for (let looks = 0; ; ) {
+    const listeners = listening();
+    const own = listeners.find((one) => one.port === port);
+    if (own !== undefined) return own.host;
+    if (listeners.length > 0 && ++looks === PATIENT_LOOKS) {
+      const others = [...new Set(listeners.map((one) => one.port))].join(' and ');
+      console.error(`idunn: the program listens on port ${others}, but service.port in the recipe is ${port}`);
+    }
+    await pause(LOOK_MS);
+  }
+}
+
+function listening(): readonly { readonly host: string; readonly port: number }[] {
+  const rows = (table('tcp') + table('tcp6')).matchAll(/^ *\d+: (\w+):(\w+) \w+:0000 0A /gm);
+  // Docker's resolver listens in every container of a named network, at 127.0.0.11.
+  const own = [...rows].filter(([, address]) => address !== '0B00007F');
+  return own.map(([, address = '', hex = '']) => ({ host: hostOf(address), port: Number.parseInt(hex, 16) }));
+}
+
+function table(name: string): string {
+  try {
+    return readFileSync(`/proc/net/${name}`, 'latin1');
+  } catch {
+    // A kernel may lack IPv6.
+    return '';
+  }
+}
+
+/** Where a listener at an address of the kernel's table is reached. */
+function hostOf(address: string): string {
+  if (/^0+$/.test(address)) return 'localhost';
+  if (address.length > 8 && !address.startsWith('0000000000000000FFFF')) return '::1';
+  return Buffer.from(address.slice(-8), 'hex').toReversed().join('.');
+}
+
+/** Resolves when the program refuses a connection. */
+async function carry(host: string): Promise<void> {
+  const { promise: refused, resolve } = Promise.withResolvers<void>();
+  const both = [
+    { address: '127.0.0.1', family: 4 },
+    { address: '::1', family: 6 },
+  ];
+  const server = createServer({ allowHalfOpen: true }, (outside) => {
+    // An image may have no file of hosts.
+    const inside = connect({ host, port, allowHalfOpen: true, noDelay: true, lookup: (_, __, to) => to(null, both) });
+    outside.on('error', () => inside.destroy());
+    inside.on('error', ({ code }: NodeJS.ErrnoException) => {
+      outside.destroy();
+      if (code === 'ECONNREFUSED') resolve();
+    });
+    outside.pipe(inside).pipe(outside);
+  });
+  rmSync(socket, { force: true });
+  await once(server.listen({ path: socket, backlog: BACKLOG }), 'listening');
+  await refused;
+  server.close();
+}

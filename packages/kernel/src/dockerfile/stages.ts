@@ -1,0 +1,108 @@
+import { type ImageName, imageName } from './image-name.ts';
+import { DockerfileFault, type Instruction, type ParsedDockerfile, parseInstructions } from './instructions.ts';
+import { assignments, expandWords, type Variables } from './words.ts';
+
+/** What `FROM`, `COPY --from` or `RUN --mount=from` names. */
+export type FromSource =
+  | { readonly kind: 'scratch' }
+  | { readonly kind: 'stage'; readonly stage: BuildStage }
+  | { readonly kind: 'image'; readonly image: ImageName; readonly line: number };
+
+export interface BuildStage {
+  /** In lower case; its number if it has none. */
+  readonly name: string;
+  readonly from: Instruction;
+  readonly base: FromSource;
+  readonly instructions: readonly Instruction[];
+  /** What its instructions name by `from`, by the text as it is written. */
+  readonly sources: ReadonlyMap<string, FromSource>;
+}
+
+export interface Dockerfile extends Omit<ParsedDockerfile, 'instructions'> {
+  /** The arguments before the first `FROM`, and those that tell the platform. */
+  readonly globals: Variables;
+  readonly preamble: readonly Instruction[];
+  /** The stages that the wanted one needs, each after those that it needs itself. */
+  readonly stages: readonly BuildStage[];
+  readonly wanted: BuildStage;
+}
+
+export interface DockerfileChoices {
+  /** Left out: the last one. */
+  readonly stage?: string | undefined;
+  readonly args: Variables;
+  /** As Node's `process.arch`. */
+  readonly architecture: string;
+}
+
+/** Reads what a build of one stage uses. Throws a `DockerfileFault`. */
+export function readDockerfile(source: string, { stage, args, architecture }: DockerfileChoices): Dockerfile {
+  const { instructions, ...directives } = parseInstructions(source);
+  const globals = platformVariables(architecture);
+  const drafts: { readonly from: Instruction; readonly name: string; readonly instructions: Instruction[] }[] = [];
+  for (const one of instructions) {
+    if (one.keyword === 'FROM') drafts.push({ from: one, name: nameOf(one, drafts), instructions: [] });
+    else if (drafts.length > 0) drafts.at(-1)?.instructions.push(one);
+    else if (one.keyword !== 'ARG') throw new DockerfileFault(one.line, `${one.keyword} stands before the first FROM`);
+    else {
+      for (const [name, value] of assignments(one, globals)) {
+        const chosen = args.get(name) ?? value;
+        if (chosen !== null) globals.set(name, chosen);
+      }
+    }
+  }
+  const stages = new Map<number, BuildStage>();
+  const entered = new Set<number>();
+  const origin = (written: string, line: number, named: typeof drafts): FromSource => {
+    const word = expandWords(written, globals).join(' ');
+    const at = named.findIndex(({ name }, index) => [name, String(index)].includes(word.toLowerCase()));
+    if (at !== -1) return { kind: 'stage', stage: stageAt(at, line) };
+    if (word === 'scratch') return { kind: 'scratch' };
+    const image = imageName(word);
+    if (image !== null) return { kind: 'image', image, line };
+    const shown = word === written ? word : `${written}, which is "${word}",`;
+    throw new DockerfileFault(line, `${shown} names no stage and no image of a registry`);
+  };
+  const stageAt = (at: number, line: number): BuildStage => {
+    const [known, draft] = [stages.get(at), drafts[at]];
+    if (known !== undefined) return known;
+    if (draft === undefined) throw new DockerfileFault(line, `there is no ${stage ? `stage ${stage}` : 'FROM'}`);
+    if (entered.has(at)) throw new DockerfileFault(line, `the stage ${draft.name} needs itself`);
+    entered.add(at);
+    const base = origin(draft.from.text.split(/\s+/)[0] ?? '', draft.from.line, drafts.slice(0, at));
+    const others = drafts.with(at, { ...draft, name: '' });
+    const sources = draft.instructions.flatMap((one) =>
+      sourcesOf(one).map((written) => [written, origin(written, one.line, others)] as const),
+    );
+    const made = { ...draft, base, sources: new Map(sources) };
+    stages.set(at, made);
+    return made;
+  };
+  const last = stage === undefined ? drafts.length - 1 : drafts.findIndex(({ name }) => name === stage.toLowerCase());
+  const wanted = stageAt(last, 1);
+  const preamble = instructions.filter(({ line }) => line < (drafts[0]?.from.line ?? 0));
+  return { ...directives, globals, preamble, stages: [...stages.values()], wanted };
+}
+
+export const originsOf = ({ stages }: Dockerfile): readonly FromSource[] =>
+  stages.flatMap(({ base, sources }) => [base, ...sources.values()]);
+
+const sourcesOf = ({ flags }: Instruction): readonly string[] =>
+  flags.flatMap(({ name, value }) => {
+    if (name === 'from') return [value];
+    const options = name === 'mount' ? value.split(',') : [];
+    return options.filter((option) => option.startsWith('from=')).map((option) => option.slice('from='.length));
+  });
+
+function nameOf({ text, line }: Instruction, earlier: readonly { readonly name: string }[]): string {
+  const [whole, name] = /^\S+(?:\s+as\s+([a-z][a-z0-9._-]*))?$/.exec(text.toLowerCase()) ?? [];
+  if (whole === undefined) throw new DockerfileFault(line, 'write FROM IMAGE, or FROM IMAGE AS NAME');
+  if (earlier.some((one) => one.name === name)) throw new DockerfileFault(line, `two stages have the name ${name}`);
+  return name ?? String(earlier.length);
+}
+
+function platformVariables(architecture: string): Map<string, string> {
+  const name = { x64: 'amd64', ppc64: 'ppc64le' }[architecture] ?? architecture;
+  const values = Object.entries({ PLATFORM: `linux/${name}`, OS: 'linux', ARCH: name, VARIANT: '' });
+  return new Map(['BUILD', 'TARGET'].flatMap((side) => values.map(([part, value]) => [side + part, value] as const)));
+}

@@ -1,0 +1,64 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { ArtifactSpec, DockerfileGrant, PlannedStep, RunnerGrant } from '../model/plan.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
+import { compileNetwork } from './runners.ts';
+import { compileSecrets, withoutSecrets } from './secrets.ts';
+
+/** Where the step leaves the image, in the staged tree. */
+const ARCHIVE = '.idunn-image.tar';
+
+/** I11: a recipe cannot give itself the machine's container engine. */
+export function checkDockerfile(asked: RecipeDocument, { binding, document }: BindingDocument): readonly ConfigFault[] {
+  if (dockerfileOf(asked.recipe) === undefined || binding.runner[DOCKERFILE] !== undefined) return [];
+  const message =
+    'the binding grants no build of a Dockerfile: add [runner.dockerfile] with kind = "dockerfile", ' +
+    'registries = ["docker.io"] and network = "host"';
+  return [faultAt(asked.document, ['service', 'image'], 'not-admitted', message, document.place(['runner']))];
+}
+
+interface Build {
+  readonly runners: Readonly<Record<string, RunnerGrant>>;
+  readonly steps: readonly PlannedStep[];
+  readonly artifacts: readonly ArtifactSpec[];
+}
+
+/** A Dockerfile is one more step, after the recipe's own, whose output is the image's archive. */
+export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, isBuiltHere: boolean): Build {
+  const asked = dockerfileOf(recipe);
+  if (asked === undefined) return build;
+  const artifacts = [...build.artifacts, { id: IMAGE_ARTIFACT, path: ARCHIVE, kind: 'file' } as const];
+  if (!isBuiltHere) return { ...build, artifacts };
+  const { dockerfile: file, context, stage, args } = asked;
+  const step: PlannedStep = {
+    id: DOCKERFILE,
+    stage: 'build',
+    profile: DOCKERFILE,
+    argv: ['build', file],
+    cwd: '.',
+    timeoutMs: asked.timeout_ms,
+    outputLimitBytes: asked.output_limit_bytes,
+    dockerfile: { file, context, ...(stage === undefined ? {} : { stage }), args, archive: ARCHIVE },
+  };
+  return { runners: { ...build.runners, [DOCKERFILE]: grantOf(binding) }, steps: [...build.steps, step], artifacts };
+}
+
+function grantOf(binding: Binding): DockerfileGrant {
+  const grant = binding.runner[DOCKERFILE];
+  if (grant === undefined) throw new TypeError('an unchecked Dockerfile');
+  const { network, environment, registries = [] } = grant;
+  const secrets = compileSecrets(binding, environment);
+  return {
+    kind: 'dockerfile',
+    allowedPrograms: {},
+    environment: withoutSecrets<string>(environment),
+    ...(secrets.length === 0 ? {} : { secrets }),
+    lockfile: null,
+    registries,
+    limits: { memoryBytes: grant.memory_bytes ?? null, cpuMillis: grant.cpu_millis ?? null },
+    network: network === undefined ? null : network === 'host' ? network : compileNetwork(network, binding.network),
+  };
+}
