@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readdir, unlink } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -17,6 +17,7 @@ import {
   verifiedTreeDigest,
 } from '@idunn/release';
 import { type Bubblewrap, pathOf } from '../bubblewrap/find.ts';
+import { unlinkIfThere } from '../files.ts';
 import { EndedEarly } from './batch.ts';
 import { cacheFor, gitThatReaches } from './cache.ts';
 import { Checkout } from './checkout.ts';
@@ -291,7 +292,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     // I2: what counts is what is on disk, not what was meant to be written.
     const onDisk = await treeIdOf(tree, facts);
     if (onDisk === facts.tree) {
-      for (const link of copied.value) await unlink(join(tree, link));
+      for (const link of copied.value) await unlinkIfThere(join(tree, link));
       return ok(verifiedTreeDigest(facts));
     }
     return refused(

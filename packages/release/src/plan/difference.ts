@@ -39,7 +39,15 @@ function settingsOf(plan: AnyPlan, hidden: ReadonlySet<string>): ReadonlyMap<str
     ...rest,
     launch: program,
     // The tree, the recipe and the submodules follow from the commit.
-    source: { origin, ref, minimumRevision, recipePath, lfsPointers, outsideLinks, authorization: authorization?.digest },
+    source: {
+      origin,
+      ref,
+      minimumRevision,
+      recipePath,
+      lfsPointers,
+      outsideLinks,
+      authorization: authorization?.digest,
+    },
     signer: signer.keyId,
   };
   return new Map(Object.entries(settings).flatMap(([name, value]) => flattened(name, value)));
