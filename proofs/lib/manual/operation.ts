@@ -9,15 +9,13 @@ export const operation: Chapter = [
   { page: 'docs/sources.md', begins: 'useradd', after: 'id idunn-reader' },
   {
     page: 'README.md',
-    begins: 'npx idunn up',
+    begins: 'idunn up',
     before: 'idunn setup --yes; described ghostlight 8080',
-    fill: { 'npx ': '' },
     shows: /build[^]*switch[^]*ghostlight is live at \w+ after[^]*http:\/\/127\.0\.0\.1:8080/,
   },
   {
     page: 'README.md',
-    begins: 'npx idunn status',
-    fill: { 'npx ': '' },
+    begins: 'idunn status',
     shows: /^ghostlight .*healthy .*http:\/\/127\.0\.0\.1:8080/m,
   },
   { page: 'docs/freezes.md', begins: 'idunn freeze engage', shows: /release day/ },

@@ -9,6 +9,7 @@ import type {
   BackupRequest,
   Backups,
   BuildAnswer,
+  ChangeVariablesRequest,
   DeepReadonly,
   DoctorCheck,
   DossierAnswer,
@@ -26,10 +27,12 @@ import type {
   SecretList,
   SetSecretsRequest,
   TargetStatus,
+  VariableChanges,
+  VariableList,
   Verify,
   Version,
 } from '@idunn/client';
-import type { LogReader } from '@idunn/drivers';
+import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
 import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../adopt/open.ts';
@@ -40,9 +43,8 @@ import type { DraftMeans } from '../new-service/draft.ts';
 import type { Poller } from '../polling/poller.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { PackageTransfers } from '../registry/transfers.ts';
-import type { RouteParts } from '../routes/api.ts';
+import type { RouteSettingsKeeper } from '../routes/settings.ts';
 import type { ChangeStop } from '../stops.ts';
-import type { VariableParts } from '../variables/variables.ts';
 import type { EndingParts } from './ending-parts.ts';
 import type { MachineParts } from './machine-routes.ts';
 import type { PushParts } from './push-routes.ts';
@@ -61,6 +63,19 @@ export interface SecretParts {
   set(target: string, request: SetSecretsRequest, by: Requester): Promise<Outcome<SecretChanges>>;
   remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChanges>>;
   rotateKey(by: Requester): Promise<Outcome<SecretKeyRotated>>;
+}
+
+export interface VariableParts {
+  list(target: string): Promise<Outcome<VariableList>>;
+  change(target: string, request: ChangeVariablesRequest, by: Requester): Promise<Outcome<VariableChanges>>;
+}
+
+export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 'setMaintenance'> {
+  accessLog(
+    target: string,
+    choice: AccessChoice,
+    signal: AbortSignal,
+  ): Promise<Outcome<AsyncIterable<readonly AccessRecord[] | 'end'>>>;
 }
 
 /** What the API speaks for. Composition fills it; tests fill it with fakes. */

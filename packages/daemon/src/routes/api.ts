@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { type AccessLine, API_HEADER, API_VERSION } from '@idunn/client';
 import { routeMaintenanceRequest } from '@idunn/client/schemas';
-import type { AccessChoice, AccessRecord } from '@idunn/drivers';
-import type { Outcome } from '@idunn/kernel';
+import type { AccessRecord } from '@idunn/drivers';
 import type { FastifyInstance } from 'fastify';
 import { readBody, readQuery, send } from '../api/answer.ts';
 import { whileConnected } from '../api/backup-routes.ts';
@@ -10,15 +9,6 @@ import type { KnowsTarget } from '../api/logs-route.ts';
 import type { ApiParts } from '../api/parts.ts';
 import { accessLogQuery } from '../api/queries.ts';
 import { whoAsks } from '../api/requester.ts';
-import type { RouteSettingsKeeper } from './settings.ts';
-
-export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 'setMaintenance'> {
-  accessLog(
-    target: string,
-    choice: AccessChoice,
-    signal: AbortSignal,
-  ): Promise<Outcome<AsyncIterable<readonly AccessRecord[] | 'end'>>>;
-}
 
 type OfTarget = { Params: { target: string } };
 

@@ -1,10 +1,10 @@
 import { readAccessLog } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
+import type { RouteParts } from '../api/parts.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Ground } from '../ground.ts';
 import { redactThere } from '../machines/redact.ts';
 import { admittedDossier } from '../verify/dossier.ts';
-import type { RouteParts } from './api.ts';
 import { whyUnsupported } from './features.ts';
 
 export function routeParts({ store, fleet, machine }: Ground, drivers: Drivers): RouteParts {

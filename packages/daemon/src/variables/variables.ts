@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { askedEntry, onDuty, type Requester } from '@idunn/authority';
-import type { ChangeVariablesRequest, VariableChanges, VariableList } from '@idunn/client';
+import type { VariableChanges } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import {
   type BindingDocument,
@@ -12,15 +12,10 @@ import {
   rewriteBinding,
   withVariable,
 } from '@idunn/release';
-import type { ApiParts } from '../api/parts.ts';
+import type { ApiParts, VariableParts } from '../api/parts.ts';
 import type { Ground } from '../ground.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
-
-export interface VariableParts {
-  list(target: string): Promise<Outcome<VariableList>>;
-  change(target: string, request: ChangeVariablesRequest, by: Requester): Promise<Outcome<VariableChanges>>;
-}
 
 /** Reads and edits `[environment]` of a binding. The file stays the only place where a setting is kept. */
 export function variableParts(
