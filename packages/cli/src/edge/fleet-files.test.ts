@@ -10,7 +10,7 @@ test('only what Idunn made is deleted from its directories, and the rest is name
   t.after(() => rm(top, { recursive: true }));
   const release = `state/releases/${'a'.repeat(64)}`;
   const own = ['state/records.sqlite', 'state/keys/authority', `${release}/app`, 'log/daemon.log', 'run/digests'];
-  own.push('state/releases/.revoked/a.json');
+  own.push('state/releases/.revoked/a.json', 'log/router.access/app.log', 'state/route-settings/app.json');
   const others = ['log/syslog', 'state/backups/app/1.tar', 'elsewhere/kept'];
   for (const file of [...own, ...others]) {
     await mkdir(dirname(join(top, file)), { recursive: true });
