@@ -117,6 +117,8 @@ const tracesOf = (fleet: Fleet): readonly string[] => [...filesOf(fleet), ...gro
 async function settled(fleet: Fleet): Promise<ReadonlySet<string>> {
   const minted = (): number => filesOf(fleet).filter((line) => /run\/own\/.*\/launch\.json$/.test(line)).length;
   await until(minted, (count) => count === 4);
+  // The router writes its access log in batches.
+  await until(() => existsSync(join(fleet.work, 'logs/router.access/neighbour.log')), Boolean);
   return new Set(tracesOf(fleet).filter((line) => !line.includes(TARGET)));
 }
 

@@ -249,6 +249,8 @@ export class Router {
         route.staged = null;
         this.#places.closeUnused(route);
         if (route.atRest) this.#leaving.delete(route);
+        // The removal of a target deletes its access log next, and a later line would bring the file back.
+        await this.#flushAccessLog();
       }
       return fault === null ? ok('removed') : refused(fault);
     });
@@ -366,7 +368,11 @@ export class Router {
     );
     this.#places.certificates.close();
     if (state === 'write') await Promise.all([this.#opened.close(), file.pause()]);
-    // A disk that hangs must not keep the router from its end.
+    await this.#flushAccessLog();
+  }
+
+  /** A disk that hangs must not keep the router waiting. */
+  async #flushAccessLog(): Promise<void> {
     await Promise.race([this.#accessLog.flush(), pause(this.#options.timers, 1_000)]);
   }
 
