@@ -26,6 +26,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   authorize: ['notes', '--list'],
   backup: ['notes'],
   'certificate renew': ['notes.test'],
+  'env set': ['notes', 'MOOD=calm'],
   takeover: ['notes', '--confirm', 'other/notes'],
   'release show': ['9f02c4'],
   'release retire': ['9f02c4'],
