@@ -68,7 +68,10 @@ test('whatever the umask, nothing that Idunn makes can be written by others', as
         if (error.code === 'ENOENT') return null;
         throw error;
       });
-      if (found !== null && !found.isSymbolicLink() && (found.mode & 0o022) !== 0)
+      // A program of any user may open its output again. Its private directory keeps everybody else out.
+      if (found?.isFIFO() === true && entry.name === 'output') {
+        assert.equal((await lstat(entry.parentPath)).mode & 0o077, 0, entry.parentPath);
+      } else if (found !== null && !found.isSymbolicLink() && (found.mode & 0o022) !== 0)
         open.push(`${(found.mode & 0o777).toString(8)} ${path}`);
     }
     // As root a workload's own user, or the reader, passes through to what is its own, and lists nothing.
