@@ -85,11 +85,14 @@ export async function followGuide(name: string, reader: Home, differences: Diffe
       );
       assert.equal(code, block.code, `${words.join(' ')}\n${said}`);
       assert.match(isCurl ? out : said, shown, `${words.join(' ')}\n${said}`);
-      if (words[1] === 'init') assert.doesNotMatch(said, /Uncertain/);
+      if (words[1] === 'init') assert.deepEqual(doubtsIn(said.split('\n')), doubtsIn(output), said);
       await differences.after?.(words);
     }
   }
 }
+
+/** A guide must show every doubt of `idunn init`. */
+const doubtsIn = (lines: readonly string[]): string[] => lines.filter((line) => line.startsWith('  ? '));
 
 const literally = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
