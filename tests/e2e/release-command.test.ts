@@ -90,7 +90,7 @@ args = ["{state-root}"]
   await t.test('its rehearsal has no network, whatever the binding grants to that of the service', async () => {
     await fleet.commit({ 'shop/release.mjs': command(`await fetch('http://127.0.0.1:${port}/');`) });
     const { code, reason, remedy } = refusalOf((await fleet.up('shop')).outcome);
-    assert.match(`${code} ${reason} ${remedy}`, /^migration-rehearsal-failed.*ECONNREFUSED.*start script/s);
+    assert.match(`${code} ${reason} ${remedy}`, /^migration-rehearsal-failed.*ECONNREFUSED.*idunn exec/s);
   });
 
   await t.test(

@@ -23,7 +23,7 @@ import { readFacts } from '../edge/repository.ts';
 import { sudoCaller } from '../edge/sudo-caller.ts';
 import { exists, makeOwnDirectory, replaceFile, writeOnce } from '../edge/write-once.ts';
 import { EXIT } from '../exit.ts';
-import { decidedIn, differencesOf, targetIn, textAt } from '../init/again.ts';
+import { admittedIn, decidedIn, differencesOf, targetIn, textAt } from '../init/again.ts';
 import { domainDoubts } from '../init/domains.ts';
 import { ownUserFindings } from '../init/own-user.ts';
 import { type FleetPlacement, placeInFleet } from '../init/place.ts';
@@ -154,6 +154,14 @@ export async function writeProposal(
     const style = styleOf(environment, environment.out);
     if (place.again === 'show') printLines(environment.out, [...renderDifferences(differences, style).slice(1), '']);
     return declined('init-exists', `${differences[0].path} already exists; nothing was written`, ifExists(place));
+  }
+  const admitted = admittedIn((await textAt(bindingFile)) ?? binding);
+  if (!print && admitted !== admittedIn(binding)) {
+    return declined(
+      'init-exists',
+      `${bindingFile} admits another origin or branch (${admitted}); nothing was written`,
+      'Run idunn init in that repository and on that branch, or edit the files by hand; --print shows the proposal.',
+    );
   }
   const existing = await Promise.all(files.map(async ({ path }) => ((await exists(path)) ? [path] : [])));
   const unchanged = existing.flat().filter((path) => differences.every((one) => one.path !== path));

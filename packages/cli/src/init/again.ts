@@ -50,6 +50,10 @@ const textsOf = (table: string, key: string): readonly string[] => {
 export const targetIn = (recipe: string | null): string | null =>
   textsOf(recipe ?? '', 'target').find((name) => /^[a-z0-9][a-z0-9-]{0,62}$/.test(name)) ?? null;
 
+/** The origin and the ref that a binding admits, as one text to compare. */
+export const admittedIn = (binding: string): string =>
+  ['origin', 'ref'].flatMap((key) => textsOf(tableOf(binding, 'source'), key)).join(' ');
+
 /**
  * What a binding decided that the repository cannot show: address, users, the state's place and the oldest commit.
  * A second run keeps these. Empty for no binding, and for one of another repository.

@@ -96,6 +96,10 @@ test('init can be run again: it shows the difference, and writes it only when as
   assert.equal(await readFile(binding, 'utf8'), first.replace('8123', '8124'));
   assert.equal(await readFile(`${binding}.old`, 'utf8'), first);
   assert.doesNotMatch(await readFile(recipe, 'utf8'), /a note/);
+
+  git(source, 'checkout', '--quiet', '-b', 'feature');
+  assert.match((await init('--overwrite')).err, /admits another origin or branch/);
+  assert.equal(await readFile(binding, 'utf8'), first.replace('8123', '8124'));
 });
 
 test('init --print shows the files and writes nothing', async (t) => {

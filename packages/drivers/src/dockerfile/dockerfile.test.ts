@@ -69,6 +69,12 @@ test('I11: every other way to an image or a privilege is refused by name', () =>
   for (const [source, message] of ways) assert.throws(() => rewritten(source, true), { message }, source);
 });
 
+test('I11: a build argument cannot choose the builder', () => {
+  const args = new Map([['BUILDKIT_SYNTAX', 'example.org/builder']]);
+  const site = { images: new Map(), args, labels: {}, cacheScope: 'own', hasHostNetwork: false };
+  assert.throws(() => rewrite(read('ARG BUILDKIT_SYNTAX\nFROM scratch'), site), /BUILDKIT_SYNTAX is not supported/);
+});
+
 test('I11: a URL and the network of the machine need their grant', () => {
   for (const line of [
     'ADD https://example.org/a /',

@@ -54,6 +54,9 @@ export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
       `# syntax=${syntax} would run that image as the builder; only docker/dockerfile works`,
     );
   }
+  // I11: BUILDKIT_SYNTAX chooses the builder, and others of these its caches and its network.
+  const reserved = [...site.args.keys()].find((name) => name.startsWith('BUILDKIT_'));
+  if (reserved !== undefined) throw new DockerfileFault(1, `the build argument ${reserved} is not supported`);
   const lines = dockerfile.escape === '`' ? ['# escape=`'] : [];
   const [files, args, scopes] = [new Map<string, string>(), new Map<string, string>(), new Map<BuildStage, Scope>()];
   lines.push(...preamble.map(({ text }) => `ARG ${text}`));

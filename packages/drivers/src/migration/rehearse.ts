@@ -21,7 +21,7 @@ const EPOCH = 1;
 
 const MEND_COMMAND =
   'Mend the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
-  '[release_command] out and run the command in the start script.';
+  '[release_command] out and run the command by idunn exec.';
 
 /**
  * Takes a backup, unpacks it as the way back would, migrates that copy and starts a gated program on it. The expected

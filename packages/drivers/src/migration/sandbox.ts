@@ -24,10 +24,12 @@ export interface MigrationSight {
 type Mount = readonly [path: string, words: readonly string[]];
 
 const TEMPORARY = ['/tmp', '/var/tmp'];
+/** Where servers keep their sockets. MySQL on Fedora and its relatives has it beside its data. */
+const SOCKETS = ['/run', '/var/lib/mysql'];
 
 /** Words before argv: the machine read-only, without a network and without the sockets that command anything. */
 export function migrationSandbox(bubblewrap: string, view: MigrationSight): readonly string[] {
-  const covered = [...TEMPORARY, '/run', ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
+  const covered = [...TEMPORARY, ...SOCKETS, ...view.hidden].filter(existsSync).map((path) => realpathSync(path));
   const show = (path: string): Mount => [path, ['--ro-bind', path, path]];
   const mounts: readonly Mount[] = [
     ...[...new Set(covered)].map((path): Mount => [path, cover(path, view.temporary)]),

@@ -72,6 +72,13 @@ test('I2: added files are moved aside, and the release is whole again', async (t
   assert.deepEqual(await readdir(dirname(batches)), []);
 });
 
+test('an added database is never moved, because the program would begin with an empty one', async (t) => {
+  const { store, release, root, write } = await installed(t);
+  await write('server/db.sqlite3', 'SQLite format 3\0');
+  assert.match(refusalOf(await store.check(release)).reason, /the database server\/db.sqlite3 was added/);
+  assert.ok((await stat(join(root, 'server/db.sqlite3'))).isFile());
+});
+
 test('the first batch of added files outlasts a program that adds some at every start', async (t) => {
   const { store, release, batches, write } = await installed(t);
   for (let start = 1; start <= SET_ASIDE_LIMIT + 3; start++) {

@@ -1,12 +1,15 @@
 import { createHash } from 'node:crypto';
-import { lstatSync, readdirSync } from 'node:fs';
-import { chmod, lstat, mkdir, readdir, rename } from 'node:fs/promises';
+import { constants, lstatSync, readdirSync } from 'node:fs';
+import { chmod, lstat, mkdir, open, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { absentAsNull, removeTree } from './files.ts';
 import { giveWay } from './give-way.ts';
 
 /** Of each release, the first batch of added files is kept, which most likely holds data, and the newest others. */
 export const SET_ASIDE_LIMIT = 10;
+
+const SQLITE_HEADER = 'SQLite format 3\0';
+const OPEN_AS_IS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** By path, what the kernel changes with every write to a file: no program can set a ctime back. */
 export type Stamps = ReadonlyMap<string, string>;
@@ -43,6 +46,16 @@ function unlessGone<T>(read: () => T): T | null {
 export function fingerprintOf(stamps: Stamps, paths: readonly string[] = [...stamps.keys()]): string {
   const lines = paths.toSorted().map((path) => `${path}\0${stamps.get(path)}\0`);
   return createHash('sha256').update(lines.join('')).digest('hex');
+}
+
+/** The first of these files that is a SQLite database. A program that starts without it would make an empty one. */
+export async function databaseAmong(root: string, paths: readonly string[]): Promise<string | null> {
+  for (const path of paths.filter((one) => /\.(?:db|sqlite3?)$/.test(one))) {
+    await using file = await open(join(root, path), OPEN_AS_IS).catch(() => null);
+    const head = await file?.read(Buffer.alloc(SQLITE_HEADER.length)).catch(() => null);
+    if (head?.buffer.toString('latin1') === SQLITE_HEADER) return path;
+  }
+  return null;
 }
 
 /** Moves files out of a release into a new directory below `batches`, and answers that. They may be a user's data. */

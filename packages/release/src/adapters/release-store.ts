@@ -13,7 +13,7 @@ import { artifactDifference, copyOne } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import type { DigestMemo } from './digest-memo.ts';
 import { absentAsNull, removeTree, syncPath, writeDurably } from './files.ts';
-import { fingerprintOf, setAside, stampsOf } from './release-check.ts';
+import { databaseAmong, fingerprintOf, setAside, stampsOf } from './release-check.ts';
 
 export const RECORD = 'release.json';
 export const PROVENANCE = 'provenance.json';
@@ -128,6 +128,10 @@ export function createReleaseStore(options: ReleaseStoreOptions): ReleaseStorePo
     const isMovedAlong = (path: string): boolean => path.includes('/') && !sealed.has(path.slice(0, path.indexOf('/')));
     const added = [...stamps.keys()].filter((path) => !sealed.has(path) && !isMovedAlong(path));
     if (added.length === 0) return ok({ setAside: null });
+    const database = await databaseAmong(root, added);
+    if (database !== null) {
+      return altered(root, release, `the database ${database} was added, and belongs in a [[state.store]]`);
+    }
     const batch = await setAside(root, added, releaseDirectory(join(directory, SET_ASIDE), release));
     const what = added.length === 1 ? `${added[0]} was` : `${added[0]} and ${added.length - 1} more files were`;
     const advice = 'A program keeps its data in a [[state.store]], and its caches in service.scratch.';
