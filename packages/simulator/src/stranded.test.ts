@@ -122,7 +122,8 @@ test('F16, F22: who was stranded is ended, though a restart of what was seen gon
 
 test('F16, F22: a restart that gave way as it was routed is admitted as it runs, if nobody took over', async () => {
   let led = 0;
-  for (let atMs = 880; atMs <= 960; atMs += 4) {
+  // Before this window the restart gives way ahead of its route, and is ended.
+  for (let atMs = 884; atMs <= 964; atMs += 4) {
     const once = diesOnce('forks-a-writer', { stores: 0, routed: true });
     const second = { target: 'app', atMs, behaviour: 'redirects-for-ever' as const, revision: 2 };
     const deploys = [...once.deploys, second];
