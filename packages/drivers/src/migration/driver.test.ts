@@ -153,7 +153,7 @@ test('F30: a failure tells its last lines without secrets, and leaves no process
   assert.equal(outcome, 'failed');
   assert.match(detail, /the migration to v2 ended with exit code 3.*token=/s);
   assert.doesNotMatch(detail + readFileSync(log, 'utf8'), /hunter2/);
-  assert.deepEqual(await bench.leftovers(), [join(bench.root, 'l/game')]);
+  assert.deepEqual(await bench.leftovers(), [log, `${log}.times`]);
 });
 
 test('a migration that takes too long is killed', GROUPS, async (t) => {
