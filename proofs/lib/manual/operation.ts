@@ -11,6 +11,7 @@ export const operation: Chapter = [
     page: 'README.md',
     begins: 'idunn up',
     before: 'idunn setup --yes; described ghostlight 8080',
+    fill: { 'idunn up': 'idunn up ghostlight' },
     shows: /build[^]*switch[^]*ghostlight is live at \w+ after[^]*http:\/\/127\.0\.0\.1:8080/,
   },
   {
