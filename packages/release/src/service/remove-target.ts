@@ -37,7 +37,12 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
     await runner.endAll(stage);
     await stages.discard(stage);
   }
-  const releases = createReleaseStore({ directory, stages: stagesDirectory(cache), digests: createDigestMemo(clock) });
+  const releases = createReleaseStore({
+    directory,
+    stages: stagesDirectory(cache),
+    digests: createDigestMemo(clock),
+    fingerprints: join(cache, 'fingerprints'),
+  });
   for (const release of await releases.list()) {
     const text = await readFile(join(releaseDirectory(directory, release), RECORD), 'utf8').catch(absentAsNull);
     const sealed = text === null ? null : readReleaseRecord(text);
