@@ -1,4 +1,6 @@
 import { execFileSync } from 'node:child_process';
+import { realpathSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { ImageOptions } from '../../../tests/e2e/lib/podman.ts';
 
 // Stand-ins for the official images, made from this machine's programs, so that the proof needs no image registry.
@@ -7,9 +9,28 @@ const said = (program: string, ...words: readonly string[]): string =>
   execFileSync(program, words, { encoding: 'utf8' }).trim();
 const tools = (...names: readonly string[]): readonly string[] => names.map((name) => `/usr/bin/${name}`);
 const ACCOUNTS = {
-  '/etc/passwd': 'root:x:0:0::/root:/bin/sh\n',
-  '/etc/group': 'root:x:0:\n',
+  '/etc/passwd': 'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\n',
+  '/etc/group': 'root:x:0:\nnode:x:1000:\n',
 };
+
+/** Node and npm, with the user `node` and its home. It trusts what this machine's npm does. */
+export function nodeImage(): ImageOptions {
+  const npm = dirname(dirname(realpathSync(said('which', 'npm'))));
+  const authorities = process.env['NODE_EXTRA_CA_CERTS'];
+  return {
+    programs: [process.execPath, ...tools('env', 'mkdir')],
+    copies: { '/opt/npm': npm, ...(authorities === undefined ? {} : { '/etc/authorities.pem': authorities }) },
+    files: { ...ACCOUNTS, '/usr/local/bin/npm': '#!/bin/sh\nexec node /opt/npm/bin/npm-cli.js "$@"\n' },
+    homes: { '/home/node': 1_000 },
+    config: {
+      Env: [
+        `PATH=${dirname(process.execPath)}:/usr/local/bin:/usr/bin:/bin`,
+        `npm_config_registry=${said('npm', 'config', 'get', 'registry')}`,
+        ...(authorities === undefined ? [] : ['NODE_EXTRA_CA_CERTS=/etc/authorities.pem']),
+      ],
+    },
+  };
+}
 
 export function goImage(): ImageOptions {
   const root = said('go', 'env', 'GOROOT');

@@ -1,4 +1,4 @@
-import { type Facts, textOf } from '../facts.ts';
+import type { Facts } from '../facts.ts';
 import { needed, requirementFiles } from '../stacks/python/requirements.ts';
 import { manifestOf } from './manifest.ts';
 
@@ -10,21 +10,21 @@ export interface NamedPackage {
 
 const GRADLE = /^\s*(?:implementation|runtimeOnly|api)\b[^"'\n]*["'][\w.-]+:([\w.-]+)/gm;
 /** Each manifest, what in it does not count in production, and how it names a package. */
-const MANIFESTS: readonly (readonly [path: string, ignored: RegExp, names: RegExp])[] = [
+const MANIFESTS: readonly (readonly [path: RegExp, ignored: RegExp, names: RegExp])[] = [
   [
-    'Gemfile',
+    /^Gemfile$/,
     /^group\b(?![^\n]*production)[^]*?^end\b|^.*\bgroups?:(?!.*production).*$/gm,
     /^\s*gem\s*\(?["']([\w.-]+)/gm,
   ],
-  ['go.mod', /^module\b.*/gm, /^(?:require)?[ \t]+([\w.-]+\.\w+\/\S+) v/gm],
+  [/^go\.mod$/, /^module\b.*/gm, /^(?:require)?[ \t]+([\w.-]+\.\w+\/\S+) v/gm],
   [
-    'pom.xml',
+    /^pom\.xml$/,
     /<!--[^]*?-->|<dependency>(?:(?!<\/dependency>)[^])*<scope>test<[^]*?<\/dependency>/g,
     /<dependency>[^]*?<artifactId>\s*([\w.-]+)/g,
   ],
-  ['build.gradle', /\/\*[^]*?\*\//g, GRADLE],
-  ['build.gradle.kts', /\/\*[^]*?\*\//g, GRADLE],
-  ['Cargo.toml', /^\[(?![^\]\n]*(?<![\w-])dependencies\]).*\n(?:(?!\[).*\n?)*/gm, /^([\w-]+)(?:\.\w+)?\s*=/gm],
+  [/^(?:[\w-]+\/)?build\.gradle(?:\.kts)?$/, /\/\*[^]*?\*\//g, GRADLE],
+  [/^gradle\/libs\.versions\.toml$/, /^#.*/gm, /(?:["'][\w.-]+:|\bname\s*=\s*["'])([a-z][\w.-]*)/g],
+  [/^Cargo\.toml$/, /^\[(?![^\]\n]*(?<![\w-])dependencies\]).*\n(?:(?!\[).*\n?)*/gm, /^([\w-]+)(?:\.\w+)?\s*=/gm],
 ];
 
 /** What the manifests of all languages name for production. */
@@ -33,13 +33,14 @@ export function dependenciesOf(facts: Facts): readonly NamedPackage[] {
   return [
     ...inFile('package.json', Object.keys(manifestOf(facts)?.dependencies ?? {})),
     ...inFile(requirementFiles(facts)[0]?.path ?? 'pyproject.toml', needed(facts)),
-    ...MANIFESTS.flatMap(([path, ignored, names]) => {
-      const text = (textOf(facts, path) ?? '').replaceAll('\r', '').replaceAll(ignored, '');
-      return inFile(
-        path,
-        [...text.matchAll(names)].map(([, name = '']) => name),
-      );
-    }),
+    ...MANIFESTS.flatMap(([paths, ignored, names]) =>
+      facts.texts
+        .filter(({ path }) => paths.test(path))
+        .flatMap(({ path, text }) => {
+          const matches = text.replaceAll('\r', '').replaceAll(ignored, '').matchAll(names);
+          return [...matches].map(([, name = '']) => ({ name, where: path }));
+        }),
+    ),
   ];
 }
 

@@ -3,25 +3,27 @@ import { parseAllDocuments } from 'yaml';
 import { type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import { serverDoubt, serverSigns, uploadDoubts } from '../../guess/state-signs.ts';
+import { gradleProduct } from '../../stacks/java/gradle.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
 
 type Property = readonly [key: string, value: string];
 export type SpringSettings = ReadonlyMap<string, { readonly value: string; readonly file: string }>;
 
-const RESOURCES = 'src/main/resources';
 const ENDINGS = ['yaml', 'yml', 'properties'];
+
+export const resourcesOf = (facts: Facts): string => `${gradleProduct(facts)?.project ?? ''}src/main/resources`;
 
 /** The profile for production, if the project has a file for one. */
 export const springProfile = (facts: Facts): string | null =>
   ['production', 'prod'].find((name) =>
-    ENDINGS.some((ending) => textOf(facts, `${RESOURCES}/application-${name}.${ending}`) !== null),
+    ENDINGS.some((ending) => textOf(facts, `${resourcesOf(facts)}/application-${name}.${ending}`) !== null),
   ) ?? null;
 
 /** The properties in production. A placeholder stands for its default. Keys have no dashes, and are in lower case. */
 export function springSettings(facts: Facts): SpringSettings {
   const profile = springProfile(facts);
   const names = ['application', ...(profile === null ? [] : [`application-${profile}`])];
-  const files = names.flatMap((name) => ENDINGS.map((ending) => `${RESOURCES}/${name}.${ending}`));
+  const files = names.flatMap((name) => ENDINGS.map((ending) => `${resourcesOf(facts)}/${name}.${ending}`));
   return new Map(
     files.flatMap((file) =>
       documentsOf(file, textOf(facts, file) ?? '')

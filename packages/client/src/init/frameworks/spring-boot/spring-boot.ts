@@ -2,14 +2,14 @@ import { evidence, type Facts, isTracked, sources } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
 import type { Variable } from '../../model.ts';
 import type { Framework } from '../framework.ts';
-import { type SpringSettings, springProfile, springSettings, springState } from './settings.ts';
+import { resourcesOf, type SpringSettings, springProfile, springSettings, springState } from './settings.ts';
 
 const PORT = { slot: 'endpoint-port' };
 
 export const springBoot: Framework = {
   name: 'Spring Boot',
   language: 'java',
-  reads: /^src\/main\/resources\/application(?:-prod(?:uction)?)?\.(?:properties|ya?ml)$/,
+  reads: /^(?:[\w-]+\/)?src\/main\/resources\/application(?:-prod(?:uction)?)?\.(?:properties|ya?ml)$/,
   detect(facts) {
     const found = findDependency(facts, /^spring-boot-starter/);
     return found === null ? null : `${found.where} needs ${found.name}`;
@@ -57,7 +57,7 @@ function healthOf(facts: Facts, settings: SpringSettings): { readonly path: stri
     const base = said('management.endpoints.web.basepath') ?? '/actuator';
     return { path: `${context}${base}/health`, because: 'it has Actuator' };
   }
-  if (isTracked(facts, 'src/main/resources/static/index.html'))
+  if (isTracked(facts, `${resourcesOf(facts)}/static/index.html`))
     return { path: `${context}/`, because: 'static/index.html is there' };
   // A mapping of the class would stand before the path.
   const plain = sources(facts).filter(({ text }) => !text.includes('@RequestMapping'));

@@ -3,37 +3,54 @@ import { uncached } from '../../guess/install-cache.ts';
 import type { Stack } from '../stack.ts';
 import { buildStep, javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
-const MANIFESTS = ['build.gradle', 'build.gradle.kts'];
+const MANIFESTS = ['build.gradle', 'build.gradle.kts', 'settings.gradle', 'settings.gradle.kts'];
+/** The build script of the root project, or of a subproject such as the `app` that `gradle init` makes. */
+const SCRIPT = /^((?:[\w-]+\/)?)build\.gradle(?:\.kts)?$/;
 
-const scriptOf = (facts: Facts, name: string): string =>
-  (textOf(facts, `${name}.gradle`) ?? textOf(facts, `${name}.gradle.kts`) ?? '').replaceAll(/^\s*\/\/.*/gm, '');
 const nameOf = (facts: Facts): string =>
-  /rootProject\.name\s*=\s*["']([^"']+)/.exec(scriptOf(facts, 'settings'))?.[1] ?? '';
+  /^\s*rootProject\.name\s*=\s*["']([^"']+)/m.exec(
+    textOf(facts, 'settings.gradle') ?? textOf(facts, 'settings.gradle.kts') ?? '',
+  )?.[1] ?? '';
 
-/** The task that makes something that runs, and what it makes. */
-function productOf(facts: Facts): (Product & { readonly task: string }) | null {
-  const script = scriptOf(facts, 'build');
+type GradleProduct = Product & { readonly task: string; readonly project: string };
+
+/** The task of a project that makes something that runs, and what it makes. */
+function productOfProject(project: string, name: string, script: string): GradleProduct | null {
   const by = (task: string): string => `the task ${task} of Gradle makes a program that runs`;
+  const inProject = (task: string) => ({ project, task: `${project.replace('/', ':')}${task}` });
+  const libraries = `${project}build/libs`;
   if (/["']org\.springframework\.boot["']|plugins\.spring\.?boot/i.test(script))
-    return { ...oneJar('build/libs', '*.jar', by('bootJar')), task: 'bootJar' };
-  if (/\.shadow["']/.test(script)) return { ...oneJar('build/libs', '*-all.jar', by('shadowJar')), task: 'shadowJar' };
+    return { ...oneJar(libraries, '*.jar', by('bootJar')), ...inProject('bootJar') };
+  if (/\.shadow["']/.test(script))
+    return { ...oneJar(libraries, '*-all.jar', by('shadowJar')), ...inProject('shadowJar') };
   const module = /\bmainClass(?:Name)?\s*(?:=|\.set\()\s*["']([\w.]+)["']/.exec(script)?.[1];
-  const name = nameOf(facts);
   if (module === undefined || name === '') return null;
   const service = { path: `bin/${name}`, interpreterArgs: ['-cp', 'lib/*'], module };
-  return { directory: `build/install/${name}`, service, steps: [], because: by('installDist'), task: 'installDist' };
+  const directory = `${project}build/install/${name}`;
+  return { directory, service, steps: [], because: by('installDist'), ...inProject('installDist') };
+}
+
+/** The product of the root project, else that of the only subproject that has one. */
+export function gradleProduct(facts: Facts): GradleProduct | null {
+  const products = facts.texts.flatMap(({ path, text }) => {
+    const project = SCRIPT.exec(path)?.[1];
+    if (project === undefined) return [];
+    const script = text.replaceAll(/^\s*\/\/.*|^.*\bapply[ (]false.*/gm, '');
+    return productOfProject(project, project.slice(0, -1) || nameOf(facts), script) ?? [];
+  });
+  return products.find(({ project }) => project === '') ?? (products.length === 1 ? (products[0] ?? null) : null);
 }
 
 export const gradle: Stack = {
   language: 'java',
   manifests: MANIFESTS,
-  reads: /^settings\.gradle(?:\.kts)?$/,
+  reads: /^gradle\/libs\.versions\.toml$/,
   programs: ['java', 'gradle', 'find'],
   isUsed: (facts) => firstTracked(facts, MANIFESTS) !== null && !isTracked(facts, 'pom.xml'),
   nameOf,
-  starts: (facts) => startsOf(productOf(facts)),
+  starts: (facts) => startsOf(gradleProduct(facts)),
   build(facts, needs) {
-    const product = productOf(facts);
+    const product = gradleProduct(facts);
     const hasWrapper = isTracked(facts, 'gradlew') && isTracked(facts, 'gradle/wrapper/gradle-wrapper.jar');
     const program = hasWrapper ? (['sh', 'gradlew'] as const) : (['gradle'] as const);
     const task = product?.task ?? 'assemble';

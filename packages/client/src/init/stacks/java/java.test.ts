@@ -52,3 +52,24 @@ test('the profile for production counts, and documents of other profiles do not'
   assert.deepEqual(proposal.health, { kind: 'http', path: '/shop/manage/health' });
   assert.equal(variableOf(proposal, 'SPRING_PROFILES_ACTIVE'), 'prod');
 });
+
+test('Gradle builds the only subproject that runs, and its version catalog names packages', () => {
+  const settings = { 'settings.gradle.kts': 'rootProject.name = "notes"\ninclude("app")' };
+  const plain = proposedFor({
+    ...settings,
+    'app/build.gradle.kts': 'application { mainClass = "org.example.App" }',
+    'gradle/libs.versions.toml': '[libraries]\ndriver = { module = "org.postgresql:postgresql", version = "42" }',
+  });
+  assert.match(stepsOf(plain), / app:installDist$/);
+  assert.equal(plain.artifacts[0]?.path, 'app/build/install/app');
+  assert.match(doubtsOf(plain), /PostgreSQL server/);
+
+  const spring = proposedFor({
+    ...settings,
+    'build.gradle': "plugins {\n  id 'org.springframework.boot' version '3.5.0' apply false\n}",
+    'app/build.gradle': `apply plugin: 'org.springframework.boot'\nimplementation 'org.springframework.boot:${WEB}'`,
+    [`app/${PROPERTIES}`]: 'spring.datasource.url=jdbc:sqlite:a.db',
+  });
+  assert.match(stepsOf(spring), / app:bootJar\nfind app\/build\/libs /);
+  assert.deepEqual(storesOf(spring), ['sqlite a.db']);
+});
