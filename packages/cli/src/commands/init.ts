@@ -6,6 +6,7 @@ import {
   type BindingResources,
   bindingText,
   type Facts,
+  NO_START,
   propose,
   proposeAny,
   RECIPE,
@@ -238,6 +239,8 @@ const wishesOf = (
 async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wishes): Promise<Answer<AnyProposal>> {
   const proposed = proposeAny(facts, wishes);
   if (proposed.ok || wishes.start.length > 0) return proposed;
+  // Any other refusal names a fault, which no command mends.
+  if (proposed.refusal.reason !== NO_START) return proposed;
   const said = await environment.ask(
     'Nothing here shows how the program is started. Type the command, with {port} for the port\n(for example: ' +
       'python3 app.py {port}): ',

@@ -7,6 +7,7 @@ export { give, unreached } from './given.ts';
 export { purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
 export { forks } from './guess/health.ts';
 export { isInterpreter } from './guess/interpreted.ts';
+export { NO_START } from './guess/start.ts';
 export type { ProposedLaunch } from './model.ts';
 export {
   type AnyProposal,

@@ -4,7 +4,7 @@ import type { Facts } from './facts.ts';
 import { frameworksOf, type MergedSettings, settingsOf } from './frameworks/index.ts';
 import { give, unreached, usuallyRead } from './given.ts';
 import { embedsWorkload, guessContract } from './guess/embedded.ts';
-import { type ReadVariable, readVariables } from './guess/environment.ts';
+import { readVariables } from './guess/environment.ts';
 import { forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
 import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
@@ -13,11 +13,12 @@ import { findReleaseCommand, guessProcesses, guessReleaseCommand } from './guess
 import { procfileEntry } from './guess/procfile.ts';
 import { CORRECT, findStart } from './guess/start.ts';
 import type { Started } from './guess/started.ts';
-import { guessStores } from './guess/state.ts';
+import { storeNamedBy } from './guess/state.ts';
 import { guessSite } from './guess/static.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Variable, Wishes } from './model.ts';
 import { stackOf } from './stacks/index.ts';
+import { storesOf } from './stores.ts';
 
 /** The image of the repository's Dockerfile, or what its stack shows. */
 export const proposeAny = (facts: Facts, wishes: Wishes): Answer<AnyProposal> =>
@@ -126,27 +127,11 @@ function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes):
   if (wishes.asItIs === true) return { ...settings, variables: [], generatedSecrets: [], stores: [] };
   if (wishes.stores.length === 0) return settings;
   // The user's stores replace the framework's, so its variables must not name those.
-  const isLost = ({ value }: Variable): boolean => {
-    const id = /state-path:([a-z0-9-]+)/.exec(typeof value === 'string' ? value : value.slot)?.[1];
+  const isLost = (variable: Variable): boolean => {
+    const id = storeNamedBy(variable);
     return id !== undefined && !wishes.stores.some((store) => store.id === id);
   };
   return { ...settings, variables: settings.variables.filter((one) => !isLost(one)) };
-}
-
-/** A framework knows its own stores. The program may be told of further directories. */
-function storesOf(
-  facts: Facts,
-  { stores, knowsState, variables: known }: MergedSettings,
-  variables: readonly ReadVariable[],
-  target: string,
-): ReturnType<typeof guessStores> {
-  if (stores.length === 0 && !knowsState) return guessStores(facts, variables, target);
-  const others = variables.filter(({ name }) => known.every((one) => one.name !== name));
-  const directories = guessStores(facts, others, target).stores.filter(
-    ({ id, kind, path }) => kind === 'files' && stores.every((one) => one.id !== id && one.path !== path),
-  );
-  const guesses = directories.map(({ path }) => ({ what: `${path}/ is state too`, because: 'a variable names it' }));
-  return { stores: [...stores, ...directories], guesses, doubts: [] };
 }
 
 function targetName(name: string, { repository, prefix }: Facts): string {

@@ -143,3 +143,57 @@ test('a file that leads to no build is named in the refusal', () => {
   assert.match(refusal({ 'compose.yml': 'services: [' }), /compose.yml is not used: .*line 1/);
   assert.match(refusal({ Dockerfile: 'FROM a\nCOPPY b' }), /Dockerfile:2: COPPY is no instruction/);
 });
+
+const IMAGE = { Dockerfile: 'FROM a\nWORKDIR /app\nVOLUME /data' };
+const django = (settings: string): Files => ({
+  ...IMAGE,
+  'manage.py': "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')",
+  'shop/settings.py': `BASE_DIR = Path(__file__).resolve().parent.parent\nDEBUG = True\n${settings}`,
+});
+const sqliteAt = (name: string): string =>
+  `DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3', 'NAME': ${name}}}`;
+const doubtsOf = (files: Files): string => JSON.stringify(proposed(files).doubts);
+
+test('Django in an image keeps its own settings, and gets only the variables that they read', () => {
+  const plain = django(`SECRET_KEY = 'django-insecure-a'\nALLOWED_HOSTS = []`);
+  assert.deepEqual(proposed(plain).variables, []);
+  assert.match(doubtsOf(plain), /turns DEBUG on/);
+  const { variables } = proposed(django("SECRET_KEY = os.environ['KEY']"));
+  assert.partialDeepStrictEqual(variables, [{ name: 'KEY', isGenerated: true }]);
+});
+
+test('a SQLite file of an image is kept by its variable or its directory, or is said to be lost', () => {
+  const byVariable = proposed(django(sqliteAt("os.environ['DB_FILE']")));
+  assert.partialDeepStrictEqual(byVariable, {
+    stores: [
+      { id: 'data', kind: 'sqlite' },
+      { id: 'data-2', mount: '/data' },
+    ],
+    variables: [{ name: 'DB_FILE', value: { slot: 'state-path:data' } }],
+  });
+  const inDirectory = django(sqliteAt("BASE_DIR / 'var' / 'db.sqlite3'"));
+  assert.partialDeepStrictEqual(proposed(inDirectory).stores, [{ mount: '/data' }, { mount: '/app/var' }]);
+  assert.doesNotMatch(doubtsOf(inDirectory), /is lost/);
+  assert.match(doubtsOf({ ...inDirectory, 'var/code.py': '' }), /var.db.sqlite3 lies among/);
+  assert.match(doubtsOf(django(sqliteAt("BASE_DIR / 'db.sqlite3'"))), /db.sqlite3 lies among.*migrate.* does not run/);
+});
+
+test('what an image does not get of a Procfile, and a database server, are doubts', () => {
+  const files = { ...IMAGE, Procfile: 'web: a\nrelease: b\nworker: c', 'package.json': '{"dependencies":{"pg":"8"}}' };
+  assert.match(doubtsOf(files), /PostgreSQL server.*b does not run.*worker: c.*does not run/);
+});
+
+test('a compose file for development gives its port and volumes, but no command and no variables', () => {
+  for (const sign of ['command: npm run dev', 'command: serve, environment: [NODE_ENV=development]']) {
+    const compose = `services: { web: { build: ., ports: [3000], volumes: ["up:/up"], ${sign} } }`;
+    const proposal = proposed({ Dockerfile: 'FROM a', 'compose.yaml': compose });
+    assert.deepEqual([proposal.args, proposal.variables], [[], []]);
+    assert.partialDeepStrictEqual(proposal, { image: { port: 3_000 }, stores: [{ mount: '/up' }] });
+    assert.match(said(proposal), /runs web for development/);
+  }
+});
+
+test('a health check that speaks no HTTP names the port, but no path', () => {
+  const proposal = proposed({ Dockerfile: 'FROM a\nHEALTHCHECK CMD nc -z localhost:8000' });
+  assert.partialDeepStrictEqual(proposal, { image: { port: 8_000 }, health: { status: [404] } });
+});

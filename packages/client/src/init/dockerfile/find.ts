@@ -39,11 +39,22 @@ export function findDockerfile(facts: Facts): Findings {
       remedy: 'Run each by itself, or as a target of its own, and give its address to the program in the binding.',
     });
   }
-  return { dockerfile: path === null || text === null ? null : { path, text }, composeFile, service, others, doubts };
+  const dockerfile = path === null || text === null ? null : { path, text };
+  if (service === null || !runsForDevelopment(service)) return { dockerfile, composeFile, service, others, doubts };
+  doubts.push({
+    what: `${composeFile} runs ${service.name} for development, so its command and variables are not used`,
+    remedy: 'Give the variables that production needs with idunn env set.',
+  });
+  const asBuilt = { ...service, entrypoint: null, command: null, environment: new Map() };
+  return { dockerfile, composeFile, service: asBuilt, others, doubts };
 }
 
 const isForDevelopment = ({ build }: ComposeService): boolean =>
   /(?:^|[./_-])(?:dev|development|local|test)(?:$|[./_-])/i.test(`${build?.dockerfile}/${build?.target ?? ''}`);
+
+const runsForDevelopment = ({ command, environment }: ComposeService): boolean =>
+  /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver)(?:$|\s)/.test(command?.join(' ') ?? '') ||
+  [...environment].some(([name, value]) => /(?:^|_)ENV(?:IRONMENT)?$/.test(name) && /^dev/i.test(value ?? ''));
 
 export const namesOf = (services: readonly ComposeService[]): string =>
   services.map(({ name, image, build }) => `${name} (${image ?? `built from ${build?.context}`})`).join(', ');

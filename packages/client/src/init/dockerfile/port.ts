@@ -1,9 +1,9 @@
 import type { Facts } from '../facts.ts';
-import type { MergedSettings } from '../frameworks/index.ts';
 import { guessHealthPath, guessHost } from '../guess/health.ts';
 import type { Doubt, Guess, ProposedHealth, Wishes } from '../model.ts';
 import { type Described, type Stated, tcpPort } from './described.ts';
 import type { Findings } from './find.ts';
+import type { Known } from './known.ts';
 
 /** Base images that listen without a word in the Dockerfile. */
 const SERVERS: readonly (readonly [RegExp, number])[] = [
@@ -12,6 +12,7 @@ const SERVERS: readonly (readonly [RegExp, number])[] = [
 ];
 const FALLBACK_PORT = 8_080;
 const LOCAL_URL = /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])(?::(\d+|\$\w+|\$\{[^}]*\}))?(\/[\w./~%?=-]*)?/;
+const SPEAKS_HTTP = /\b(?:curl|wget|https?)\b/;
 const PORT_WORD = /(?:--port[= ]|\s-p ?|(?:0\.0\.0\.0|\[::\]|\s):)(\d{2,5})\b/;
 
 /** A value with what it rests on. */
@@ -62,15 +63,7 @@ export function portOf(found: Findings, image: Described): Reasoned<number> {
 /** Any answer of a server that works, where no path is known: `/` may redirect, or ask for a password. */
 const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
 
-export function healthOf(
-  facts: Facts,
-  wishes: Wishes,
-  {
-    found,
-    image,
-    settings,
-  }: { readonly found: Findings; readonly image: Described; readonly settings: MergedSettings },
-): Reasoned<ProposedHealth> {
+export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings }: Known): Reasoned<ProposedHealth> {
   if (wishes.tcp) {
     const guess = { what: 'it is healthy while it accepts connections, in any protocol', because: 'you said --tcp' };
     return { value: { kind: 'tcp' }, guesses: [guess], doubts: [] };
@@ -78,7 +71,7 @@ export function healthOf(
   const host = settings.health?.host ?? guessHost(facts)?.host;
   const http = { kind: 'http', ...(host === undefined ? {} : { host }) } as const;
   const check = healthcheckOf(found, image);
-  const url = LOCAL_URL.exec(check?.value ?? '');
+  const url = SPEAKS_HTTP.test(check?.value ?? '') ? LOCAL_URL.exec(check?.value ?? '') : null;
   const named = guessHealthPath(facts);
   const [path, because] = [
     [wishes.health, 'you said --health'],

@@ -3,9 +3,13 @@ import { DockerfileFault, originsOf, readDockerfile } from '@idunn/kernel/docker
 import { type Answer, answered, declined } from '../../answer.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
+import { readVariables } from '../guess/environment.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, Wishes } from '../model.ts';
+import { storesOf } from '../stores.ts';
+import { databasesOf } from './databases.ts';
 import { describe } from './described.ts';
 import { type Findings, findDockerfile, namesOf } from './find.ts';
+import { leftOut } from './left-out.ts';
 import { healthOf, portOf } from './port.ts';
 import { variablesOf } from './variables.ts';
 import { volumesOf } from './volumes.ts';
@@ -73,9 +77,12 @@ function proposeImage(
   const args = new Map([...given].flatMap(([name, value]) => (value === null ? [] : [[name, value] as const])));
   const read = readDockerfile(dockerfile.text, { stage, args, architecture: process.arch });
   const image = describe(read, dockerfile.path, args);
-  const known = { found, image, settings: settingsOf(frameworksOf(facts), facts, wishes) };
+  const settings = settingsOf(frameworksOf(facts), facts, { ...wishes, builder: 'dockerfile' });
+  const known = { found, image, settings, stores: storesOf(facts, settings, readVariables(facts), target).stores };
+  const databases = databasesOf(facts, known);
   const [port, health] = [portOf(found, image), healthOf(facts, wishes, known)];
-  const [volumes, variables] = [volumesOf(facts, wishes, known), variablesOf(facts, known)];
+  const volumes = volumesOf(facts, wishes, known, databases.value.stores);
+  const variables = variablesOf(facts, known, databases.value.variables);
   const { stores, scratch } = volumes.value;
   const registries = [...new Set(originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image.registry : [])))];
   const words = wishes.start.length > 0 ? wishes.start : (service?.command ?? []);
@@ -92,7 +99,7 @@ function proposeImage(
     { what: `it is built from ${dockerfile.path}`, because: `${chosen}; --builder stack builds without it` },
     { what: `it is started by ${start.value}`, because: start.where ?? '' },
   ];
-  const parts = [port, health, volumes, variables];
+  const parts = [port, health, databases, volumes, variables];
   return {
     kind: 'dockerfile',
     name: target,
@@ -120,7 +127,12 @@ function proposeImage(
     ...variables.value,
     singleProcess: false,
     guesses: [...guesses, ...parts.flatMap((part) => part.guesses)],
-    doubts: [...parts.flatMap((part) => part.doubts), ...stateDoubts(stores.length, wishes), ...found.doubts],
+    doubts: [
+      ...parts.flatMap((part) => part.doubts),
+      ...stateDoubts(stores.length, wishes),
+      ...leftOut(facts, known),
+      ...found.doubts,
+    ],
   };
 }
 

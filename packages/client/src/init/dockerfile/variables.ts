@@ -1,23 +1,18 @@
 import type { Facts } from '../facts.ts';
-import type { MergedSettings } from '../frameworks/index.ts';
 import { purposeOf, readVariables } from '../guess/environment.ts';
 import type { Doubt, Proposal, Variable } from '../model.ts';
-import type { Described } from './described.ts';
-import type { Findings } from './find.ts';
+import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
 /** What the program is told beside the image's own variables, and what it reads that nothing sets. */
 export function variablesOf(
   facts: Facts,
-  {
-    found,
-    image,
-    settings,
-  }: { readonly found: Findings; readonly image: Described; readonly settings: MergedSettings },
+  { found, image, settings }: Known,
+  databases: readonly Variable[],
 ): Reasoned<Pick<Proposal, 'variables' | 'open'>> {
   const { service, others } = found;
   const where = found.composeFile ?? '';
-  const [variables, open, doubts] = [[] as Variable[], [] as Proposal['open'][number][], [] as Doubt[]];
+  const [variables, open, doubts] = [[...databases], [] as Proposal['open'][number][], [] as Doubt[]];
   const leave = (name: string, read: string, isSecret: boolean): void => {
     if (settings.generatedSecrets.includes(name)) return;
     if (!isSecret) return void open.push({ name, where: read });

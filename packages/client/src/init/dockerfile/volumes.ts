@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
-import type { MergedSettings } from '../frameworks/index.ts';
 import { purposeOf } from '../guess/environment.ts';
 import type { Doubt, Store, Wishes } from '../model.ts';
-import type { Described, Stated } from './described.ts';
+import type { Stated } from './described.ts';
 import type { Findings } from './find.ts';
+import type { Known } from './known.ts';
 import type { Reasoned } from './port.ts';
 
 /** A volume there keeps nothing that the next build needs. */
@@ -19,11 +19,8 @@ export interface Volumes {
 export function volumesOf(
   facts: Facts,
   wishes: Wishes,
-  {
-    found,
-    image,
-    settings,
-  }: { readonly found: Findings; readonly image: Described; readonly settings: MergedSettings },
+  { found, image, stores: usual }: Known,
+  databases: readonly Store[],
 ): Reasoned<Volumes> {
   const at = (path: string): string => posix.resolve(image.workingDirectory, path);
   const composed = composeVolumes(facts, found);
@@ -34,9 +31,11 @@ export function volumesOf(
     ...composed.kept,
   ];
   const implied = [
-    ...settings.stores.flatMap(({ kind, mount }) =>
-      kind === 'files' && mount !== undefined ? { value: at(mount), where: 'its framework' } : [],
-    ),
+    ...usual.flatMap(({ kind, mount }) => {
+      const directory = kind === 'files' ? mount : posix.dirname(mount ?? '');
+      const hidesSource = kind === 'sqlite' && holdsSource(facts, directory ?? '');
+      return directory === undefined || hidesSource ? [] : { value: at(directory), where: 'the program' };
+    }),
     ...[...image.environment].flatMap(([name, { value, where }]) => {
       const path = value.replace(/^(?:file:|sqlite\d?:(?:\/\/\/)?)/, '');
       const isDatabase = /\.(?:db|sqlite3?)$/.test(path) && path.includes('/');
@@ -47,11 +46,12 @@ export function volumesOf(
   ].filter(
     ({ value }) => !isWithin(image.workingDirectory, value) && !declared.some((one) => isWithin(value, one.value)),
   );
-  const all = [...declared, ...implied].filter(
+  const isNested = (path: string): boolean => implied.some(({ value }) => value !== path && isWithin(path, value));
+  const all = [...declared, ...implied.filter(({ value }) => !isNested(value))].filter(
     ({ value }, index, list) => list.findIndex((one) => one.value === value) === index,
   );
   const kept = all.filter(({ value }) => !TEMPORARY.test(value));
-  const stores: Store[] = [];
+  const stores = [...databases];
   for (const { value: mount } of kept) {
     const name =
       posix
@@ -62,17 +62,29 @@ export function volumesOf(
     const id = stores.some((one) => one.id === name) ? `${name}-${stores.length + 1}` : name;
     stores.push({ id, kind: 'files', path: id, mount });
   }
+  const lost = usual.filter(
+    ({ kind, mount }) =>
+      kind === 'sqlite' && mount !== undefined && !kept.some((one) => isWithin(at(mount), one.value)),
+  );
   return {
     value: { stores, scratch: all.map(({ value }) => value).filter((path) => TEMPORARY.test(path) && path !== '/tmp') },
     guesses: kept.map(({ value, where }) => ({
       what: `all that it writes to ${value} is kept`,
       because: `${where} names it`,
     })),
-    doubts: composed.doubts,
+    doubts: [...lost.map(lostDatabase), ...composed.doubts],
   };
 }
 
 const isWithin = (path: string, directory: string): boolean => `${path}/`.startsWith(directory.replace(/\/?$/, '/'));
+
+const holdsSource = ({ tracked }: Facts, directory: string): boolean =>
+  directory === '.' || tracked.some((file) => !/\.(?:git)?(?:keep|ignore)$/.test(file) && isWithin(file, directory));
+
+const lostDatabase = ({ mount }: Store): Doubt => ({
+  what: `its SQLite file ${mount} lies among the image's own files, and is lost at each start`,
+  remedy: 'Move it to a directory of its own, such as data/. Or use --builder stack, which keeps it where it is.',
+});
 
 function composeVolumes(facts: Facts, { service, composeFile }: Findings): { kept: Stated<string>[]; doubts: Doubt[] } {
   const [kept, doubts] = [[] as Stated<string>[], [] as Doubt[]];
@@ -80,8 +92,7 @@ function composeVolumes(facts: Facts, { service, composeFile }: Findings): { kep
     // A volume without a name only hides a directory, such as node_modules, from a mount of the source.
     if (source === '') continue;
     const path = posix.join(source, '.');
-    const holds = (file: string): boolean => !/\.(?:git)?(?:keep|ignore)$/.test(file) && isWithin(file, path);
-    const isSource = source.startsWith('.') && (path === '.' || path.startsWith('..') || facts.tracked.some(holds));
+    const isSource = source.startsWith('.') && (path.startsWith('..') || holdsSource(facts, path));
     const isFile = /\w\.\w+$/.test(posix.basename(target));
     if (isSource) {
       const remedy = 'The image must hold these files: COPY them in the Dockerfile if it does not.';

@@ -15,6 +15,7 @@ export interface FoundStart {
   readonly because: string;
 }
 
+export const NO_START = 'nothing in the repository shows how its program is started';
 export const CORRECT = 'Correct the file, commit it, and run idunn init again.';
 
 /** How the service starts: by the user's words, else by the Procfile, a framework or a stack, in this order. */
@@ -65,7 +66,7 @@ function shown(facts: Facts): Answer<FoundStart> {
   }
   return declined(
     'init-unrecognised',
-    'nothing in the repository shows how its program is started',
+    NO_START,
     'Give the command: idunn init -- PROGRAM FILE ARGUMENT…, for example idunn init -- python3 app.py {port}.',
   );
 }

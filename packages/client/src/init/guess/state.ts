@@ -1,6 +1,6 @@
 import { basename, posix } from 'node:path';
 import { anyOf, evidence, type Facts, type SourceText, sources } from '../facts.ts';
-import type { Doubt, Guess, ProposedArgument, Store } from '../model.ts';
+import type { Doubt, Guess, ProposedArgument, Store, Variable } from '../model.ts';
 import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
 import { manifestOf } from './manifest.ts';
@@ -155,6 +155,10 @@ export function placeOfState(
   if (purpose === 'state-file') return `{state-path:${(own ?? first).id}}/${basename(fallback ?? '') || 'data'}`;
   return { slot: own === undefined ? 'state-root' : `state-path:${own.id}` };
 }
+
+/** The id of the store whose path a variable holds. */
+export const storeNamedBy = ({ value }: Variable): string | undefined =>
+  /state-path:([a-z0-9-]+)/.exec(typeof value === 'string' ? value : value.slot)?.[1];
 
 /** `UPLOADS_DIR` is kept in `uploads`. */
 const directoryOf = ({ name }: Pick<ReadVariable, 'name'>): string =>

@@ -101,3 +101,16 @@ test('a database that is taken from DATABASE_URL is a store unless a driver show
     variableOf(proposedFor(project(settings, { 'requirements.txt': requirements })), 'DATABASE_URL');
   assert.deepEqual([url('django'), url('django\npsycopg[binary]')], ['sqlite:///{state-path:data}', undefined]);
 });
+
+test('with a domain, Django still answers the local name that probes ask for', () => {
+  const files = project();
+  const [path = '', text = ''] = Object.entries(files).find(([name]) => name.endsWith('settings.py')) ?? [];
+  const local = { ...files, [path]: text.replace('ALLOWED_HOSTS = []', 'ALLOWED_HOSTS = ["localhost"]') };
+  const proposal = proposedFor(local, { domains: ['a.example'] });
+  assert.partialDeepStrictEqual(proposal.health, { host: 'localhost' });
+  assert.match(stepsOf(proposal), /ALLOWED_HOSTS = .*split.*'localhost'/);
+});
+
+test('a database in the working copy may be existing data', () => {
+  assert.match(doubtsOf(proposedFor(project(), {}, { untracked: ['db.sqlite3'] })), /may be its existing data/);
+});

@@ -4,12 +4,13 @@ import { installStep } from '../../stacks/python/common.ts';
 import { served } from '../../stacks/python/starts.ts';
 import type { Framework, FrameworkSettings } from '../framework.ts';
 import { allowedHosts, debug, redirects, secretKey, staticFiles, uploads } from './production.ts';
-import { type DjangoSettings, djangoSettings, settingOf } from './settings.ts';
+import { type DjangoSettings, djangoSettings, settingOf, variableOf } from './settings.ts';
 import { djangoState } from './state.ts';
 
 /** A build step writes this module, so that the repository stays as it is. */
 const MODULE = 'idunn_settings';
 const WRITE = `import sys; open('${MODULE}.py', 'w').write('\\n'.join(sys.argv[1:]))`;
+const MIGRATE = { argv: ['python3', 'manage.py', 'migrate', '--noinput'], because: 'Django has migrations' };
 /** A variable that the settings read without a default. */
 const REQUIRED = /\benviron\[["'](\w+)["']\](?!\s*=[^=])|\b(?:env(?:\.\w+)?|config)\(\s*["']([A-Z]\w*)["']\s*\)/g;
 
@@ -27,9 +28,32 @@ export const django: Framework = {
     ),
   settings(facts, wishes) {
     const settings = djangoSettings(facts);
-    return settings === null || wishes.asItIs === true ? {} : forProduction(facts, settings, wishes);
+    if (settings === null || wishes.asItIs === true) return {};
+    return wishes.builder === 'dockerfile' ? inImage(facts, settings, wishes) : forProduction(facts, settings, wishes);
   },
 };
+
+/** An image has the project's settings as they are, so Idunn can set only the variables that they read. */
+function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): FrameworkSettings {
+  const { migrates, ...state } = djangoState(facts, settings);
+  const health = healthOf(facts, settings);
+  const isRead = (key: string): boolean => variableOf(settingOf(settings, key)) !== null;
+  const hosts = isRead('ALLOWED_HOSTS') ? (allowedHosts(settings, wishes).variables ?? []) : [];
+  const debugs = settingOf(settings, 'DEBUG');
+  const shows = {
+    what: `${debugs?.where} turns DEBUG on, and its error pages show code and settings to everybody`,
+    remedy: 'Turn it off and commit, or use --builder stack, which adds settings for production.',
+  };
+  return {
+    ...state,
+    variables: [...hosts, ...state.variables],
+    generatedSecrets: isRead('SECRET_KEY') ? (secretKey(settings).generatedSecrets ?? []) : [],
+    ...(health === null ? {} : { health }),
+    ...(migrates ? { releaseCommand: MIGRATE } : {}),
+    knowsState: state.stores.length + state.doubts.length > 0,
+    doubts: [...(debugs?.value === 'True' ? [shows] : []), ...state.doubts],
+  };
+}
 
 function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): FrameworkSettings {
   const { migrates, ...state } = djangoState(facts, settings);
@@ -64,9 +88,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     },
     steps: [installStep('settings', ['python3', '-c', WRITE, ...lines]), ...(hasStatic ? [collect] : [])],
     ...(health === null ? {} : { health }),
-    ...(migrates
-      ? { releaseCommand: { argv: ['python3', 'manage.py', 'migrate', '--noinput'], because: 'Django has migrations' } }
-      : {}),
+    ...(migrates ? { releaseCommand: MIGRATE } : {}),
     stores: state.stores,
     knowsState: state.stores.length + state.doubts.length > 0,
     guesses: [

@@ -49,8 +49,8 @@ export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes)
     remedy: `Before you publish it, run idunn init with --domain, or set ${name} with idunn env set.`,
   };
   return {
-    // Also where the project reads the variable, because it may expect another separator.
-    lines: [`ALLOWED_HOSTS = os.environ['${name}'].split(',')`],
+    // Also where the project reads the variable, which may expect another separator. Probes use local names.
+    lines: [`ALLOWED_HOSTS = [*os.environ['${name}'].split(','), 'localhost', '127.0.0.1', '0.0.0.0']`],
     variables: [{ name, value: domains.join() || '*', why: 'the host names that Django answers for' }],
     doubts: domains.length === 0 ? [any] : [],
   };

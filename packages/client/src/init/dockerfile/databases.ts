@@ -1,0 +1,33 @@
+import type { Facts } from '../facts.ts';
+import { readVariables } from '../guess/environment.ts';
+import { placeOfState, storeNamedBy } from '../guess/state.ts';
+import type { Store, Variable } from '../model.ts';
+import type { Known } from './known.ts';
+import type { Reasoned } from './port.ts';
+
+/** The SQLite files whose place the program takes from a variable that neither image nor compose file sets. */
+export function databasesOf(
+  facts: Facts,
+  { found, image, settings, stores: usual }: Known,
+): Reasoned<{ readonly stores: readonly Store[]; readonly variables: readonly Variable[] }> {
+  const read = readVariables(facts).flatMap((variable) => {
+    const { name, purpose, where } = variable;
+    const value = purpose === 'state-path' || purpose === 'state-url' ? placeOfState(variable, usual) : null;
+    const isKnown = settings.variables.some((one) => one.name === name);
+    return value === null || isKnown ? [] : [{ name, value, why: `read in ${where}` }];
+  });
+  const isSet = ({ name }: Variable): boolean =>
+    image.environment.has(name) || found.service?.environment.has(name) === true;
+  const databases = usual.flatMap((store) => {
+    const variables = [...settings.variables, ...read].filter((one) => storeNamedBy(one) === store.id);
+    return store.kind === 'sqlite' && variables.length > 0 && !variables.some(isSet) ? [{ store, variables }] : [];
+  });
+  return {
+    value: { stores: databases.map(({ store }) => store), variables: databases.flatMap(({ variables }) => variables) },
+    guesses: databases.map(({ store, variables }) => ({
+      what: `its SQLite file ${store.path} is kept`,
+      because: `it takes the file's place from ${variables.map(({ name }) => name).join(' and ')}`,
+    })),
+    doubts: [],
+  };
+}

@@ -1,0 +1,13 @@
+import type { MergedSettings } from '../frameworks/index.ts';
+import type { Store } from '../model.ts';
+import type { Described } from './described.ts';
+import type { Findings } from './find.ts';
+
+/** What the repository says of the program in an image. */
+export interface Known {
+  readonly found: Findings;
+  readonly image: Described;
+  readonly settings: MergedSettings;
+  /** The stores that the program would get without an image. */
+  readonly stores: readonly Store[];
+}

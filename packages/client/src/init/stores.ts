@@ -1,0 +1,27 @@
+import type { Facts } from './facts.ts';
+import type { MergedSettings } from './frameworks/index.ts';
+import type { ReadVariable } from './guess/environment.ts';
+import { existingData, type GuessedState, guessStores } from './guess/state.ts';
+import { serverDoubt, serverSigns, uploadDoubts } from './guess/state-signs.ts';
+
+/** A framework knows its own stores. The program may be told of further directories. */
+export function storesOf(
+  facts: Facts,
+  { stores, knowsState, variables: known }: MergedSettings,
+  variables: readonly ReadVariable[],
+  target: string,
+): GuessedState {
+  if (stores.length === 0 && !knowsState) return guessStores(facts, variables, target);
+  const others = variables.filter(({ name }) => known.every((one) => one.name !== name));
+  const directories = guessStores(facts, others, target).stores.filter(
+    ({ id, kind, path }) => kind === 'files' && stores.every((one) => one.id !== id && one.path !== path),
+  );
+  const guesses = directories.map(({ path }) => ({ what: `${path}/ is state too`, because: 'a variable names it' }));
+  const all = [...stores, ...directories];
+  // An ORM knows only its database.
+  const unknown = [
+    ...serverSigns(facts).map(serverDoubt),
+    ...(all.some(({ kind }) => kind === 'files') ? [] : uploadDoubts(facts)),
+  ];
+  return { stores: all, guesses, doubts: [...(knowsState ? [] : unknown), ...existingData(facts, all)] };
+}
