@@ -20,6 +20,7 @@ import {
 import { decide } from '../decide.ts';
 import { type Effect, effectKey } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
+import { observeRoute } from './granted.ts';
 import { decideHandover } from './handover.ts';
 import { handoverContext } from './progress.ts';
 
@@ -176,4 +177,20 @@ test('F5, I9: last words that no driver can read hold neither the abort nor the 
   assert.ok(back.kind === 'persist' && back.state.phase === 'returning');
   assert.equal(back.state.why.code, 'candidate-never-active');
   assert.deepEqual(back.state.why.detail, { log: ['It cannot be read: no'] });
+});
+
+test('an answer that the probe accepts at the same path shows that the route serves', () => {
+  const isServed = (status: number, path: string): boolean => {
+    const value = { incarnation: NEW.subject.incarnation, status, body: '' };
+    const e = evidence({ answers: answered([observe, value]), now: later });
+    const h = handoverContext(record, e, HANDOVER, HANDOVER.passage);
+    const probe = { kind: 'http', method: 'GET', path, statuses: [200, 302, 503], body: null } as const;
+    const times = { intervalMs: 1, timeoutMs: 1, successes: 1, failures: 1 };
+    const health = { ...h.plan.health, kind: 'attended', probe, ...times } as const;
+    return observeRoute({ ...h, plan: { ...h.plan, health } }).next().done === true;
+  };
+  assert.ok(isServed(302, '/version'));
+  assert.ok(!isServed(302, '/other'));
+  assert.ok(!isServed(404, '/version'));
+  assert.ok(!isServed(503, '/version'));
 });

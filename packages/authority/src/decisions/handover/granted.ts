@@ -152,5 +152,8 @@ function isGood({ route, health }: Plan, status: number | null): boolean {
   if (route?.protocol === 'tcp') return true;
   if (status === null) return false;
   if (health.path === null) return true;
-  return status >= 200 && status < 300;
+  const probe = health.kind === 'attended' ? health.probe : null;
+  const passesProbe = probe?.kind === 'http' && probe.path === health.path && probe.statuses.includes(status);
+  // A proxy makes answers from 500 on by itself.
+  return (status >= 200 && status < 300) || (passesProbe && status < 500);
 }
