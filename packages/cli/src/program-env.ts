@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
-import { targetName } from './arguments.ts';
+import { isTargetName, targetName } from './arguments.ts';
 import type * as Commands from './commands/env.ts';
 import type { Environment } from './edge/environment.ts';
+import { OR_HERE, targetHere } from './program-here.ts';
 import { detach, type Finish, plain, reason, timeout, verbose } from './program-options.ts';
 
 const EXAMPLES = `
@@ -34,6 +35,14 @@ function checkNames(command: Command, names: readonly string[]): void {
   if (names.some((name) => name.startsWith('IDUNN_'))) command.error('error: names with IDUNN_ first belong to Idunn');
 }
 
+/** A first word that cannot be a target's name, such as `A=b` or `LOG_LEVEL`, is a variable. */
+async function targetAndWords(environment: Environment, command: Command): Promise<[string, string[]]> {
+  const [first = '', ...rest] = command.args;
+  const words = isTargetName(first) ? rest : command.args;
+  if (words.length === 0) command.error(`error: missing required argument '${command.registeredArguments[1]?.name()}'`);
+  return [isTargetName(first) ? first : await targetHere(environment, command), words];
+}
+
 export function envCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const env = idunn
     .command('env')
@@ -43,10 +52,11 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
     env
       .command('set')
       .description('set variables, and deploy the commit that serves with them')
-      .argument('<target>', 'a target', targetName)
-      .argument('<variables...>', 'NAME=VALUE; with --secret, a single NAME reads its value from standard input')
+      .argument('[target]', `a target ${OR_HERE}`)
+      .argument('[variables...]', 'NAME=VALUE; with --secret, a single NAME reads its value from standard input')
       .option('--secret', 'store the values encrypted, and never show them'),
-  ).action(async (target: string, words: string[], { secret }: { secret?: boolean }, command: Command) => {
+  ).action(async (_target, _words, { secret }: { secret?: boolean }, command: Command) => {
+    const [target, words] = await targetAndWords(environment, command);
     const variables = words.map((word) => {
       const at = word.indexOf('=');
       return at === -1 ? { name: word } : { name: word.slice(0, at), value: word.slice(at + 1) };
@@ -65,9 +75,10 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
     env
       .command('unset')
       .description('remove variables, and deploy the commit that serves without them')
-      .argument('<target>', 'a target', targetName)
-      .argument('<names...>', 'names of variables'),
-  ).action(async (target: string, names: string[], _options, command: Command) => {
+      .argument('[target]', `a target ${OR_HERE}`)
+      .argument('[names...]', 'names of variables'),
+  ).action(async (_target, _names, _options, command: Command) => {
+    const [target, names] = await targetAndWords(environment, command);
     checkNames(command, names);
     const variables = names.map((name) => ({ name, value: null }));
     finish(await (await commands()).changeVariables(environment, target, variables, command.optsWithGlobals()));
@@ -75,8 +86,9 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
   env
     .command('list')
     .description('list the variables, and which are not deployed yet; a secret shows only its name')
-    .argument('<target>', 'a target', targetName)
-    .action(async (target: string, _options, command: Command) => {
+    .argument('[target]', `a target ${OR_HERE}`, targetName)
+    .action(async (named: string | undefined, _options, command: Command) => {
+      const target = named ?? (await targetHere(environment, command));
       finish(await (await commands()).listVariables(environment, target, command.optsWithGlobals()));
     });
 }

@@ -28,6 +28,12 @@ test('the everyday commands take their target from the recipe, also in a subdire
   for (const words of [['up', '--detach'], ['restart', '--detach'], ['rollback', '--detach'], ['plan'], ['logs']]) {
     assert.match(await typed('a/b', ...words), /["/=]shop\b/, words.join(' '));
   }
+  for (const words of ['env set A=b', 'env unset A', 'env list', 'maintenance on']) {
+    assert.match(await typed('.', ...words.split(' ')), /targets\/shop\//, words);
+  }
+  assert.match(await typed('.', 'env', 'set', 'other', 'A=b'), /targets\/other\//);
+  assert.match(await typed('.', 'env', 'unset', 'other'), /^2 error: missing required argument 'names'/);
+  assert.match(await typed('.', 'stop'), /^2 error: unknown command 'stop'\n\(Did you mean idunn down TARGET\?\)/);
   assert.match(await typed('.', 'up', 'other', '--detach'), /"target":"other"/);
   assert.match(await typed('..', 'up', '--from', 'my shop'), /targets\/shop\/pushes/);
 });

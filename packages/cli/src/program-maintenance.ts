@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { targetName } from './arguments.ts';
 import type { Environment } from './edge/environment.ts';
+import { OR_HERE, targetHere } from './program-here.ts';
 import { type Finish, reason } from './program-options.ts';
 
 export function maintenanceCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -14,9 +15,10 @@ export function maintenanceCommands(idunn: Command, environment: Environment, fi
     maintenance
       .command(verb)
       .description(what)
-      .argument('<target>', 'a target', targetName)
+      .argument('[target]', `a target ${OR_HERE}`, targetName)
       .addOption(reason)
-      .action(async (target: string, _options, command: Command) => {
+      .action(async (named: string | undefined, _options, command: Command) => {
+        const target = named ?? (await targetHere(environment, command));
         const { setMaintenance } = await import('./commands/maintenance.ts');
         finish(await setMaintenance(environment, target, verb === 'on', command.optsWithGlobals()));
       });

@@ -1,10 +1,12 @@
 import type { RefusalAnswer } from '@idunn/client';
 import { refusal } from '@idunn/kernel';
-import { type Command, CommanderError } from 'commander';
+import { CommanderError } from 'commander';
 import { leaveServer, refuse } from './context.ts';
 import type { Environment } from './edge/environment.ts';
 import { EXIT } from './exit.ts';
+import { withOwnCommand } from './other-tools.ts';
 import { program } from './program.ts';
+import { fullName } from './program-here.ts';
 import { ANSWERED, hostOption } from './program-remote.ts';
 import { socketOption } from './program-tenant.ts';
 
@@ -22,6 +24,7 @@ export async function run(environment: Environment): Promise<number> {
   const output = {
     writeOut: (text: string) => environment.out.write(text),
     writeErr: (text: string) => (json ? (wrong += text) : environment.err.write(text)),
+    outputError: (text: string, write: (text: string) => void) => write(withOwnCommand(text)),
     getOutHelpWidth: () => environment.out.columns,
     getErrHelpWidth: () => environment.err.columns,
   };
@@ -59,9 +62,6 @@ export function wholeFleet(argv: readonly string[]): readonly string[] {
   );
 }
 const VERBS: ReadonlySet<string> = new Set(['engage', 'clear', 'status']);
-
-const fullName = (command: Command): string =>
-  command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
 
 /** What commander said of the words, as a refusal for those who read JSON. */
 function wrongWords({ code }: CommanderError, said: string): RefusalAnswer {

@@ -1,4 +1,5 @@
 import type { DeepReadonly, Fault, RefusalAnswer } from '@idunn/client';
+import { likelyCause } from './likely-cause.ts';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 
@@ -10,10 +11,12 @@ const SHOWN_LINES = 30;
 /** A refusal for a person: code and reason, the evidence that it rests on, and what to do next (F5, F7, F11). */
 export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style): string[] {
   const faults = faultsOf(refusal.detail);
+  const cause = likelyCause(refusal);
   return [
     `${style.bad(refusal.code)}: ${refusal.reason.split('\n').map(printable).join('\n')}`,
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(faults.length > 0 ? [''] : renderDetail(refusal.detail, '  ', style)),
+    ...(cause === null ? [] : [`  ${style.bold('likely cause:')} ${printable(cause)}`]),
     `${style.bold('what to do:')} ${refusal.remedy}`,
   ];
 }

@@ -1,0 +1,25 @@
+/** Commands and options of Kamal, Dokku, Heroku and Docker, and what does the same here. */
+const OWN: readonly (readonly [words: RegExp, own: string])[] = [
+  [/^(?:deploy|redeploy|start|ps:start|ps:rebuild)$/, 'idunn up'],
+  [/^(?:stop|ps:stop)$/, 'idunn down TARGET'],
+  [/^ps:restart$/, 'idunn restart'],
+  [/^ps:scale$/, 'idunn scale'],
+  [/^(?:ps|ps:report|apps|apps:list|details)$/, 'idunn status'],
+  [/^config:set$/, 'idunn env set NAME=VALUE'],
+  [/^config:unset$/, 'idunn env unset NAME'],
+  [/^config(?::show|:get)?$/, 'idunn env list'],
+  [/^(?:run|enter|shell|console)$/, 'idunn exec TARGET -- COMMAND'],
+  [/^(?:create|apps:create)$/, 'idunn init'],
+  [/^(?:destroy|apps:destroy)$/, 'idunn remove TARGET'],
+  [/^(?:audit|events|releases)$/, 'idunn history'],
+  [/^(?:domains(?::add|:set)?|letsencrypt:enable)$/, 'idunn init --domain NAME'],
+  [/^app$/, 'idunn logs, idunn exec or idunn restart'],
+  [/^--tail$/, 'idunn logs --follow or --lines N'],
+];
+
+/** Adds our command to the error for a word of another tool. It replaces a suggestion by spelling. */
+export function withOwnCommand(error: string): string {
+  const [line, word = ''] = /^error: unknown (?:command|option) '([^']+)'/.exec(error) ?? [];
+  const own = OWN.find(([words]) => words.test(word))?.[1];
+  return own === undefined ? error : `${line}\n(Did you mean ${own}?)\n`;
+}

@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { likelyCause } from './likely-cause.ts';
+
+const causeOf = (code: string, line: string): string =>
+  likelyCause({ code, reason: '', remedy: '', detail: { exit: { code: 1, signal: null }, log: ['a', line] } }) ?? '';
+
+test('output that shows a cause outside the source is explained', () => {
+  for (const [code, line, cause] of [
+    ['candidate-exited', "PermissionError: [Errno 13] Permission denied: 'logs'", /open logs,.*scratch/],
+    ['rehearsal-failed', "Error: EROFS: read-only file system, mkdir './out'", /open \.\/out,/],
+    ['rehearsal-failed', 'SQLITE_CANTOPEN: unable to open database file', /mount/],
+    ['rehearsal-failed', 'Procfile: 1: convert: not found', /^convert is not on/],
+    ['step-failed', 'failed, reason: getaddrinfo EAI_AGAIN example.org', /reach example\.org\./],
+    ['step-failed', "Package 'a' requires a different Python: 3.11.2", /init --overwrite/],
+  ] as const)
+    assert.match(causeOf(code, line), cause);
+  assert.equal(causeOf('candidate-exited', 'TypeError: a is not a function'), '');
+  assert.equal(causeOf('step-failed', "Permission denied: 'logs'"), '');
+});

@@ -1,0 +1,50 @@
+import type { DeepReadonly, RefusalAnswer } from '@idunn/client';
+
+const OF_A_START = /^(?:candidate-exited|rehearsal-failed)$/;
+const OF_A_STEP = /^step-failed$/;
+
+/** What programs print for common causes that lie in the recipe or the machine, not in the source. */
+const CAUSES: readonly (readonly [codes: RegExp, printed: RegExp, cause: (found: string) => string])[] = [
+  [
+    OF_A_START,
+    /(?:Permission denied|Read-only file system): '([^']+)'|E(?:ACCES|ROFS): [^,]+, \w+ '([^']+)'/,
+    (path) =>
+      `It could not write or open ${path}, and a release is read-only. In the recipe, add a directory for logs or ` +
+      'caches to scratch under [service], or keep data in a store with a mount: docs/recipe.md#writable-paths.',
+  ],
+  [
+    OF_A_START,
+    /(unable to open database file|attempt to write a readonly database)/,
+    () =>
+      'Its SQLite file is not in a store, and a release is read-only. In the recipe, give a store the path that ' +
+      'the program opens as its mount: docs/recipe.md#writable-paths.',
+  ],
+  [
+    OF_A_START,
+    /: ([\w.-]+): (?:command )?not found$/m,
+    (name) => `${name} is not on the program’s PATH. Add its package to the project, or install it on the machine.`,
+  ],
+  [
+    OF_A_STEP,
+    /(incompatible with the project's Python requirement|requires a different Python)/,
+    () => 'The Python of the binding does not fit. Put another first on PATH, and run idunn init --overwrite.',
+  ],
+  [
+    OF_A_STEP,
+    /(?:getaddrinfo E[A-Z_]+|Could not resolve host:|Failed to resolve|dial tcp: lookup) '?(\w[\w.-]*\w)/,
+    (host) => `The build could not reach ${host}. Check the machine’s network, and the runner’s in the binding.`,
+  ],
+];
+
+const textsOf = (value: unknown): string[] =>
+  typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsOf) : [String(value)];
+
+/** A cause that the output of a failed step or start shows, with what to do; `null` if it shows none. */
+export function likelyCause({ code, detail }: DeepReadonly<RefusalAnswer>): string | null {
+  const lastFirst = textsOf(detail).toReversed().join('\n');
+  for (const [codes, printed, cause] of CAUSES) {
+    const found = codes.test(code) ? printed.exec(lastFirst) : null;
+    if (found !== null) return cause(found[1] ?? found[2] ?? '');
+  }
+  return null;
+}
