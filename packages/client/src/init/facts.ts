@@ -60,6 +60,10 @@ export interface Facts {
   readonly programs: Readonly<Record<string, string | null>>;
   /** Programs that come earlier on root's path, and that other users cannot reach. */
   readonly closedPrograms?: Readonly<Record<string, string>>;
+  /** Of `programs.python3`, such as `3.11.2`. */
+  readonly pythonVersion?: string;
+  /** The installation of `programs.node`, if it has the headers that native packages are compiled with. */
+  readonly nodeDirectory?: string;
   /** How programs of this machine reach the network, as its variables say. */
   readonly network: readonly (readonly [name: string, value: string])[];
   /** The machine's container engine. Left out where the repository has no use for one. */

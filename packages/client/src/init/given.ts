@@ -56,7 +56,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
       case 'secret':
         doubts.push({
           what: `${name} (${where}) looks like a secret, and is not written into a file of the fleet`,
-          remedy: `Add it to required_environment, bind it to { secret = "${name}" }, and run idunn secret set.`,
+          remedy: `If the program needs it, run idunn env set ${name} --secret.`,
         });
         break;
       case 'other':

@@ -5,17 +5,18 @@ import { frameworksOf, type MergedSettings, settingsOf } from './frameworks/inde
 import { give, unreached, usuallyRead } from './given.ts';
 import { embedsWorkload, guessContract } from './guess/embedded.ts';
 import { readVariables } from './guess/environment.ts';
-import { forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
+import { ANY_ANSWER, forks, guessHealthPath, guessHost, listens } from './guess/health.ts';
 import { launched } from './guess/launched.ts';
 import { manifestFault, nameOf } from './guess/manifest.ts';
 import { guessMigrations } from './guess/migrations.ts';
 import { findReleaseCommand, guessProcesses, guessReleaseCommand } from './guess/processes.ts';
 import { procfileEntry } from './guess/procfile.ts';
 import { CORRECT, findStart } from './guess/start.ts';
-import type { Started } from './guess/started.ts';
+import { isShellName, type Started } from './guess/started.ts';
 import { storeNamedBy } from './guess/state.ts';
 import { guessSite } from './guess/static.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
+import { withWrittenDirectories } from './guess/written-directories.ts';
 import type { AnyProposal, Doubt, Guess, Proposal, ProposedHealth, ProposedLaunch, Variable, Wishes } from './model.ts';
 import { stackOf } from './stacks/index.ts';
 import { storesOf } from './stores.ts';
@@ -54,16 +55,25 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const broken = manifestFault(facts);
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
-  const variables = [...readVariables(facts), ...usuallyRead(launch)];
+  const hasScripts = commands.some(({ service, language }) => language === null || isShellName(service.interpreter));
+  const variables = [...readVariables(facts, hasScripts), ...usuallyRead(launch)];
   const health = withHost(facts, settings, healthOf(facts, settings, wishes));
   const told = health.value.kind === 'idunn';
   const contract = told ? guessContract(facts) : null;
   const kept = contract ?? storesOf(facts, settings, variables, target);
-  const stores = wishes.stores.length > 0 ? wishes.stores : kept.stores;
+  const known = { stores: wishes.stores.length > 0 ? wishes.stores : kept.stores, scratch: settings.scratch };
+  const { stores, scratch, ...written } =
+    told || wishes.asItIs === true
+      ? { ...known, guesses: [] }
+      : withWrittenDirectories(facts, known, wishes.stores.length === 0);
   if (wishes.stores.length === 0) {
-    guesses.push(...kept.guesses);
-    if ('doubts' in kept) doubts.push(...kept.doubts);
+    // Without a store, the findings say that none was found.
+    const isOutdated = known.stores.length === 0 && stores.length > 0;
+    guesses.push(...(isOutdated ? [] : kept.guesses));
+    const open = 'doubts' in kept ? kept.doubts : [];
+    doubts.push(...open.filter(({ what }) => stores.length === known.stores.length || !NO_STORE.test(what)));
   }
+  guesses.push(...written.guesses);
   // A program that embeds the workload package is told port and state by it.
   const given = give(told ? variables.filter(({ purpose }) => !PLACES.test(purpose)) : variables, launch, stores);
   guesses.push(...given.guesses);
@@ -99,6 +109,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   if (migrates !== null) guesses.push({ what: migrates.what, because: migrates.because });
   const proposal: Proposal = {
     ...launch,
+    ...(scratch.length === 0 ? {} : { service: { ...launch.service, scratch } }),
     ...(migrates === null ? {} : { migrations: migrates.migrations }),
     ...(releaseCommand === undefined ? {} : { releaseCommand }),
     target,
@@ -117,6 +128,8 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
 }
 
 const PLACES = /^(?:port|host|state-)/;
+const LENIENT = 'it counts as healthy while / answers, even with a redirect or 404';
+const NO_STORE = /^no state was found|no store for them was found$/;
 const KINDS = ['node', 'python', 'go'] as const;
 const PORT: Variable = { name: 'PORT', value: { slot: 'endpoint-port' }, why: 'where it must listen' };
 
@@ -184,7 +197,7 @@ function healthOf(facts: Facts, { health: known, serves }: MergedSettings, wishe
     return { value: { kind, path }, guesses: [speaks, guess], doubts: [] };
   }
   return {
-    value: { kind, path: '/' },
+    value: { kind, path: '/', ...(kind === 'http' ? { status: ANY_ANSWER } : {}) },
     guesses: [speaks],
     doubts: [
       !serves && listens(facts) === null
@@ -194,7 +207,7 @@ function healthOf(facts: Facts, { health: known, serves }: MergedSettings, wishe
               'Use --tcp for another protocol, or --health /PATH for a path that answers 200 while it is healthy.',
           }
         : {
-            what: 'no health path was found, so / must answer 200 while it is healthy',
+            what: `no health path was found, so ${kind === 'http' ? LENIENT : '/ must answer 200 while it is healthy'}`,
             remedy: 'Name a better one with --health /PATH.',
           },
     ],

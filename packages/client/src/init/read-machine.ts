@@ -19,9 +19,23 @@ const PROGRAMS = [...STACKS.flatMap(({ programs }) => programs), ...OTHERS];
 export async function readMachine(
   variable: (name: string) => string | undefined,
   interpreter?: string,
-): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'network'>> {
+): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'pythonVersion' | 'nodeDirectory' | 'network'>> {
+  const found = await findPrograms(
+    [...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])],
+    variable('PATH'),
+  );
+  const python = found.programs['python3'];
+  const said = python ? await run(python, ['--version'], { timeout: ANSWER_MS }).catch(() => null) : null;
+  const pythonVersion = /\d+\.\d+\S*/.exec(said?.stdout ?? '')?.[0];
+  const nodeDirectory = join(found.programs['node'] ?? '/', '../..');
+  const hasHeaders = await access(join(nodeDirectory, 'include/node/node.h')).then(
+    () => true,
+    () => false,
+  );
   return {
-    ...(await findPrograms([...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])], variable('PATH'))),
+    ...found,
+    ...(hasHeaders ? { nodeDirectory } : {}),
+    ...(pythonVersion === undefined ? {} : { pythonVersion }),
     // What has a password in it belongs into no file of the fleet.
     network: NETWORK_VARIABLES.flatMap((name) => {
       const value = variable(name) ?? '';

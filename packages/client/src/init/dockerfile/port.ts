@@ -1,5 +1,5 @@
 import type { Facts } from '../facts.ts';
-import { guessHealthPath, guessHost } from '../guess/health.ts';
+import { ANY_ANSWER, guessHealthPath, guessHost } from '../guess/health.ts';
 import type { Doubt, Guess, ProposedHealth, Wishes } from '../model.ts';
 import { type Described, type Stated, tcpPort } from './described.ts';
 import type { Findings } from './find.ts';
@@ -59,9 +59,6 @@ export function portOf(found: Findings, image: Described): Reasoned<number> {
   };
   return { value, guesses: [guess], doubts: ports.length > 1 ? [doubt] : [] };
 }
-
-/** Any answer of a server that works, where no path is known: `/` may redirect, or ask for a password. */
-const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
 
 export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings }: Known): Reasoned<ProposedHealth> {
   if (wishes.tcp) {

@@ -18,7 +18,7 @@ export function variablesOf(
     if (!isSecret) return void open.push({ name, where: read });
     doubts.push({
       what: `${name} (${read}) looks like a secret, and is not written into a file of the fleet`,
-      remedy: `Add it to required_environment, bind it to { secret = "${name}" }, and run idunn secret set.`,
+      remedy: `If the program needs it, run idunn env set ${name} --secret.`,
     });
   };
   for (const [name, value] of service?.environment ?? []) {

@@ -11,7 +11,11 @@ export interface SettingsState {
 export const emptyState = (): SettingsState => ({ stores: [], variables: [], guesses: [], doubts: [] });
 
 /** Adds a store under a free id and path, unless one is mounted there already. Answers the store that holds it. */
-export function withStore({ stores, guesses }: SettingsState, store: Omit<Store, 'id'>, because: string): Store {
+export function withStore(
+  { stores, guesses }: Pick<SettingsState, 'stores' | 'guesses'>,
+  store: Omit<Store, 'id'>,
+  because: string,
+): Store {
   const { kind, mount } = store;
   const holder = stores.find((one) => one.mount !== undefined && `${mount}/`.startsWith(`${one.mount}/`));
   if (holder !== undefined) return holder;

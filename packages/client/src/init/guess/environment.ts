@@ -33,8 +33,15 @@ const IN_SHELL: readonly RegExp[] = [
 /** `const { PORT, DATABASE_PATH = 'x' } = process.env` */
 const TAKEN_APART = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 
-/** Every environment variable that the sources read, each once, where it is read first. */
-export function readVariables(facts: Facts): readonly ReadVariable[] {
+/** The rest of a statement, over continued lines, up to a SQLite address that is its default. */
+const SQLITE_DEFAULT =
+  /^(?:[^\n;]|(?<=(?:[\\(,]|\bor|\|\||\?\?)\r?)\n)*?(?:\bor|\|\||\?\?|,)[\s\\]*f?["'`](sqlite(?:\+\w+)?:[^"'`\n]*)/;
+
+/**
+ * Every environment variable that the sources read, each once, where it is read first. Without `withScripts`, shell
+ * scripts do not count: they then only install or develop the program.
+ */
+export function readVariables(facts: Facts, withScripts = true): readonly ReadVariable[] {
   const found = new Map<string, ReadVariable>();
   const add = (name: string, where: string, fallback: string | null): void => {
     const known = found.get(name);
@@ -43,9 +50,12 @@ export function readVariables(facts: Facts): readonly ReadVariable[] {
   };
   for (const source of sources(facts)) {
     const { path, text } = source;
+    if (!withScripts && isShell(source)) continue;
     for (const pattern of isShell(source) ? IN_SHELL : READS) {
-      for (const match of text.matchAll(pattern))
-        add(match[1] ?? '', placeOf(path, text, match.index), match[2] ?? null);
+      for (const { 1: name = '', 2: fallback = null, index } of text.matchAll(pattern)) {
+        const later = purposeOf(name) === 'state-url' && !fallback ? SQLITE_DEFAULT.exec(text.slice(index)) : null;
+        add(name, placeOf(path, text, index), later?.[1] ?? fallback);
+      }
     }
     for (const match of text.matchAll(TAKEN_APART)) {
       for (const part of (match[1] ?? '').split(',')) {
@@ -72,10 +82,15 @@ export type Purpose =
 
 /** The address of a server that the program connects to. */
 const OF_A_SERVER = /(?:^|_)(?:DB|DATABASE|SQL|PG|POSTGRES(?:QL)?|MYSQL|MONGO(?:DB)?|REDIS|SMTP|E?MAIL)_(?:HOST|PORT)$/;
+/** A switch, or an address at which the program does not listen. */
+const NOT_TO_LISTEN =
+  /(?:^|_)(?:USE|FORWARDED|PROXY|ALLOWED|TRUSTED|PUBLIC|EXTERNAL|REMOTE|UPSTREAM|ASSET|CDN)_(?:\w+_)?(?:HOST|PORT)$/;
+/** A setting that is about a secret, and is none. */
+const ABOUT_A_SECRET = /_(?:ENDPOINT|TTL|LIFETIME|EXPIRY|EXPIRES_IN|TIMEOUT|LENGTH|ALGORITHM|ENABLED)$/;
 
 export function purposeOf(name: string): Purpose {
   const upper = name.toUpperCase();
-  if (OF_A_SERVER.test(upper)) return 'other';
+  if ([OF_A_SERVER, NOT_TO_LISTEN, ABOUT_A_SECRET].some((one) => one.test(upper))) return 'other';
   if (/^(?:[A-Z]+_)*PORT$/.test(upper)) return 'port';
   if (/^(?:(?:[A-Z]+_)*HOST|BIND(?:_ADDRESS)?|LISTEN_ADDRESS)$/.test(upper)) return 'host';
   if (/(?:^|_)(?:DATABASE|DB|SQLITE)_URL$/.test(upper)) return 'state-url';

@@ -2,6 +2,9 @@ import { anyOf, evidence, type Facts, sources } from '../facts.ts';
 
 const PATHS = ['healthz', 'health', 'livez', 'readyz', 'api/health', 'status', 'up', 'ping'];
 
+/** Any answer of a server that works, where no path is known: `/` may redirect, or ask for a password. */
+export const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
+
 /** A path that the sources name and that by its name answers for the program's health. */
 export function guessHealthPath(facts: Facts): { readonly path: string; readonly where: string } | null {
   for (const name of PATHS) {
@@ -14,7 +17,7 @@ export function guessHealthPath(facts: Facts): { readonly path: string; readonly
 const LISTENS = anyOf(
   /\.listen\(|createServer\(|\bexpress\(|fastify\(|\bHono\(/,
   /HTTPServer\(|serve_forever|make_server\(|\bFlask\(|\bFastAPI\(|uvicorn|get_wsgi_application/,
-  /ListenAndServe|HttpServer\.create|SpringApplication\.run/,
+  /ListenAndServe|\b(?:gin\.(?:Default|New)|echo\.New|fiber\.New)\(|HttpServer\.create|SpringApplication\.run/,
   /\bBun\.serve\(|\bElysia\(|\baxum::serve|HttpServer::new|\bwarp::serve|TcpListener::bind|Server::http/,
 );
 

@@ -4,6 +4,8 @@ import type { BuildStep, ProposedLaunch, ProposedService, Variable } from '../mo
 import { searchPath } from '../search-path.ts';
 import { stackOf } from '../stacks/index.ts';
 import { type BuildNeeds, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
+import { assetsOf } from './assets.ts';
+import { stepsOfBuilds } from './build-commands.ts';
 import { isShellName, type Started } from './started.ts';
 import { wordFrom } from './words.ts';
 
@@ -16,9 +18,12 @@ export function launched(
 ): Omit<ProposedLaunch, 'kind' | 'name'> {
   const [started] = commands;
   const { service, language, several, brought } = started;
-  const { keepsDevelopmentPackages, scratch } = settings;
+  const { keepsDevelopmentPackages } = settings;
   const built: StackBuild = stackOf(facts, language)?.build(facts, { commands, keepsDevelopmentPackages }) ?? NO_STEPS;
-  const steps = withSteps(built.steps, settings.steps);
+  const assets = assetsOf(facts, language);
+  const usual = [...assets.steps, ...withSteps(built.steps, settings.steps), ...assets.lastSteps];
+  const moved = stepsOfBuilds(started.builds ?? [], usual, built.programDirectories ?? []);
+  const steps = withSteps(usual, moved.steps);
   const variables = [
     ...started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because })),
     ...settings.variables,
@@ -28,24 +33,27 @@ export function launched(
   ];
   return {
     steps,
-    buildVariables: steps.length === 0 ? {} : { ...built.buildVariables, ...settings.buildVariables },
-    registries: built.registries ?? [],
+    buildVariables:
+      steps.length === 0 ? {} : { ...assets.buildVariables, ...built.buildVariables, ...settings.buildVariables },
+    registries: [...(built.registries ?? []), ...(assets.registries ?? [])],
     artifacts: built.artifacts ?? [{ id: 'app', path: '.', kind: 'directory' }],
-    service: scratch.length === 0 ? service : { ...service, scratch },
+    service,
     args: started.args.map(wordFrom),
     variables: variables.filter(({ name }, at) => variables.findIndex((one) => one.name === name) === at),
     several,
     brought: language === 'node' && sources(facts).length === 0 && !settings.serves ? brought : null,
     guesses: [
       { what: said(service), because },
+      ...assets.guesses,
       ...built.guesses,
+      ...moved.guesses,
       ...settings.guesses,
       ...settings.generatedSecrets.map((name) => ({
         what: `${name} gets a random value once, as a secret`,
         because: 'its framework needs a secret key',
       })),
     ],
-    doubts: [...started.doubts, ...built.doubts, ...settings.doubts],
+    doubts: [...started.doubts, ...assets.doubts, ...built.doubts, ...settings.doubts],
   };
 }
 

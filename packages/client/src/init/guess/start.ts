@@ -3,6 +3,7 @@ import type { Facts } from '../facts.ts';
 import { frameworksOf } from '../frameworks/index.ts';
 import { STACKS, stacksOf } from '../stacks/index.ts';
 import type { StartCandidate } from '../stacks/stack.ts';
+import { withoutBuilds } from './build-commands.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { manifestFault } from './manifest.ts';
 import { withoutVariables } from './plain-words.ts';
@@ -43,8 +44,9 @@ function given(facts: Facts, argv: readonly string[]): Answer<FoundStart> {
 function shown(facts: Facts): Answer<FoundStart> {
   const web = procfileEntry(facts, 'web');
   if (web !== null) {
-    const started = startedByLine(facts, web.command, 'Procfile') ?? unfollowed(web.command);
-    return answered({ started, because: web.because });
+    const { line, builds } = withoutBuilds(web.command);
+    const started = startedByLine(facts, line, 'Procfile') ?? unfollowed(line);
+    return answered({ started: { ...started, builds }, because: web.because });
   }
   const frameworks = frameworksOf(facts);
   const [obstacle] = frameworks.flatMap((one) => one.obstacle?.(facts) ?? []);

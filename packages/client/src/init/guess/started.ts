@@ -1,5 +1,6 @@
 import { type Facts, isTracked } from '../facts.ts';
 import type { Doubt, Language, ProposedLaunch } from '../model.ts';
+import type { BuildCommand } from './build-commands.ts';
 import type { CommandLine } from './plain-words.ts';
 
 /** What a command line starts, as a recipe declares it. */
@@ -15,6 +16,8 @@ export interface Started {
   /** The package whose program it is, where the repository itself holds none. */
   readonly brought: string | null;
   readonly doubts: readonly Doubt[];
+  /** Commands that were taken out of its line, for the build to run. */
+  readonly builds?: readonly BuildCommand[];
 }
 
 export const ALONE = { variables: [], several: null, brought: null, doubts: [] } as const;

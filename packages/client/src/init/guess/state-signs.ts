@@ -1,4 +1,4 @@
-import { anyOf, evidence, type Facts, type SourceText, sources } from '../facts.ts';
+import { anyOf, evidence, type Facts, type SourceText, sources, textOf } from '../facts.ts';
 import type { Doubt } from '../model.ts';
 import { dependenciesOf, findDependency } from './dependencies.ts';
 
@@ -72,12 +72,25 @@ export function sqliteSign(facts: Facts): string | null {
   return found === null ? named(facts, SQLITE_PACKAGES) : `${found.where} uses SQLite`;
 }
 
+/** go.mod also lists what its packages need. Such a driver counts only if a source imports it. */
+function isIndirect(facts: Facts, drivers: RegExp): boolean {
+  const lines = (textOf(facts, 'go.mod') ?? '').split('\n');
+  return dependenciesOf(facts)
+    .filter(({ name }) => drivers.test(name))
+    .every(
+      ({ name }) =>
+        lines.some((line) => line.includes(`${name} `) && line.includes('// indirect')) &&
+        !sources(facts).some(({ text }) => text.includes(`"${name}`)),
+    );
+}
+
 /** The database servers that the program has a driver or an address for, with what shows each. */
 export function serverSigns(facts: Facts): readonly { readonly name: string; readonly because: string }[] {
   return SERVERS.flatMap(([name, drivers, scheme]) => {
     const address = new RegExp(`["'\`](?:jdbc:)?${scheme}(?:\\+\\w+)?://|^\\s*provider\\s*=\\s*"${scheme}"`, 'm');
     const found = evidence(code(facts), address);
-    const because = named(facts, drivers) ?? (found === null ? null : `${found.where} names it`);
+    const driver = isIndirect(facts, drivers) ? null : named(facts, drivers);
+    const because = driver ?? (found === null ? null : `${found.where} names it`);
     return because === null ? [] : [{ name, because }];
   });
 }

@@ -1,5 +1,6 @@
 import { basename, posix } from 'node:path';
-import { anyOf, evidence, type Facts, type SourceText, sources } from '../facts.ts';
+import { anyOf, evidence, type Facts, placeOf, type SourceText, sources } from '../facts.ts';
+import { withStore } from '../frameworks/settings-state.ts';
 import type { Doubt, Guess, ProposedArgument, Store, Variable } from '../model.ts';
 import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
@@ -10,6 +11,8 @@ import { DECLARE, serverDoubt, serverSigns, sqliteSign, unplacedState, unseen, u
 const DATABASE_FILE = /["'`](?!django\.)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
 /** What stands before a path that begins at the directory of its source file. */
 const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Path\(__file__\)\.parent)\s*[,/]\s*$/;
+/** The directory as an option of its own: `{ db: 'a.db', dir: './var' }`. */
+const DIRECTORY_OPTION = /[{(,]\s*dir(?:ectory)?\s*[:=]\s*(?:["'`]([^"'`$]+)["'`])?/;
 /** URLs that name a SQLite file: what stands before its path. */
 const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|(?:jdbc:)?sqlite:(?:\/\/)?|file:)/;
 
@@ -42,7 +45,7 @@ export function guessStores(facts: Facts, variables: readonly ReadVariable[], ta
   const servers = serverSigns(facts);
   // With a driver for both, SQLite may be for development only. The default of the variable decides.
   const prefersServer = servers.some(({ name }) => name !== 'Redis') && named?.purpose === 'state-url';
-  const sqlite = prefersServer && !SQLITE_URL.test(named.fallback ?? '') ? null : sqliteSign(facts);
+  const sqlite = prefersServer && !defaultsToSqlite(named) ? null : sqliteSign(facts);
   const stores: Store[] = directories.map(([id]) => ({ id, kind: 'files', path: id }));
   const guesses: Guess[] = directories.map(([id, { name, where }]) => ({
     what: `all that it keeps in ${name} is state, in ${id}/`,
@@ -50,15 +53,24 @@ export function guessStores(facts: Facts, variables: readonly ReadVariable[], ta
   }));
   const doubts = [...servers.map(serverDoubt), ...(directories.length === 0 ? uploadDoubts(facts) : [])];
   if (sqlite !== null && (named !== undefined || roots.length === 0)) {
-    const literal = evidence(sources(facts), DATABASE_FILE);
-    const mount = named === undefined && literal !== null ? placeInTree(facts, literal) : null;
-    const path = fileName(named?.fallback) ?? fileName(literal?.match[1]) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
+    const literals = databaseFiles(facts);
+    const [literal = null] = literals;
+    const mount = named === undefined ? (literal?.mount ?? null) : null;
+    const path = fileName(named?.fallback) ?? fileName(literal?.written) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
     const id = stores.some((one) => one.id === 'data') ? 'database' : 'data';
     stores.unshift({ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }) });
+    const further = mount === null ? [] : literals.filter((one) => one.mount !== mount);
     guesses.unshift({
-      what: `its state is one SQLite file, ${mount ?? path}`,
+      what: further.some((one) => one.mount !== null)
+        ? `the SQLite file ${mount} is state, and is kept across deployments`
+        : `its state is one SQLite file, ${mount ?? path}`,
       because: `${sqlite}${literal === null ? '' : `, ${literal.where} names the file`}`,
     });
+    for (const { mount: other, where } of further) {
+      if (other === null) continue;
+      const store = { kind: 'sqlite', path: basename(other), mount: other } as const;
+      withStore({ stores, guesses }, store, `${where} names it`);
+    }
   }
   doubts.push(...existingData(facts, stores));
   if (stores.length > 0) return { stores, guesses, doubts };
@@ -73,6 +85,18 @@ export function guessStores(facts: Facts, variables: readonly ReadVariable[], ta
   return { stores, guesses: [{ what: 'it keeps no state', because }], doubts };
 }
 
+export const defaultsToSqlite = ({ purpose, fallback }: ReadVariable): boolean =>
+  purpose === 'state-url' && SQLITE_URL.test(fallback ?? '');
+
+/** Every database file that a source names. */
+const databaseFiles = (facts: Facts) =>
+  sources(facts).flatMap(({ path, text }) =>
+    [...text.matchAll(new RegExp(DATABASE_FILE, 'g'))].map((match) => {
+      const where = placeOf(path, text, match.index);
+      return { where, written: match[1], mount: placeInTree(facts, { where, match }) };
+    }),
+  );
+
 /** Where in the program's tree a path in its source leads; `null` where it is put together or leads elsewhere. */
 function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<typeof evidence>>): string | null {
   const before = match.input.slice(match.input.lastIndexOf('\n', match.index) + 1, match.index);
@@ -81,6 +105,8 @@ function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<type
   if (path.startsWith('/')) return null;
   if (BESIDE_SOURCE.test(before)) return inTree(posix.join(posix.dirname(where), path));
   if (/[+/]\s*$|(?:join|resolve|Join)\(.*,\s*$/.test(before)) return null;
+  const beside = DIRECTORY_OPTION.exec(before + match.input.slice(match.index).split('\n', 1)[0]);
+  if (beside !== null) return beside[1] === undefined ? null : inTree(posix.join(beside[1], path));
   // Flask-SQLAlchemy takes a relative URL from the instance folder.
   return inTree(path !== written && findDependency(facts, /^flask-sqlalchemy$/) !== null ? `instance/${path}` : path);
 }
@@ -112,7 +138,7 @@ function doubtsOfWrites(facts: Facts): readonly Doubt[] {
 }
 
 /** A file that the script `build` names, and `start` does not, writes before the release is sealed. */
-function isNotOfBuild(facts: Facts): (source: SourceText) => boolean {
+export function isNotOfBuild(facts: Facts): (source: SourceText) => boolean {
   const { build, start } = manifestOf(facts)?.scripts ?? {};
   const wordsOf = (script: unknown) => (typeof script === 'string' ? script.split(/[\s;&|"']+(?:\.\/)?/) : []);
   const [built, started] = [wordsOf(build), wordsOf(start)];
@@ -144,8 +170,11 @@ export function placeOfState(
   const database = stores.find(({ kind }) => kind === 'sqlite');
   const [first] = stores;
   if (first === undefined) return null;
-  if (purpose === 'state-path')
-    return database === undefined && name.endsWith('_NAME') ? null : { slot: `state-path:${(database ?? first).id}` };
+  if (purpose === 'state-path') {
+    // Beside a file at a fixed path, a bare word is the name of a database on a server.
+    const isName = database === undefined ? name.endsWith('_NAME') : database.mount && /^[\w-]+$/.test(fallback ?? '');
+    return isName ? null : { slot: `state-path:${(database ?? first).id}` };
+  }
   if (purpose === 'state-url') {
     const before = SQLITE_URL.exec(fallback ?? '')?.[0] ?? (where.includes('.py') ? 'sqlite:///' : 'file:');
     return database === undefined ? null : `${before}{state-path:${database.id}}`;

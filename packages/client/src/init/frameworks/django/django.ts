@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { evidence, type Facts, isTracked } from '../../facts.ts';
 import type { Doubt, Variable, Wishes } from '../../model.ts';
 import { installStep } from '../../stacks/python/common.ts';
@@ -11,6 +12,7 @@ import { djangoState } from './state.ts';
 const MODULE = 'idunn_settings';
 const WRITE = `import sys; open('${MODULE}.py', 'w').write('\\n'.join(sys.argv[1:]))`;
 const MIGRATE = { argv: ['python3', 'manage.py', 'migrate', '--noinput'], because: 'Django has migrations' };
+const MAKE = 'import os, sys; [os.makedirs(path, exist_ok=True) for path in sys.argv[1:]]';
 /** A variable that the settings read without a default. */
 const REQUIRED = /\benviron\[["'](\w+)["']\](?!\s*=[^=])|\b(?:env(?:\.\w+)?|config)\(\s*["']([A-Z]\w*)["']\s*\)/g;
 
@@ -76,6 +78,14 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   ];
   const given = [...generatedSecrets, ...variables.map(({ name }) => name)];
   const required = settings.files.flatMap(({ text }) => [...text.matchAll(REQUIRED)].map(([, a, b]) => a ?? b ?? ''));
+  // Loading the project may open its databases.
+  const folders = new Set(
+    state.stores.flatMap(({ kind, mount = '.' }) => (kind === 'sqlite' ? posix.dirname(mount) : [])),
+  );
+  const missing = [...folders].filter(
+    (one) => one !== '.' && !facts.tracked.some((path) => path.startsWith(`${one}/`)),
+  );
+  const make = missing.length === 0 ? [] : [installStep('directories', ['python3', '-c', MAKE, ...missing])];
   const collect = installStep('assets', ['python3', 'manage.py', 'collectstatic', '--noinput']);
   const because = `it imports ${settings.module}, so the repository needs no change`;
   return {
@@ -86,7 +96,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
       ...Object.fromEntries([...given, ...required].map((name) => [name, name.endsWith('_URL') ? 'sqlite://' : '0'])),
       DJANGO_SETTINGS_MODULE: MODULE,
     },
-    steps: [installStep('settings', ['python3', '-c', WRITE, ...lines]), ...(hasStatic ? [collect] : [])],
+    steps: [installStep('settings', ['python3', '-c', WRITE, ...lines]), ...(hasStatic ? [...make, collect] : [])],
     ...(health === null ? {} : { health }),
     ...(migrates ? { releaseCommand: MIGRATE } : {}),
     stores: state.stores,

@@ -23,7 +23,8 @@ export function secretKey(settings: DjangoSettings): Production {
   const found = settingOf(settings, 'SECRET_KEY');
   const name = variableOf(found);
   if (name !== null) return { lines: [], generatedSecrets: [name] };
-  if (found === null || /^["']django-insecure-/.test(found.value))
+  // A key that is drawn at each start would end all sessions in every deployment.
+  if (found === null || /^["']django-insecure-|^(?:get_random_secret_key|secrets\.token_\w+)\(/.test(found.value))
     return { lines: ["SECRET_KEY = os.environ['SECRET_KEY']"], generatedSecrets: ['SECRET_KEY'] };
   if (!/^["']/.test(found.value)) return { lines: [] };
   // Existing data may be signed or encrypted with it.

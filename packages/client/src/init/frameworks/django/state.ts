@@ -9,6 +9,8 @@ const ENGINE = /["']ENGINE["']\s*[:\]]\s*=?\s*/g;
 /** Password validators have a NAME too. */
 const NAME = /["']NAME["']\s*:\s*(?!\s|["'][\w.]*Validator["'])/g;
 const BY_URL = /\bdj_database_url\.(?:config|parse)\(|\benv\.(?:db|db_url|dj_db_url)\(/g;
+/** The database of a library, such as a task queue. */
+const FURTHER_FILE = /["'](?:filename|path|database|db)["']\s*:\s*(?=[^\s].*\w\.(?:db|sqlite3?)["'])/gi;
 const SERVERS: Readonly<Record<string, string>> = { postg: 'PostgreSQL', mysql: 'MySQL', oracle: 'Oracle' };
 
 /** The databases and the uploads that Django's settings name. */
@@ -32,6 +34,8 @@ export function djangoState(facts: Facts, settings: DjangoSettings): SettingsSta
       state.variables.push({ name, value: `sqlite:///{state-path:${id}}`, why: `read in ${byUrl.where}` });
     }
   }
+  const migrates = state.stores.some(({ kind }) => kind === 'sqlite');
+  for (const file of valuesAfter(settings.files, FURTHER_FILE)) keep(state, settings, 'sqlite', file);
   const media = settingOf(settings, 'MEDIA_ROOT');
   if (media !== null) keep(state, settings, 'files', media);
   else if (facts.texts.some(({ text }) => /\bmodels\.(?:File|Image)Field\(/.test(text))) {
@@ -39,7 +43,7 @@ export function djangoState(facts: Facts, settings: DjangoSettings): SettingsSta
     state.doubts.push({ what, remedy: 'Set MEDIA_ROOT = BASE_DIR / "media", commit it, and run idunn init again.' });
   }
   state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
-  return { ...state, migrates: state.stores.some(({ kind }) => kind === 'sqlite') };
+  return { ...state, migrates };
 }
 
 function keep(state: SettingsState, settings: DjangoSettings, kind: 'sqlite' | 'files', setting: DjangoSetting): void {

@@ -69,9 +69,18 @@ export function npmSteps(facts: Facts, sealed: 'packages' | 'all-packages' | 'ou
     steps,
     guesses,
     doubts: installs && !manager.locked ? [unlocked(manager)] : [],
-    buildVariables: manager.buildVariables ?? {},
+    buildVariables: { ...manager.buildVariables, ...headers(facts) },
     registries: installs ? [manager.registry] : [],
   };
+}
+
+/** Packages that node-gyp compiles where it gets no prebuilt file. */
+const NATIVE = /^(?:(?:better-|connect-)?sqlite3|bcrypt|argon2|canvas|node-pty|re2|leveldown)$/;
+
+/** Without this variable, node-gyp downloads Node's headers from a host that is no registry. */
+function headers(facts: Facts): Readonly<Record<string, string>> {
+  const isNative = Object.keys(manifestOf(facts)?.dependencies ?? {}).some((name) => NATIVE.test(name));
+  return isNative && facts.nodeDirectory !== undefined ? { npm_config_nodedir: facts.nodeDirectory } : {};
 }
 
 function scriptCommand(facts: Facts, manager: PackageManager, name: string, command: string): BuildStep['argv'] {

@@ -1,7 +1,9 @@
 import { evidence, type Facts, isTracked, sources } from '../../facts.ts';
 import { needed } from './requirements.ts';
 
-const SERVERS = ['gunicorn', 'uvicorn', 'waitress', 'daphne', 'hypercorn', 'granian', 'uwsgi'];
+const SERVERS = ['gunicorn', 'uvicorn', 'waitress', 'daphne', 'hypercorn'];
+/** `init` knows no command for these, so they count only if a Procfile starts the program. */
+const OTHER_SERVERS = ['granian', 'uwsgi'];
 
 /** A package that a new project lacks for production, at an exact version. */
 export interface Added {
@@ -14,7 +16,9 @@ const added = (name: string, version: string): Added => ({ name, requirement: `$
 /** What the build installs beside the project's own packages. */
 export function addedPackages(facts: Facts): readonly Added[] {
   const own = needed(facts);
-  const hasServer = SERVERS.some((name) => own.includes(name));
+  const hasServer = [...SERVERS, ...(isTracked(facts, 'Procfile') ? OTHER_SERVERS : [])].some((name) =>
+    own.includes(name),
+  );
   const code = sources(facts);
   if (own.includes('fastapi')) return hasServer ? [] : [added('uvicorn', '0.34.0')];
   const gunicorn = hasServer ? [] : [added('gunicorn', '23.0.0')];

@@ -1,10 +1,11 @@
-import { type Facts, isTracked } from '../../facts.ts';
+import { type Facts, isShell, isTracked } from '../../facts.ts';
 import { ALONE, isShellName, preforks, type Started } from '../../guess/started.ts';
 import type { BuildStep, Variable } from '../../model.ts';
 import type { BuildNeeds, Follow, GuessedSteps, Stack, StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
 import { pyprojectOf } from './requirements.ts';
 import { hasSourceRoot, pythonStarts } from './starts.ts';
+import { versionDoubts } from './version.ts';
 
 /** Where the packages are installed: by `pip install --target`, or as a virtual environment. */
 type Place = 'packages' | '.venv';
@@ -78,6 +79,22 @@ const RELOCATE = installStep('relocate', [
   ].join('\n'),
 ]);
 
+/** Debian has no `python`, and a virtual environment has its own. */
+const PYTHON = installStep('python', [
+  'python3',
+  '-c',
+  [
+    'import pathlib',
+    "file = pathlib.Path('packages/bin/python')",
+    'file.parent.mkdir(parents=True, exist_ok=True)',
+    String.raw`file.write_text('#!/bin/sh\nexec python3 "$@"\n')`,
+    'file.chmod(0o755)',
+  ].join('\n'),
+]);
+
+const callsPython = (facts: Facts): boolean =>
+  facts.texts.some((one) => (one.path === 'Procfile' || isShell(one)) && /(?<![\w/.-])python\s/.test(one.text));
+
 function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildNeeds): StackBuild {
   const installs = own.steps.some(({ id }) => id === 'install');
   const isVenv = place === '.venv';
@@ -92,12 +109,13 @@ function build(facts: Facts, place: Place, own: StackBuild, { commands }: BuildN
   }
   // A user base has the layout of a virtual environment, and works with the interpreter that the binding admits.
   if (isVenv) variables.push({ name: 'PYTHONUSERBASE', value: '{artifact:app}/.venv', why: 'the virtual environment' });
-  const hasShell = commands.some(({ service }) => isShellName(service.interpreter));
+  const hasShell = commands.some(({ service, builds = [] }) => isShellName(service.interpreter) || builds.length > 0);
+  const forShell = isVenv ? [RELOCATE] : callsPython(facts) ? [PYTHON] : [];
   const added = saidOfAdded(facts);
   return {
-    steps: [...own.steps, ...(isVenv && hasShell ? [RELOCATE] : [])],
+    steps: [...own.steps, ...(hasShell ? forShell : [])],
     guesses: own.guesses,
-    doubts: [...own.doubts, ...added],
+    doubts: [...versionDoubts(facts), ...own.doubts, ...added],
     variables,
     buildVariables: {
       // With it, Python checks compiled files by hash. Sealing changes the times by which it would check them.

@@ -1,0 +1,26 @@
+import { evidence, type Facts, sources } from '../facts.ts';
+import type { BuildStep, Language } from '../model.ts';
+import { npmSteps } from '../stacks/node/steps.ts';
+import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
+import { scriptOf } from './manifest.ts';
+
+const PRUNE: BuildStep = {
+  id: 'prune',
+  stage: 'build',
+  argv: ['node', '-e', "fs.rmSync('node_modules', { recursive: true, force: true })"],
+  timeoutMs: 600_000,
+};
+
+/** The script `build` of package.json makes the CSS and JavaScript of a program in Python or Go. */
+export function assetsOf(facts: Facts, language: Language | null): StackBuild & { readonly lastSteps: BuildStep[] } {
+  const hasAssets = (language === 'python' || language === 'go') && scriptOf(facts, 'build') !== null;
+  if (!hasAssets) return { ...NO_STEPS, lastSteps: [] };
+  const built = npmSteps(facts, 'output');
+  const code = sources(facts).filter(({ path }) => /\.(?:py|go)$/.test(path));
+  return {
+    ...built,
+    steps: built.steps.map((step) => ({ ...step, id: `node-${step.id}` })),
+    guesses: [{ what: 'its assets are built first, with Node', because: 'package.json has scripts.build' }],
+    lastSteps: evidence(code, /node_modules/) === null ? [PRUNE] : [],
+  };
+}
