@@ -102,7 +102,7 @@ test('a Dockerfile is built, sealed and run', { skip: NO_PODMAN }, async (t) => 
   await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${engine.socket}"\n`);
   const state = join(fleet.work, 'notes');
   await mkdir(state);
-  await mkdir(join(fleet.repository, 'app'));
+  await mkdir(join(fleet.repository, 'app/pages'), { recursive: true });
   const grant = (runner: string) =>
     fleet.bind(
       (text) => `${text.slice(0, text.indexOf('[runner.'))}[runner.dockerfile]
@@ -168,6 +168,18 @@ releases = 2
     assert.equal(await readFile(join(state, 'data/notes'), 'utf8'), `${written.join('\n')}\n`);
     assert.equal((await fleet.idunn('up', 'ghostlight', '--no-cache')).code, 0);
     assert.notEqual(await ask('file-made'), made);
+  });
+
+  await t.test('an image has error pages from the repository, and the home of its user', async () => {
+    await admitted({
+      [RECIPE]: recipe().replace('routed = true', '$&\nerror_pages = "app/pages"'),
+      'app/pages/503.html': 'soon',
+      'app/Dockerfile': DOCKERFILE.replace('USER 1000', 'RUN echo a:x:1000:1000::/app: >/etc/passwd\n$&'),
+    });
+    assert.ok((await ask('file-/proc/self/environ')).split('\0').includes('HOME=/app'));
+    await fleet.idunn('maintenance', 'on', 'ghostlight');
+    assert.equal(await ask(), 'soon');
+    await fleet.idunn('maintenance', 'off', 'ghostlight');
   });
 
   await t.test('an image that only the engine has is no base image', async () => {

@@ -31,6 +31,7 @@ export const imageConfigSchema = z.object({
   Env: words,
   Shell: words,
   OnBuild: words,
+  User: z.string().nullish(),
   WorkingDir: z.string().nullish(),
   Volumes: z.record(z.string(), z.unknown()).nullish(),
 });

@@ -5,7 +5,7 @@ import { builderOptions } from './anchor.ts';
 import { grantedImages } from './base-images.ts';
 import { NeedsNetwork } from './flags.ts';
 import { ignoring } from './ignore.ts';
-import { openedEntry } from './open-up.ts';
+import { homeOf, openedEntry } from './open-up.ts';
 import { rewrite } from './rewrite.ts';
 import { traceReader } from './trace.ts';
 
@@ -132,4 +132,23 @@ test('the last layer opens what the image’s own user could write or read, and 
     ['etc/passwd', 0o644],
   ] as const;
   for (const [name, mode] of left) assert.equal(modeOf(name, mode), undefined, name);
+});
+
+test('several files go into a directory, also where the line has no slash', () => {
+  const copied = (words: string) => rewritten(`FROM a\nCOPY ${words}`).text.split('\n')[2];
+  assert.equal(copied('package*.json .'), 'COPY package*.json ./');
+  assert.equal(copied('--chown=1 go.mod go.sum /src'), 'COPY --chown=1 go.mod go.sum /src/');
+  assert.equal(copied('["a b", "c", "/d"]'), 'COPY ["a b","c","/d/"]');
+  for (const kept of ['target/*.jar app.jar', 'a b /c/', 'a "b c"']) assert.equal(copied(kept), `COPY ${kept}`);
+});
+
+test('a stage has the arguments of the stage that it is built on', () => {
+  const { text } = rewritten('FROM a AS base\nARG OWNER=node\nFROM base\nCOPY --chown=$OWNER a b');
+  assert.match(text, /FROM idunn-base .*\nLABEL a=b\nARG OWNER=node\nCOPY --chown=node a b\n$/);
+});
+
+test('HOME is that of the image’s user', () => {
+  const accounts = 'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\nnobody:x:9:9::/nonexistent:\n';
+  const homes = ['', 'node', '1000:5', 'nobody', '7'].map((user) => homeOf(user, accounts));
+  assert.deepEqual(homes, ['/root', '/home/node', '/home/node', null, null]);
 });

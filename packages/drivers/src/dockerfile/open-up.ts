@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Header, type Pack } from 'tar-stream';
 import { IMAGE_GROUP } from '../containers/model.ts';
@@ -14,6 +15,7 @@ const OF_A_SERVER = /^\/usr\/(?:share\/nginx|local\/(?:apache2|tomcat|openresty)
 const OF_PACKAGES = /\/(?:node_modules|site-packages|gems|\.cache|\.npm|vendor)\/[^.]/;
 /** A larger file is copied only if it could not be read otherwise. */
 const SMALL_BYTES = 16_384;
+const ACCOUNTS_LIMIT_BYTES = 2 ** 20;
 
 /**
  * An image expects to run as root or as its `USER`, and Idunn runs it as the binding's user. This is the entry that
@@ -35,15 +37,28 @@ export function openedEntry(header: Entry, workingDirectory: string): Entry | nu
   return { name: path.slice(1), type, size, mtime, uid, gid: IMAGE_GROUP, mode: (mode & 0o1707) | (owner << 3) };
 }
 
-/** Adds the opened entries of an image's file system, which comes as a tar stream. */
-export async function addOpened(tar: Pack, files: Readable, workingDirectory: string): Promise<void> {
+/** The home directory that an engine would give `USER`; `null` if the image's `/etc/passwd` names no real one. */
+export function homeOf(user: string, accounts: string): string | null {
+  const [name = ''] = (user || '0').split(':');
+  const rows = accounts.split('\n').map((line) => line.split(':'));
+  const home = rows.find((row) => row[0] === name || row[2] === name)?.[5] ?? '';
+  return /^\/(?!nonexistent$|dev\/)[\w./-]+$/.test(home) ? home : null;
+}
+
+/** Adds the opened entries of an image's file system, which comes as a tar stream. Answers its `/etc/passwd`. */
+export async function addOpened(tar: Pack, files: Readable, workingDirectory: string): Promise<string> {
+  let accounts = '';
   const entries = extract();
   // The loop hears of a failure too.
   pipeline(files, entries).catch(() => {});
   for await (const entry of entries) {
     const opened = openedEntry(entry.header, workingDirectory);
-    if (opened?.type === 'file') await pipeline(entry, tar.entry(opened));
+    const { name, size = 0 } = entry.header;
+    if (posix.resolve('/', name) === '/etc/passwd' && opened === null && size <= ACCOUNTS_LIMIT_BYTES) {
+      accounts = (await buffer(entry)).toString();
+    } else if (opened?.type === 'file') await pipeline(entry, tar.entry(opened));
     else if (opened !== null) tar.entry(opened);
     entry.resume();
   }
+  return accounts;
 }

@@ -34,6 +34,9 @@ export interface Rewritten {
 
 interface Scope {
   readonly environment: Map<string, string>;
+  /** The values of its `ARG`s, and their lines. A stage that is built on this one inherits them. */
+  readonly declared: Map<string, string>;
+  readonly declarations: string[];
   shell: readonly string[];
 }
 
@@ -71,8 +74,10 @@ export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
     checkPlatform(from, globals);
     const scope = scopeOf(base, scopes, site);
     scopes.set(stage, scope);
-    const declared = new Map<string, string>();
+    const { declared, declarations } = scope;
     lines.push(`FROM ${nameOf(base)} AS ${nameOf({ kind: 'stage', stage })}`, `LABEL ${labels.join(' ')}`);
+    // Only BuildKit hands them down by itself.
+    lines.push(...declarations);
     for (const one of stage.instructions) {
       // Nothing is built on the last stage but Idunn's own layer, which must not set its triggers off.
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
@@ -85,6 +90,7 @@ export function rewrite(dockerfile: Dockerfile, site: RewriteSite): Rewritten {
         const isPassed = one.keyword === 'ARG' && (site.args.has(name) || PLATFORM.test(name));
         if (isPassed && given !== undefined) args.set(name, given);
       }
+      if (one.keyword === 'ARG') declarations.push(`ARG ${one.text}`);
       if (one.keyword === 'SHELL') scope.shell = jsonWords(one.text) ?? scope.shell;
       checkFetching(one, site.hasHostNetwork);
       const source = (written: string): string => {
@@ -109,7 +115,12 @@ function imageOf({ image }: Extract<FromSource, { kind: 'image' }>, { images }: 
 function scopeOf(base: FromSource, scopes: ReadonlyMap<BuildStage, Scope>, site: RewriteSite): Scope {
   const earlier = base.kind === 'stage' ? scopes.get(base.stage) : undefined;
   const inherited = base.kind === 'image' ? imageOf(base, site) : earlier;
-  return { environment: new Map(inherited?.environment), shell: inherited?.shell ?? ['/bin/sh', '-c'] };
+  return {
+    environment: new Map(inherited?.environment),
+    declared: new Map(earlier?.declared),
+    declarations: [...(earlier?.declarations ?? [])],
+    shell: inherited?.shell ?? ['/bin/sh', '-c'],
+  };
 }
 
 function checkPlatform({ flags, line }: Instruction, globals: Variables): void {
@@ -133,8 +144,12 @@ function command({ text, heredocs }: Instruction, shell: readonly string[]): str
 }
 
 /** The text of any instruction but `RUN`. A `COPY` of here-documents becomes one for each. */
-function copies({ text, heredocs, line }: Instruction, variables: Variables, files: Map<string, string>): string[] {
-  if (heredocs.length === 0) return [text];
+function copies(
+  { keyword, text, heredocs, line }: Instruction,
+  variables: Variables,
+  files: Map<string, string>,
+): string[] {
+  if (heredocs.length === 0) return [keyword === 'COPY' || keyword === 'ADD' ? intoDirectory(text) : text];
   const [, destination] = /^(?:<<-?\s*\S+\s+)+(\S+)$/.exec(text) ?? [];
   if (destination === undefined) throw new DockerfileFault(line, 'copy here-documents and files in separate lines');
   return heredocs.map(({ name, body, expands }) => {
@@ -142,4 +157,13 @@ function copies({ text, heredocs, line }: Instruction, variables: Variables, fil
     files.set(file, expands ? expand(body, variables) : body);
     return `${file} ${destination}`;
   });
+}
+
+/** Docker's classic builder copies several files only to a destination that ends with a slash. BuildKit needs none. */
+function intoDirectory(text: string): string {
+  const listed = jsonWords(text);
+  const words = listed ?? text.replaceAll(/"[^"]*"|'[^']*'|\$\{[^}]*\}|\\ /g, '_').split(/\s+/);
+  const destination = words.at(-1) ?? '';
+  if (destination.endsWith('/') || (destination !== '.' && words.length <= 2)) return text;
+  return listed === null ? `${text}/` : JSON.stringify(listed.with(-1, `${destination}/`));
 }

@@ -7,7 +7,7 @@ import { confined } from '../containers/confined.ts';
 import type { ContainerEngine } from '../containers/engine.ts';
 import { addDockerfile, tarOf } from './context.ts';
 import { type Built, engineBuild } from './engine-build.ts';
-import { addOpened } from './open-up.ts';
+import { addOpened, homeOf } from './open-up.ts';
 import { BUILD_LABEL } from './prepare.ts';
 
 const LAYER = 'permissions.tar';
@@ -37,17 +37,23 @@ export async function openUp(engine: ContainerEngine, id: string, site: OpeningS
   });
   const layer = join(directory, LAYER);
   const workingDirectory = (image.value.Config.WorkingDir ?? '').replace(/\/$/, '') || '/app';
+  let accounts = '';
   const listed = made.ok
     ? await engine.download(`/containers/${name}/export`, signal, (files) => {
-        const opened = tarOf((tar) => addOpened(tar, files, workingDirectory));
+        const opened = tarOf(async (tar) => {
+          accounts = await addOpened(tar, files, workingDirectory);
+        });
         return pipeline(opened, createWriteStream(layer, { mode: 0o600 }));
       })
     : made;
   await engine.remove(name);
   if (!listed.ok) return listed;
+  // The binding's user has no home in the image, and the build may have installed packages into that of its own user.
+  const { User, Env } = image.value.Config;
+  const home = Env?.some((line) => line.startsWith('HOME=')) === true ? null : homeOf(User ?? '', accounts);
   const context = tarOf(async (tar) => {
     await pipeline(createReadStream(layer), tar.entry({ name: LAYER, size: (await stat(layer)).size }));
-    addDockerfile(tar, `FROM ${id}\nADD ${LAYER} /\n`);
+    addDockerfile(tar, `FROM ${id}\nADD ${LAYER} /\n${home === null ? '' : `ENV HOME=${home}\n`}`);
   });
   return engineBuild(engine.socket, context, {}, signal, () => {});
 }

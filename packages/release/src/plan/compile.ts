@@ -29,7 +29,7 @@ import { checkRehearsal } from './check-rehearsal.ts';
 import { checkCompanions } from './companions.ts';
 import { checkRelations } from './declaration.ts';
 import { checkDockerfile, withDockerfile } from './dockerfile.ts';
-import { checkErrorPages, compileErrorPages } from './error-pages.ts';
+import { checkErrorPages, compileErrorPages, errorPageArtifacts } from './error-pages.ts';
 import { type GraphInputs, withGraph } from './graph.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
@@ -139,7 +139,7 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
   const build = {
     runners: compileRunners(recipe, binding),
     steps: recipe.step.map((step) => compileStep(step, binding)),
-    artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding)],
+    artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding), ...errorPageArtifacts(recipe)],
   };
   return {
     fleet: fleet.id,

@@ -4,7 +4,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { OWN_NODE } from '../model/graph.ts';
-import type { Plan } from '../model/plan.ts';
+import type { ArtifactSpec, Plan } from '../model/plan.ts';
 import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
@@ -12,11 +12,12 @@ import { regularFile } from '../seal/artifact.ts';
 
 /** The router keeps each page in memory. */
 const PAGE_LIMIT_BYTES = 262_144;
+const OF_AN_IMAGE = 'error-pages';
 const NAMES = ['502', '503', '504', 'maintenance'] as const;
 
 /** The router of this machine gives the pages, from the release on this machine. */
 export function checkErrorPages(
-  { recipe: { service }, document }: RecipeDocument,
+  { recipe: { service, artifact }, document }: RecipeDocument,
   { binding, document: bound }: BindingDocument,
   machine: string,
 ): readonly ConfigFault[] {
@@ -25,7 +26,9 @@ export function checkErrorPages(
     faultAt(document, ['service', 'error_pages'], 'invalid-value', `service.error_pages: ${why}`, bound.place(place)),
   ];
   const { route, node } = binding;
-  if (service.artifact === '') return not('name the artifact that holds the directory in service.artifact', ['route']);
+  if (service.image !== undefined && artifact.some(({ id }) => id === OF_AN_IMAGE)) {
+    return not(`the pages of an image are the artifact "${OF_AN_IMAGE}"; give yours another id`, ['route']);
+  }
   if (route?.protocol !== 'http') return not('only an HTTP route has pages; take the line out', ['route']);
   if (route.driver !== 'router') {
     return not(`the driver "${route.driver}" has pages of its own; take the line out`, ['route', 'driver']);
@@ -34,8 +37,17 @@ export function checkErrorPages(
   return not(`the release is on ${node}, where the router cannot read it; take the line out`, ['node']);
 }
 
-export const compileErrorPages = ({ service }: Recipe): Pick<Plan, 'errorPages'> =>
-  service?.error_pages === undefined ? {} : { errorPages: { artifact: service.artifact, path: service.error_pages } };
+/** The router cannot read an image, so its pages are sealed from the source tree. */
+export const errorPageArtifacts = ({ service }: Recipe): readonly ArtifactSpec[] =>
+  service?.image === undefined || service.error_pages === undefined
+    ? []
+    : [{ id: OF_AN_IMAGE, path: service.error_pages, kind: 'directory' }];
+
+export function compileErrorPages({ service }: Recipe): Pick<Plan, 'errorPages'> {
+  if (service?.error_pages === undefined) return {};
+  const { image, artifact, error_pages: path } = service;
+  return { errorPages: image === undefined ? { artifact, path } : { artifact: OF_AN_IMAGE, path: '.' } };
+}
 
 /** The pages that a release holds, by their names without `.html`. */
 export function errorPagesIn(
