@@ -53,7 +53,7 @@ export async function addOpened(tar: Pack, files: Readable, workingDirectory: st
   pipeline(files, entries).catch(() => {});
   for await (const entry of entries) {
     const opened = openedEntry(entry.header, workingDirectory);
-    const { name, size = 0 } = entry.header;
+    const { name, size } = entry.header;
     if (posix.resolve('/', name) === '/etc/passwd' && opened === null && size <= ACCOUNTS_LIMIT_BYTES) {
       accounts = (await buffer(entry)).toString();
     } else if (opened?.type === 'file') await pipeline(entry, tar.entry(opened));

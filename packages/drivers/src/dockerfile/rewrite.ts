@@ -165,5 +165,5 @@ function intoDirectory(text: string): string {
   const words = listed ?? text.replaceAll(/"[^"]*"|'[^']*'|\$\{[^}]*\}|\\ /g, '_').split(/\s+/);
   const destination = words.at(-1) ?? '';
   if (destination.endsWith('/') || (destination !== '.' && words.length <= 2)) return text;
-  return listed === null ? `${text}/` : JSON.stringify(listed.with(-1, `${destination}/`));
+  return listed === null ? `${text}/` : JSON.stringify([...listed.slice(0, -1), `${destination}/`]);
 }
